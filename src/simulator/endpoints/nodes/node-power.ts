@@ -1,14 +1,15 @@
 /**
- * Power and network of simulated nodes: power loss, boot, shutdown and network cuts, and how corosync and pmxcfs react.
- * Durations are measured in test/recordings/trace-*.json.gz.
+ * Simulates a node losing power, booting, shutting down, or losing and regaining its network, and how the rest of the
+ * Proxmox cluster reacts. The durations were measured in `test/recordings/trace-*.json.gz`.
  *
- * Corosync decides which nodes are members, and pmxcfs is the shared file system /etc/pve. A node's real state
- * (`power`, `network`) changes at once, but the cluster's view of it (`member`) follows only after corosync's timeouts.
- * So for seven seconds after a power cut, the others still list the node as online. An orderly shutdown is noticed as
- * soon as the node halts.
+ * A node's real state (`power`, `network`) changes immediately, but the cluster's view of it (`member`) only follows
+ * after the timeouts of corosync, the membership service. So the other nodes still list a node as online for seven
+ * seconds after a power cut, whereas they notice a clean shutdown as soon as the node halts.
  *
- * A node that loses its network keeps running, and answers from a frozen copy of /etc/pve. The timers of a boot or
- * shutdown check that the node is still in the same boot, because its power may have been cut meanwhile.
+ * A node that loses its network keeps running, and responds from a frozen copy of the shared `/etc/pve`.
+ *
+ * Boots and shutdowns run on timers. Since the power may be cut in the meantime, these check that the node is still in
+ * the same boot (`bootedAt`) before they continue.
  */
 
 import { logMembershipChange } from '../../logs/corosync-messages.ts'
@@ -32,27 +33,31 @@ import { killTasks } from '../../system/tasks.ts'
 import { startGuestsAtBoot, stopGuestsAtShutdown } from '../guests/node-guests.ts'
 
 const SECONDS = {
-  /** Until the other nodes show a lost node as offline: corosync's token and consensus timeouts. */
+  /** Until the other nodes show a lost node as offline: corosync's token timeout plus its consensus timeout. */
   token: 7,
-  /** From the start of corosync, or the return of its network, until it has joined. */
+  /** From when corosync starts, or its network returns, until the node has joined the cluster. */
   join: 2,
-  /** A shutdown without guests, from the API call until the node is off. */
+  /** From the API request until the node is off, for a shutdown without guests. */
   halt: 14,
-  /** From the halt of a reboot until the next boot begins. */
+  /** During a reboot, from the halt until the next boot begins. */
   reboot: 10,
-  /** pveproxy's unit waits up to 80 seconds for quorum. Measured once, on a node that stayed alone. */
+  /**
+   * How long a boot without quorum delays the API. The `pveproxy` unit waits for up to 80 seconds, and we measured this
+   * value once, on a node that stayed alone.
+   */
   proxyWithoutQuorum: 84,
 }
 
-/** Power loss: guests and tasks end at once, and other nodes notice it only by timeouts. */
+/** Simulates a power loss. Guests and tasks end immediately, but the other nodes only notice after a timeout. */
 export function cutPower(sim: SimCluster, node: SimNode) {
   if (node.power === 'off') return
   switchOff(sim, node, 'cut')
-  noticeLater(sim, node)
+  scheduleMembershipUpdate(sim, node)
 }
 
 function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
   updateJournal({ sim, node })
+  // Save the last statistics and tasks, which the other nodes keep showing. A shutdown saves the statistics earlier.
   if (node.network === 'up' && cause === 'cut' && node.power !== 'stopping') rememberGuests(sim, node)
   if (node.network === 'up') rememberTasks(node)
 
@@ -68,7 +73,7 @@ function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
   emit(sim, { kind: 'power', node })
 }
 
-/** A reset by the watchdog: like a power loss, but the node boots again. */
+/** Simulates a reset by the watchdog, which is like a power loss followed by a boot. */
 export function resetNode(sim: SimCluster, node: SimNode) {
   logWatchdogExpiry({ sim, node })
   emit(sim, { kind: 'watchdog-reset', node })
@@ -76,12 +81,15 @@ export function resetNode(sim: SimCluster, node: SimNode) {
   powerOn(sim, node)
 }
 
-/** Corosync on all nodes notices the loss only after its timeouts. */
-function noticeLater(sim: SimCluster, node: SimNode) {
+/** Updates the node's membership once corosync's timeouts have passed. */
+function scheduleMembershipUpdate(sim: SimCluster, node: SimNode) {
   sim.clock.after(SECONDS.token, () => updateMembership(sim, node))
 }
 
-/** Decides which nodes corosync counts as online: those that run and have a network. */
+/**
+ * Updates corosync's view of the node. It is a member if it is running and connected, and isolated if it is running but
+ * cut off from its cluster.
+ */
 function updateMembership(sim: SimCluster, node: SimNode) {
   const isMember = isRunning(node) && node.network === 'up'
   const isIsolated = isRunning(node) && node.network === 'cut' && node.config.corosync !== undefined
@@ -95,6 +103,7 @@ function updateMembership(sim: SimCluster, node: SimNode) {
   emit(sim, { kind: 'membership', node })
 }
 
+/** Boots the node. Does nothing unless it is off, able to start (no `staysOff` fault), and its UPS isn't empty. */
 export function powerOn(sim: SimCluster, node: SimNode) {
   if (node.power !== 'off' || node.staysOff || isUpsEmpty(sim.ups)) return
 
@@ -103,9 +112,10 @@ export function powerOn(sim: SimCluster, node: SimNode) {
   node.bootedAt = sim.clock.now()
   node.services.clear()
   if (node.qdeviceFault === 'ended') delete node.qdeviceFault
-  // chrony sets the clock when it starts.
+  // chrony corrects the clock when it starts.
   delete node.clockAhead
   bootNewestKernel(node)
+  // A reboot also fixes a hung network card.
   if (node.cardHangsSince !== undefined) reconnect(sim, node)
   logKernelStart({ sim, node })
   emit(sim, { kind: 'power', node })
@@ -114,11 +124,15 @@ export function powerOn(sim: SimCluster, node: SimNode) {
 }
 
 interface BootStep {
-  /** From the step before. While this is `Infinity`, it is asked again every second. */
+  /** Returns the seconds to wait after the previous step. While it returns `Infinity`, we ask again every second. */
   delaySeconds(): number
   run?(): void
 }
 
+/**
+ * Returns the steps of a boot: the system starts, joins the cluster (`vote`), and then starts its API, its HA daemon
+ * and its guests. The gaps between these stages can be overridden per node or per cluster.
+ */
 function listBootSteps(sim: SimCluster, node: SimNode): BootStep[] {
   const gap = (stage: keyof BootGaps): number =>
     node.bootGaps?.[stage] ?? sim.bootGaps?.[stage] ?? DEFAULT_BOOT_GAPS[stage]
@@ -133,6 +147,7 @@ function listBootSteps(sim: SimCluster, node: SimNode): BootStep[] {
     emit(sim, { kind: 'power', node })
   }
 
+  /** Returns whether the API server (`pveproxy`) is still waiting for quorum. */
   function isProxyHeldBack(): boolean {
     const hasWaitedEnough = sim.clock.now() >= node.bootedAt + secondsUntilSystem() + SECONDS.proxyWithoutQuorum
     return sim.proxyAwaitsQuorum === true && !hasWaitedEnough && !isQuorate(sim, node)
@@ -159,7 +174,7 @@ function listBootSteps(sim: SimCluster, node: SimNode): BootStep[] {
     { delaySeconds: () => gap('api') },
     { delaySeconds: () => (isProxyHeldBack() ? Number.POSITIVE_INFINITY : 0), run: startApi },
     { delaySeconds: () => gap('ha'), run: startHa },
-    // No task shows the node's delay: systemd sleeps before it calls `startall`.
+    // The node's `startall` delay isn't part of any task, because systemd sleeps before it calls `startall`.
     { delaySeconds: () => gap('startall') + (node.startallDelaySeconds ?? 0), run: startGuests },
   ]
 }
@@ -181,28 +196,29 @@ function runBootSteps(sim: SimCluster, node: SimNode, steps: readonly BootStep[]
   })
 }
 
-/** Somebody pulls the cable. */
+/** Simulates pulling the node's network cable. */
 export function cutNetwork(sim: SimCluster, node: SimNode) {
   if (node.network === 'cut') return
   writeLog({ sim, node }, LINK_DOWN)
   disconnect(sim, node)
 }
 
-/** What follows from a lost network, whatever its cause. */
+/** Applies the effects of losing the network, whatever the cause. */
 export function disconnect(sim: SimCluster, node: SimNode) {
   rememberNode(sim, node)
 
   node.network = 'cut'
   if (isRunning(node) && node.config.corosync) freeze(sim, node)
   emit(sim, { kind: 'network', node })
-  noticeLater(sim, node)
+  scheduleMembershipUpdate(sim, node)
 }
 
-/** Without quorum pmxcfs goes on showing its last data. */
+/** Gives the node its own copy of `/etc/pve`, since without quorum it keeps seeing the last data that it had. */
 function freeze(sim: SimCluster, node: SimNode) {
   if (node.frozen) return
 
   const frozen = structuredClone(node.config)
+  // From this node's point of view, it is the other nodes that go offline, so keep only their last statistics.
   for (const other of clusterNodes(sim, node)) if (other !== node) rememberNode(sim, other, frozen)
   frozen.lastSeen = new Map([...frozen.lastSeen].filter(([, seen]) => seen.node !== node.name))
   node.frozen = frozen
@@ -222,20 +238,23 @@ function reconnect(sim: SimCluster, node: SimNode) {
   emit(sim, { kind: 'network', node })
 }
 
-/** An orderly shutdown or reboot: guests are shut down first, or stopped after their time limit. */
+/** Starts a clean shutdown or reboot. Guests are shut down first, and killed if they exceed their timeout. */
 export function shutDown(sim: SimCluster, node: SimNode, command: ShutdownCommand, origin: ShutdownOrigin = 'api') {
   if (node.power !== 'on') return
 
   logShutdownRequest({ sim, node }, command, origin)
   node.power = 'stopping'
-  // pvestatd ends first, so the other nodes keep its last data.
+  // The status daemon `pvestatd` stops first, so the other nodes keep showing its last data.
   if (node.network === 'up') rememberGuests(sim, node)
   emit(sim, { kind: 'power', node })
 
   void stopServices(sim, node, command)
 }
 
-/** systemd stops the guests without HA first, and then the LRM, which handles the others. */
+/**
+ * Runs the shutdown in systemd's order: first the guests that aren't under HA, then the HA daemons, which take care of
+ * the remaining guests. Finally, it halts the node.
+ */
 async function stopServices(sim: SimCluster, node: SimNode, command: ShutdownCommand) {
   const { bootedAt } = node
   const startedAt = sim.clock.now()
@@ -246,6 +265,7 @@ async function stopServices(sim: SimCluster, node: SimNode, command: ShutdownCom
 
   sim.clock.at(Math.max(sim.clock.now() + 1, startedAt + SECONDS.halt), () => {
     if (!isStillStopping()) return
+    // If this option is set, the node stays on for that long after its API has stopped.
     if (!sim.secondsOnWithoutProxy) return halt(sim, node, command)
 
     node.isProxyStopped = true

@@ -1,9 +1,12 @@
 /**
- * A node's tasks: lists, status, log, stop. Recorded in test/recordings/tasks.jsonl.gz and task.jsonl.gz.
+ * Simulates the endpoints that list a node's tasks, report a task's status and log, and stop a task. Based on
+ * `tasks.jsonl.gz` and `task.jsonl.gz` in `test/recordings`.
  *
- * A task is a long operation of Proxmox, identified by a string called UPID. The list has only finished tasks unless
- * `source` says otherwise. The field `status` has two meanings, as in Proxmox: in the list it is the result, and in the
- * status call it is `running` or `stopped`, with the result in `exitstatus`.
+ * A task is a long-running Proxmox operation, identified by a string called a UPID. The list only has finished tasks
+ * unless the `source` parameter says otherwise.
+ *
+ * As in Proxmox, the `status` field has two meanings. In the list, it is the task's result. In the status endpoint, it
+ * is `running` or `stopped`, and the result is in `exitstatus`.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import { Reply } from '../../base/reply.ts'
@@ -12,33 +15,33 @@ import type { Context, Routes } from '../../requests/router.ts'
 import { findTask, isTaskRunning, parseUpid, stopTask, taskOwner } from '../../system/tasks.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/tasks': list,
-  'GET /nodes/{node}/tasks/{upid}/status': status,
-  'GET /nodes/{node}/tasks/{upid}/log': log,
+  'GET /nodes/{node}/tasks': listTasks,
+  'GET /nodes/{node}/tasks/{upid}/status': showStatus,
+  'GET /nodes/{node}/tasks/{upid}/log': readLog,
   'DELETE /nodes/{node}/tasks/{upid}': (ctx) => stopTask(requireTask(readTask(ctx, 'Sys.Modify'))),
 }
 
 const DEFAULT_LIMIT = 50
 
-/** A token may see its own tasks, a user also those of the user's tokens. */
+/** Returns whether the task is the caller's. A token owns only its own tasks, while a user also owns their tokens'. */
 const isOwner = ({ auth }: Context, { user, tokenid }: Pick<UpidParts, 'user' | 'tokenid'>) =>
   user === auth.userid && (auth.tokenid === undefined || auth.tokenid === tokenid)
 
-function list(ctx: Context) {
+function listTasks(ctx: Context) {
   const found = ctx.node.tasks.filter(readFilter(ctx)).sort(newestFirst)
   const start = ctx.optNum('start') ?? 0
-  const page = found.slice(start, start + (ctx.optNum('limit') ?? DEFAULT_LIMIT)).map(show)
+  const page = found.slice(start, start + (ctx.optNum('limit') ?? DEFAULT_LIMIT)).map(showTask)
   return new Reply(page, found.length === 0 ? {} : { total: found.length })
 }
 
-/** Running tasks first, then by their end. */
+/** Sorts running tasks first, and the others by when they ended, newest first. */
 function newestFirst(a: TaskRecord, b: TaskRecord) {
   const [endA, endB] = [a.endtime ?? Number.POSITIVE_INFINITY, b.endtime ?? Number.POSITIVE_INFINITY]
   if (endA !== endB) return endB - endA
   return b.starttime - a.starttime || b.pid - a.pid
 }
 
-/** The parameters are read once, since a node keeps about a thousand tasks. */
+/** Builds a filter from the request's parameters. We read them only once, since a node keeps about a thousand tasks. */
 function readFilter(ctx: Context): (task: TaskRecord) => boolean {
   const source = ctx.optStr('source') ?? 'archive'
   const vmid = ctx.optNum('vmid')
@@ -48,12 +51,12 @@ function readFilter(ctx: Context): (task: TaskRecord) => boolean {
   const wantsErrors = ctx.flag('errors')
   const since = ctx.optNum('since') ?? 0
   const until = ctx.optNum('until') ?? Number.POSITIVE_INFINITY
-  const seesAll = ctx.can(`/nodes/${ctx.node.name}`, 'Sys.Audit')
+  const canSeeAll = ctx.can(`/nodes/${ctx.node.name}`, 'Sys.Audit')
 
   return (task) =>
     [
       source === 'all' || (source === 'active') === isTaskRunning(task),
-      seesAll || isOwner(ctx, task),
+      canSeeAll || isOwner(ctx, task),
       vmid === undefined || task.id === String(vmid),
       type === undefined || task.type === type,
       taskOwner(task).toLowerCase().includes(user),
@@ -71,14 +74,17 @@ function stateOf({ exitstatus }: TaskRecord) {
   return /^WARNINGS: \d+$/.test(exitstatus) ? 'warning' : 'error'
 }
 
-function show(task: TaskRecord) {
+function showTask(task: TaskRecord) {
   const { upid, node, pid, pstart, starttime, type, id, user, tokenid } = task
   const base = { upid, node, pid, pstart, starttime, type, id }
   if (isTaskRunning(task)) return { ...base, user: taskOwner(task), status: 'RUNNING', saved: '0' }
   return { ...base, user, tokenid, endtime: task.endtime, status: task.exitstatus }
 }
 
-/** Throws if the text is not a UPID or the caller may not use the task. Undefined if there is no such task. */
+/**
+ * Returns the requested task, or `undefined` if it doesn't exist. Throws if the UPID is malformed, or if the caller
+ * neither owns the task nor has `privilege` on the node.
+ */
 function readTask(ctx: Context, privilege = 'Sys.Audit'): TaskRecord | undefined {
   const upid = ctx.str('upid')
   const parts = parseUpid(upid)
@@ -92,14 +98,14 @@ function requireTask(task: TaskRecord | undefined): TaskRecord {
   return task
 }
 
-function status(ctx: Context) {
+function showStatus(ctx: Context) {
   const task = requireTask(readTask(ctx))
   const { upid, node, pid, pstart, starttime, type, id, user, tokenid, exitstatus } = task
   const state = isTaskRunning(task) ? 'running' : 'stopped'
   return { upid, node, pid, pstart, starttime, type, id, user, tokenid, status: state, exitstatus }
 }
 
-function log(ctx: Context) {
+function readLog(ctx: Context) {
   const task = readTask(ctx)
   if (ctx.flag('download')) return download(ctx, requireTask(task))
   if (!task) return new Reply([{ n: 1, t: 'unable to open file - No such file or directory' }], { total: 1 })
@@ -114,7 +120,7 @@ function download({ params }: Context, { lines }: TaskRecord) {
   return new Reply(null, {}, lines.map((line) => `${line}\n`).join(''))
 }
 
-/** A page of a text file, as the parameters `start` and `limit` ask for. A limit of 0 is none. */
+/** Returns the page of numbered lines selected by `start` and `limit`. A limit of 0 means no limit. */
 function readLines(ctx: Context, lines: string[]) {
   const start = ctx.optNum('start') ?? 0
   const limit = ctx.optNum('limit') ?? DEFAULT_LIMIT

@@ -1,4 +1,6 @@
-/** A node's version, status, time and settings, and the commands that shut it down or wake it. */
+/**
+ * Simulates the endpoints for a node's version, status, time and settings, and those that shut it down or wake it up.
+ */
 
 import { badParams, fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
@@ -14,9 +16,9 @@ import { powerOn, shutDown } from './node-power.ts'
 export const routes: Routes = {
   ...terminal,
   ...logs,
-  'GET /version': version,
-  'GET /nodes/{node}/version': version,
-  'GET /nodes/{node}/status': status,
+  'GET /version': showVersion,
+  'GET /nodes/{node}/version': showVersion,
+  'GET /nodes/{node}/status': showStatus,
   'POST /nodes/{node}/status': ({ sim, node, params }) =>
     shutDown(sim, node, params.command === 'reboot' ? 'reboot' : 'shutdown'),
   'GET /nodes/{node}/config': ({ node }) => ({
@@ -26,7 +28,7 @@ export const routes: Routes = {
   }),
   'PUT /nodes/{node}/config': configure,
   'POST /nodes/{node}/wakeonlan': wake,
-  'GET /nodes/{node}/time': time,
+  'GET /nodes/{node}/time': showTime,
   'GET /nodes/{node}/dns': ({ node }) => ({ ...node.dns }),
   'GET /nodes/{node}/hosts': ({ node }) => ({ data: node.hosts, digest: sha1Hex(node.hosts) }),
   'GET /nodes/{node}/subscription': ({ node }) => ({
@@ -37,7 +39,7 @@ export const routes: Routes = {
   }),
 }
 
-function version({ sim, node }: Context) {
+function showVersion({ sim, node }: Context) {
   const { repoid } = sim.pve
   const full = managerVersion(sim, node)
   return { version: full, release: /^\d+\.\d+/.exec(full)?.[0] ?? full, repoid }
@@ -45,7 +47,7 @@ function version({ sim, node }: Context) {
 
 const BUILD = '#1 SMP PREEMPT_DYNAMIC'
 
-function status({ sim, node, now }: Context) {
+function showStatus({ sim, node, now }: Context) {
   const { cpuModel, cpuVendor, cpuFlags, mhz, cores, cpus, sockets, machine } = node.hardware
   const load = measureNode(node)
   const { cpu, mem, maxmem, disk, maxdisk, uptime } = nodeFigures(sim, node, now, load)
@@ -76,6 +78,7 @@ function status({ sim, node, now }: Context) {
       cpus,
       sockets,
       user_hz: 100,
+      // Hardware virtualization: `svm` on AMD, `vmx` on Intel.
       hvm: /\b(svm|vmx)\b/.test(cpuFlags) ? '1' : '',
       family: sinceVersion9(cpuVendor === 'AuthenticAMD' ? '25' : '6'),
     },
@@ -99,7 +102,7 @@ function configure(ctx: Context) {
   if (ctx.list('delete').includes('startall-onboot-delay')) delete ctx.node.startallDelaySeconds
 }
 
-/** The node that received the call sends the packet. */
+/** Sends a Wake-on-LAN packet from the node that received the request (`entry`), and returns the MAC address. */
 function wake({ sim, config, entry, params }: Context) {
   const name = String(params.node)
   if (name === entry.name) throw badParams({ node: `'${name}' is local node, cannot wake my self!` })
@@ -108,13 +111,16 @@ function wake({ sim, config, entry, params }: Context) {
   if (!node) throw fail(`no such cluster node '${name}'`)
   if (!node.wakeonlan) throw fail(`No wake on LAN MAC address defined for '${name}'!`)
 
-  // Nothing confirms the packet, so the answer is the same if it does not arrive.
+  // The packet isn't acknowledged, so the response is the same even if it doesn't arrive.
   if (entry.network === 'up') powerOn(sim, node)
   return /(?:[\da-f]{2}:){5}[\da-f]{2}/i.exec(node.wakeonlan)?.[0] ?? node.wakeonlan
 }
 
-/** Proxmox VE 9 asks systemd for the time zone, which fails from the start of a shutdown. The status is still answered. */
-function time({ sim, node, now }: Context) {
+/**
+ * Returns the node's time. Proxmox VE 9 asks systemd for the time zone, which fails as soon as a shutdown begins, even
+ * though the status endpoint still works then.
+ */
+function showTime({ sim, node, now }: Context) {
   if (node.power === 'stopping' && sim.pve.version === '9.2') {
     throw fail("command 'timedatectl show '--property=Timezone' --value' failed: exit code 1")
   }

@@ -1,10 +1,11 @@
 /**
- * `rrddata`: figures of the past, oldest first. The simulation does not store them: it computes the load and the
- * storage use of that time, and repeats the present value of everything else.
+ * Simulates the `rrddata` endpoints, which return the historical statistics of a node, guest or storage, oldest first.
  *
- * Proxmox keeps its statistics in round-robin databases (RRD), with one resolution for each time frame. For example,
- * `timeframe=hour` gives rows of one minute each. The resolutions and the names of the files changed with Proxmox VE 9,
- * and both sets are imitated.
+ * Proxmox keeps these in round-robin databases (RRD), with one resolution per time frame. For example, `timeframe=hour`
+ * returns one row per minute. The resolutions and file names changed in Proxmox VE 9, and we imitate both versions.
+ *
+ * The simulator stores no history. It computes the load and storage usage for each past time, and repeats the current
+ * value for everything else.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -34,7 +35,7 @@ export const routes: Routes = {
 type Timeframes = Record<string, [stepSeconds: number, rows: number]>
 type Figures = Record<string, number>
 
-/** The resolution of each time frame since Proxmox VE 9.0. */
+/** The resolution of each time frame in Proxmox VE 9.0 and later. */
 const TIMEFRAMES: Timeframes = {
   hour: [60, 60],
   day: [60, 1440],
@@ -44,7 +45,7 @@ const TIMEFRAMES: Timeframes = {
   decade: [604_800, 570],
 }
 
-/** As in `PVE::RRD` of Proxmox VE 8. */
+/** The resolutions in earlier versions, taken from `PVE::RRD` in Proxmox VE 8. */
 const OLD_TIMEFRAMES: Timeframes = {
   hour: [60, 70],
   day: [1800, 70],
@@ -53,7 +54,10 @@ const OLD_TIMEFRAMES: Timeframes = {
   year: [604_800, 70],
 }
 
-/** A row stands for the step that ends at its time. Rows from before `since` have only their time. */
+/**
+ * Builds the rows for the requested time frame. Each row covers the interval that ends at its `time`. Rows before
+ * `since` have no data, only their `time`.
+ */
 function buildHistory(ctx: Context, since: number, figuresOf: (to: number, from: number) => Figures): Json {
   const timeframes = isPve9(ctx.sim) ? TIMEFRAMES : OLD_TIMEFRAMES
   const [stepSeconds, rowCount] = timeframes[ctx.str('timeframe')]!
@@ -66,17 +70,20 @@ function buildHistory(ctx: Context, since: number, figuresOf: (to: number, from:
   return times.map((time) => (time >= since ? { time, ...figuresOf(time, time - stepSeconds) } : { time }))
 }
 
-/** Builds the error for a node or guest that has no database. */
+/** Builds the error for a node or guest that has no RRD file. */
 function reportMissingFile({ sim }: Context, kind: 'node' | 'vm', id: string | number): Error {
   const folder = isPve9(sim) ? `pve-${kind}-9.0` : `pve2-${kind}`
   const source = isPve9(sim) ? '' : 'rrdcached@unix:/var/run/rrdcached.sock: rrd_fetch_r failed: '
   return fail(`RRD error: ${source}opening '/var/lib/rrdcached/db/${folder}/${id}': No such file or directory`)
 }
 
-/** A minute has this many updates of pvestatd. Longer steps get no more samples than that. */
+/** How often we sample each row: the number of `pvestatd` updates in a minute, even for longer intervals. */
 const SAMPLES_PER_ROW = 60 / STATS_INTERVAL_SECONDS
 
-/** The average of each figure between two times. `cf=MAX` gives the peak instead, except in the finest rows, of one minute. */
+/**
+ * Returns the average of each statistic between two times. With `cf=MAX`, returns the peak instead, except for rows of
+ * one minute, the finest resolution.
+ */
 function consolidate(ctx: Context, from: number, to: number, figuresAt: (time: number) => Figures): Figures {
   const wantsPeaks = ctx.optStr('cf') === 'MAX' && to - from > 60
   const row: Figures = {}
@@ -99,7 +106,7 @@ function storageHistory(ctx: Context): Json {
   return buildHistory(ctx, 0, (time) => ({ total, used: Math.max(0, used - (ctx.now - time) * bytesPerSecond) }))
 }
 
-/** The node that is asked answers from its own copy, also for the other nodes. */
+/** Returns a node's history. The node that receives the request responds from its own copy, even for other nodes. */
 function nodeHistory(ctx: Context): Json {
   const { sim } = ctx
   const name = ctx.str('node')
@@ -123,7 +130,7 @@ function nodeHistory(ctx: Context): Json {
     }
     if (!isPve9(sim)) return figures
 
-    // A node has no figure for the time in which all of its processes wait for the CPU.
+    // For a node, Proxmox doesn't report the share of time in which all processes wait for the CPU.
     const { pressurecpufull: _, ...pressure } = load.pressure(time)
     return Object.assign(figures, pressure, { memavailable: maxmem - mem, arcsize: 0 })
   }
@@ -132,7 +139,7 @@ function nodeHistory(ctx: Context): Json {
   return buildHistory(ctx, since, (to, from) => ({ ...sizes, ...consolidate(ctx, from, to, figuresAt) }))
 }
 
-/** Every node has the data of all guests. */
+/** Returns a guest's history. Every node has the data for all guests. */
 function guestHistory(ctx: Context): Json {
   const { sim } = ctx
   const guest = ctx.config.guests.get(ctx.vmid)

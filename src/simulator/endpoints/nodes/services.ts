@@ -1,9 +1,11 @@
 /**
- * A node's systemd services.
+ * Simulates the endpoints that list and control a node's systemd services.
  *
- * Stopping a service mostly changes only its listed state. There are three exceptions: the daemons of high availability
- * really stop and start, a restart of pveproxy creates the node's certificate if it is missing, and one of chrony sets
- * the clock.
+ * Starting or stopping most services only changes their listed state. The exceptions are:
+ *
+ * - The high availability (HA) daemons really stop and start.
+ * - Restarting `pveproxy` creates the node's certificate if it is missing, and interrupts the API of a slow node.
+ * - Restarting `chrony` corrects the clock.
  */
 
 import { emit, type SimNode } from '../../model/model.ts'
@@ -52,8 +54,9 @@ function stateOf(node: SimNode, service: string) {
   if (NOT_INSTALLED.has(service)) {
     return { ...base, state: 'dead', 'active-state': 'inactive', 'unit-state': 'not-found' }
   }
-  const hasWork = service !== 'corosync' || node.config.corosync !== undefined
-  const isRunning = hasWork && node.services.get(service) !== 'stopped'
+  // Corosync doesn't run on a node that isn't in a cluster.
+  const isApplicable = service !== 'corosync' || node.config.corosync !== undefined
+  const isRunning = isApplicable && node.services.get(service) !== 'stopped'
   return {
     ...base,
     state: isRunning ? 'running' : 'dead',
@@ -74,7 +77,7 @@ function control(ctx: Context, action: 'start' | 'stop' | 'restart' | 'reload') 
       emit(sim, { kind: 'certificate', node })
     }
     if (service === 'pveproxy' && action === 'restart' && node.slowRestartSeconds) {
-      // On a slow node the API has been seen to answer while this task ran, and to be away afterwards.
+      // On a slow node, we have seen the API keep responding after this task began, and only go down later.
       await task.sleep(node.slowRestartSeconds)
       interruptApi(sim, node)
       await task.sleep(node.slowRestartSeconds)

@@ -1,12 +1,15 @@
 /**
- * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one.
- * Until it appears, a second call for the same new VMID gets a task too, which then fails.
- * test/recordings/race.jsonl.gz shows that. It waits one second for the lock of the new VMID. A guest on another node,
- * or a container, is noticed only when the configuration is written (`clone_vm` in API2/Qemu.pm).
+ * Simulates cloning a VM. A full clone copies the disks. A linked clone shares the disks of a template, and is the
+ * default when the source is a template.
  *
- * A full clone copies the disks. A linked clone shares those of a template, and is the default for one. The clone is
- * always built on the source's node, and only its configuration then moves to `target`, so another node needs shared
- * storage. After an error the new VM and its volumes are removed.
+ * The new configuration appears shortly after the request, with the lock `clone`, and gets its disks one by one. The
+ * clone is always built on the source's node, and only its configuration then moves to `target`, so a different target
+ * needs shared storage. After an error, the new VM and its volumes are removed.
+ *
+ * We imitate a race seen in `test/recordings/race.jsonl.gz`: until the configuration appears, a second request for the
+ * same new VMID also gets a task, which fails after waiting up to one second for that VMID's lock. If a container or a
+ * guest on another node has the VMID, that is only detected when the task writes the configuration (see `clone_vm` in
+ * `API2/Qemu.pm`).
  */
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -42,20 +45,20 @@ import { discardVolumes } from '../storage/storage-volumes.ts'
 import { cloneDisk } from './qemu-copy.ts'
 import { checkPool } from './qemu-rights.ts'
 
-export const routes: Routes = { 'POST /nodes/{node}/qemu/{vmid}/clone': clone }
+export const routes: Routes = { 'POST /nodes/{node}/qemu/{vmid}/clone': startClone }
 
-/** The time from the call until the new configuration exists. */
+/** The time from the request until the new configuration exists. */
 const RACE_SECONDS = 0.3
 
 interface CloneRequest {
   newid: number
   full: boolean
   snapname: string | undefined
-  /** Set only if the clone goes to another node. */
+  /** The node that the clone goes to, or `undefined` if it stays on the source's node. */
   target: string | undefined
 }
 
-function clone(ctx: Context): Json {
+function startClone(ctx: Context): Json {
   const pool = ctx.optStr('pool')
   checkPool(ctx, pool)
   const request = readRequest(ctx)
@@ -95,6 +98,7 @@ function checkTarget(ctx: Context, { target }: CloneRequest) {
   if (!entry.content.includes('images')) throw badParams({ storage: `storage '${storage}' does not support vm images` })
 
   if (target === undefined) return
+  // Throws unless the storage is enabled on the target too.
   storageOn(ctx.config, storage, target)
   if (!isShared(entry)) throw fail(`can't clone to non-shared storage '${storage}'`)
 }
@@ -123,7 +127,7 @@ function checkSource(ctx: Context, guest: GuestConfig, { full, snapname, target,
 const sourceKeys = (guest: GuestConfig, snapname: string | undefined): ConfigKeys =>
   snapname === undefined ? guest.keys : findSnapshot(guest, snapname).keys
 
-/** Whether all volumes, also those of CD-ROMs, are on storages that the target has too. */
+/** Returns whether all volumes, including CD-ROM images, are on shared storages that the target node also has. */
 const isSharedWith = (ctx: Context, keys: ConfigKeys, target: string) =>
   listDrives(keys).every(({ drive }) => {
     const isVolume = drive.file.includes(':')
@@ -194,7 +198,10 @@ function cloneDrive(
   return cloneDisk(ctx, task, { disk, full, running, ...destination }, createdVolids)
 }
 
-/** The source's keys without its disks, with new MAC addresses and ids. `meta` keeps the creation time of the source. */
+/**
+ * Copies the source's settings without its drives, and generates new MAC addresses and IDs. `meta` is copied too, so it
+ * keeps the source's creation time.
+ */
 function buildCloneKeys(ctx: Context, source: GuestConfig, keys: ConfigKeys): ConfigKeys {
   const copied = Object.fromEntries(
     Object.entries(keys).filter(([key]) => !isUnusedKey(key) && !isDriveKey(key) && key !== 'vmstate'),
@@ -210,7 +217,7 @@ function buildCloneKeys(ctx: Context, source: GuestConfig, keys: ConfigKeys): Co
   return cloneKeys
 }
 
-/** The fields other than the UUID. */
+/** Returns the fields of an `smbios1` value other than the UUID. */
 const otherSmbiosFields = (value: string | number = ''): string[] =>
   String(value)
     .split(',')

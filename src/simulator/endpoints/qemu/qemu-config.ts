@@ -1,9 +1,9 @@
 /**
- * Changes a VM's configuration, at once (PUT) or in a task (POST).
+ * Simulates changing a VM's configuration, either within the request (PUT) or in a task (POST).
  *
- * Both methods check the keys and the caller's privileges, then take the VM's file lock, create the requested disks and
- * record the change. guests/guest-update.ts decides what takes effect at once and what stays pending. If the call has a
- * `digest` (a hash of the configuration), it fails when somebody has changed the VM since.
+ * Both methods validate the keys and the caller's privileges, acquire the VM's file lock, create any requested disks
+ * and record the change. `guests/guest-update.ts` decides what takes effect immediately and what stays pending. If the
+ * request has a `digest` (a hash of the configuration), it fails when someone else has changed the VM since.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -32,7 +32,10 @@ function readChange(ctx: Context): ConfigChange {
   return checkChange(ctx, { ...change, force: ctx.flag('force') })
 }
 
-/** Checks the parameters and the caller's privileges, in Proxmox's order. */
+/**
+ * Validates the change and the caller's privileges in the same order as Proxmox. Returns the change with a removal of
+ * `cdrom` translated to `ide2`.
+ */
 function checkChange(ctx: Context, { keys, remove: names, revert, force }: ConfigChange): ConfigChange {
   const remove = names.map((key) => (key === 'cdrom' ? 'ide2' : key))
   if (Object.keys(keys).length + remove.length + revert.length === 0) throw fail('no options specified')
@@ -48,6 +51,7 @@ function checkChange(ctx: Context, { keys, remove: names, revert, force }: Confi
     if (!isConfigKey(ctx.sim, key)) throw badParams({ delete: `unknown option '${key}'` })
   }
 
+  // Removing or reverting a key needs privileges too, so check those keys with an empty value.
   const touched: ConfigKeys = Object.fromEntries([...remove, ...revert].map((key) => [key, '']))
   checkKeys(ctx, ctx.vmid, { ...touched, ...keys })
   checkStartOrder(ctx, { ...touched, ...keys })
@@ -59,7 +63,7 @@ function checkChange(ctx: Context, { keys, remove: names, revert, force }: Confi
 const conflict = (param: string, first: string, second: string) =>
   badParams({ [param]: `you can't use '${first}' and '${second}' at the same time` })
 
-/** Throws if somebody else has changed or locked the configuration, or if the change does not fit to it. */
+/** Throws if the configuration is locked, has been changed by someone else, or would be invalid after the change. */
 function checkState(ctx: Context, { keys, remove }: ConfigChange) {
   const guest = findGuest(ctx, ctx.vmid)
   checkGuestDigest(ctx, guest)
@@ -112,7 +116,7 @@ function updateInTask(ctx: Context): Json {
 
 const NOT_LOGGED = new Set(['node', 'vmid', 'digest', 'background_delay'])
 
-/** The parameters as options of `qm set`. */
+/** Formats the request's parameters as `qm set` options for the task log, hiding the password. */
 const renderOptions = ({ params }: Context) =>
   Object.keys(params)
     .filter((name) => !NOT_LOGGED.has(name))

@@ -1,9 +1,13 @@
 /**
- * Monitor, keys and consoles of a VM. Recorded in test/recordings/guest.jsonl.gz and power/screen.jsonl.gz.
+ * Simulates the endpoints that send QEMU monitor commands or key presses to a VM, and those that open its consoles.
+ * Based on `guest.jsonl.gz` and `power/screen.jsonl.gz` in `test/recordings`.
  *
- * `vncproxy` is not forwarded: its task runs on the node that was asked, which reaches the VM's node by ssh. The call
- * succeeds even for a stopped VM, because the task turns to QEMU only when a client has connected. Only the screen can
- * be connected to, and only by WebSocket. The task of any other console ends with a timeout.
+ * Unlike most requests, `vncproxy` isn't forwarded to the VM's node. Its task runs on the node that received the
+ * request, which reaches the VM's node over SSH. The request succeeds even for a stopped VM, because the task only
+ * contacts QEMU once a client has connected.
+ *
+ * Clients can only connect to the VNC screen, and only by WebSocket. The task of any other console fails, usually with
+ * a timeout.
  */
 import type { WebSocket } from 'ws'
 import { fail, PveFault } from '../../base/fault.ts'
@@ -39,7 +43,7 @@ function runMonitorCommand(ctx: Context): Json {
   return word === 'info' ? 'Unknown info topic\r\n' : `unknown command: '${word}'\r\n`
 }
 
-/** QEMU's names for the keys of an ordinary keyboard. */
+/** QEMU's names for the keys of a standard keyboard. */
 const KEY_NAMES = new Set([
   ...'abcdefghijklmnopqrstuvwxyz0123456789',
   ...Array.from({ length: 12 }, (_, index) => `f${index + 1}`),
@@ -53,7 +57,8 @@ const KEY_NAMES = new Set([
 function sendKey(ctx: Context): void {
   const process = requireRunning(ctx, ctx.vmid)
   const key = ctx.str('key')
-  // QEMU's refusal has a carriage return, for which Proxmox's HTTP server drops the whole text.
+  // Reject unknown keys without a message. QEMU's error contains a carriage return, which makes Proxmox's HTTP server
+  // drop the whole text.
   if (!key.split('-').every((name) => KEY_NAMES.has(name))) throw new PveFault(400, 'Bad Request', { bare: true })
 
   if (process.qmpstatus === 'running' && !process.isOpeningDisk) pressKey(process, key, ctx.now)
@@ -61,7 +66,7 @@ function sendKey(ctx: Context): void {
 
 const FIRST_PORT = 5900
 
-/** Returns the user, a ticket and the next free display port of the node. */
+/** Returns the user, a ticket and the node's next free display port for a new console. */
 function issueConsoleTicket({ auth, node, now, sim }: Context) {
   const openConsoles = node.tasks.filter((task) => task.type === 'vncproxy' && isTaskRunning(task))
   const hexTime = Math.floor(now).toString(16).toUpperCase()
@@ -80,7 +85,8 @@ function openVncConsole(ctx: Context): Json {
   const isSerial = getDisplayType(findGuest({ node }, ctx.vmid).keys).startsWith('serial')
   const access = issueConsoleTicket(ctx)
 
-  // Proxmox VE 9 also puts the password in front of the ticket. Without one, the ticket serves as the password.
+  // Proxmox VE 9 always generates a password and prepends it to the ticket. If there is no password, the ticket serves
+  // as one.
   const password = ctx.flag('generate-password') || isPve9(ctx.sim) ? ctx.sim.random.password(8) : undefined
   const ticket = isPve9(ctx.sim) ? `${password}:${access.ticket}` : access.ticket
 
@@ -109,7 +115,10 @@ function findVmNode(ctx: Context): SimNode {
   return node
 }
 
-/** With a serial display, QEMU has no VNC server. Proxmox starts the terminal vncterm for each viewer instead. */
+/**
+ * Creates the display for a VM with a serial display. QEMU has no VNC server then, so Proxmox starts the terminal
+ * emulator `vncterm` for each viewer.
+ */
 const openSerialDisplay = (): VncDisplay => ({
   name: 'VNC Command Terminal',
   password: '',
@@ -121,23 +130,24 @@ const openSerialDisplay = (): VncDisplay => ({
 
 const displays = new WeakMap<GuestProcess, VncDisplay>()
 
+/** Returns the display that all viewers of this VM share, creating it on first use. Throws if it can't be reached. */
 function findDisplay({ sim, vmid }: Context, node: SimNode, task: TaskHandle): VncDisplay {
-  function refuse(reason: string): PveFault {
+  function reportFailure(reason: string): PveFault {
     task.log(reason)
     return fail('Failed to run vncproxy.')
   }
 
   const isReachable = node === task.node || canReach(task.node, node)
-  if (!isReachable) throw refuse(`ssh: connect to host ${node.ip} port 22: No route to host`)
+  if (!isReachable) throw reportFailure(`ssh: connect to host ${node.ip} port 22: No route to host`)
 
   const process = node.processes.get(vmid)
-  if (!process) throw refuse(`VM ${vmid} not running`)
+  if (!process) throw reportFailure(`VM ${vmid} not running`)
 
   const qmpFailure = `VM ${vmid} qmp command 'set_password' failed`
   if (process.isOpeningDisk) {
-    throw refuse(`${qmpFailure} - unable to connect to VM ${vmid} qmp socket - timeout after 51 retries`)
+    throw reportFailure(`${qmpFailure} - unable to connect to VM ${vmid} qmp socket - timeout after 51 retries`)
   }
-  if (getDisplayType(process.keys) === 'none') throw refuse(`${qmpFailure} - Could not set password`)
+  if (getDisplayType(process.keys) === 'none') throw reportFailure(`${qmpFailure} - Could not set password`)
 
   const display = displays.get(process) ?? {
     name: `QEMU (${process.keys.name ?? `vm${vmid}`})`,
@@ -151,7 +161,10 @@ function findDisplay({ sim, vmid }: Context, node: SimNode, task: TaskHandle): V
   return display
 }
 
-/** A terminal needs a serial port in the configuration. */
+/**
+ * Simulates opening a serial terminal, whose task always times out. If the VM has no serial port, both the task and the
+ * request fail after a few seconds.
+ */
 async function openSerialConsole(ctx: Context): Promise<Json> {
   const { keys } = findGuest(ctx, ctx.vmid)
   const access = issueConsoleTicket(ctx)

@@ -1,9 +1,11 @@
 /**
- * Copies a VM's disk: linked, by qemu-img while the VM is stopped, or by QEMU while it runs.
+ * Simulates copying a VM's disk, for clones and for moves to another storage. There are three ways:
  *
- * Clones and disk moves both use it. A linked copy only refers to a template's disk. The disk of a running VM is
- * "mirrored": QEMU copies it while the VM goes on writing. No data moves here; each way takes its time, uses space and
- * writes the log lines and errors of the real tool.
+ * - A linked clone only refers to the template's disk.
+ * - A stopped VM's disk is copied by `qemu-img`.
+ * - A running VM's disk is "mirrored": QEMU copies it while the VM keeps writing to it.
+ *
+ * No data is moved. Each way only takes time, allocates space, and produces the log lines and errors of the real tool.
  */
 import { fail } from '../../base/fault.ts'
 import { renderBytes } from '../../base/sizes.ts'
@@ -19,60 +21,61 @@ import { createVolume, imageName, linkVolume } from '../storage/storage-volumes.
 interface DiskCopy {
   disk: DriveEntry
   full: boolean
-  /** The VM that gets the copy. */
+  /** The VM that will own the copy. */
   vmid: number
-  /** Default: the storage and format of the disk. */
+  /** The target storage, or `undefined` for the source disk's storage. */
   storage: string | undefined
+  /** The target format, or `undefined` for the source disk's format. */
   format: string | undefined
   running: boolean
 }
 
-/** Returns the copy's value for the configuration. Adds the new volume to `createdVolids`. */
+/** Copies the disk, adds the new volume's ID to `createdVolids`, and returns the drive value for the configuration. */
 export async function cloneDisk(
-  place: NodeContext,
+  context: NodeContext,
   task: TaskHandle,
   copy: DiskCopy,
   createdVolids: string[],
 ): Promise<string> {
   const { disk, full, vmid } = copy
-  const source = requireVolume(place, disk.drive.file)
+  const source = requireVolume(context, disk.drive.file)
   task.log(`create ${full ? 'full' : 'linked'} clone of drive ${disk.key} (${disk.drive.file})`)
 
-  if (isCloudinit(disk.drive)) return copyCloudinit(place, task, copy, source, createdVolids)
-  if (full) return copyFull(place, task, copy, source, createdVolids)
+  if (isCloudinit(disk.drive)) return copyCloudinit(context, task, copy, source, createdVolids)
+  if (full) return copyFull(context, task, copy, source, createdVolids)
 
   await task.sleep(0.4)
-  const volume = await withStorageLock(place, source.entry, task, () => linkVolume(place, source, vmid, task.log))
+  const volume = await withStorageLock(context, source.entry, task, () => linkVolume(context, source, vmid, task.log))
   const volid = `${source.entry.storage}:${volume.name}`
   createdVolids.push(volid)
   return driveValue(volid, volume.size, disk.drive)
 }
 
 async function copyFull(
-  place: NodeContext,
+  context: NodeContext,
   task: TaskHandle,
   copy: DiskCopy,
   source: FoundVolume,
   createdVolids: string[],
 ) {
-  const entry = requireEnabledStorage(place, copy.storage ?? source.entry.storage)
-  const isAlwaysRaw = copy.disk.key === 'tpmstate0' && !isPve9(place.sim)
+  const entry = requireEnabledStorage(context, copy.storage ?? source.entry.storage)
+  const isAlwaysRaw = copy.disk.key === 'tpmstate0' && !isPve9(context.sim)
   const format = isAlwaysRaw ? 'raw' : supportedFormat(entry, copy.format ?? source.volume.format)
 
   const { size } = source.volume
-  const target = await createVolume(place, task, { entry, vmid: copy.vmid, size, format }, createdVolids)
+  const target = await createVolume(context, task, { entry, vmid: copy.vmid, size, format }, createdVolids)
   task.log(`allocated target volume '${target.volid}'`)
 
-  if (copy.running) await mirror(place, task, copy, source, target)
-  else await convert(task, source, target)
+  if (copy.running) await mirror(context, task, copy, source, target)
+  else await copyWithQemuImg(task, source, target)
   return driveValue(target.volid, target.volume.size, copy.disk.drive)
 }
 
-/** The format, or the default one of the storage if it does not support it. */
+/** Returns `format` if the storage supports it, and otherwise the storage's default format. */
 export const supportedFormat = (entry: FoundVolume['entry'], format: string) =>
   imageFormats(entry).includes(format) ? format : imageFormats(entry)[0]
 
-async function convert(task: TaskHandle, source: FoundVolume, target: FoundVolume) {
+async function copyWithQemuImg(task: TaskHandle, source: FoundVolume, target: FoundVolume) {
   try {
     await copyDisk(task, source, target, transferred)
   } catch (error) {
@@ -90,7 +93,7 @@ function convertCommand(source: FoundVolume, target: FoundVolume) {
   )
 }
 
-/** The log line of the block job `drive-KEY`. */
+/** Formats a progress line for QEMU's block job `drive-KEY`. `done` and `total` are in bytes. */
 export function mirrorProgress(key: string, done: number, total: number, elapsedSeconds: number) {
   const percent = ((done / total) * 100).toFixed(2)
   const ready = done === total ? ', ready' : ''
@@ -98,8 +101,17 @@ export function mirrorProgress(key: string, done: number, total: number, elapsed
   return `drive-${key}: transferred ${amount} in ${Math.round(elapsedSeconds)}s${ready}`
 }
 
-/** A VM then uses the copy of its own disk. The copy for another VM is left as it is. */
-async function mirror(place: NodeContext, task: TaskHandle, copy: DiskCopy, source: FoundVolume, target: FoundVolume) {
+/**
+ * Mirrors a running VM's disk. For a move, the block job completes and the VM switches to the copy. For a clone, the
+ * job is cancelled once the copy is in sync, so the VM keeps its original disk.
+ */
+async function mirror(
+  context: NodeContext,
+  task: TaskHandle,
+  copy: DiskCopy,
+  source: FoundVolume,
+  target: FoundVolume,
+) {
   const { key } = copy.disk
   const job = `drive-${key}`
   task.log(`drive mirror is starting for ${job}`)
@@ -120,7 +132,7 @@ async function mirror(place: NodeContext, task: TaskHandle, copy: DiskCopy, sour
   const isOwnDisk = source.volume.vmid === copy.vmid
   if (isOwnDisk) return logMirrorEnd(task, key)
 
-  const sourceProcess = place.node.processes.get(Number(source.volume.vmid))
+  const sourceProcess = context.node.processes.get(Number(source.volume.vmid))
   const freezesFilesystems = hasAgent(sourceProcess?.keys ?? {})
 
   if (freezesFilesystems) task.log(`issuing guest agent 'guest-fsfreeze-freeze' command`)
@@ -135,18 +147,18 @@ export function logMirrorEnd(task: TaskHandle, key: string) {
 }
 
 async function copyCloudinit(
-  place: NodeContext,
+  context: NodeContext,
   task: TaskHandle,
   copy: DiskCopy,
   source: FoundVolume,
   createdVolids: string[],
 ) {
-  const entry = requireEnabledStorage(place, copy.storage ?? source.entry.storage)
+  const entry = requireEnabledStorage(context, copy.storage ?? source.entry.storage)
   const format = supportedFormat(entry, source.volume.format) ?? 'raw'
   const name = imageName(entry, copy.vmid, `vm-${copy.vmid}-cloudinit`, format)
 
   const { size } = source.volume
-  const { volid } = await createVolume(place, task, { entry, vmid: copy.vmid, size, format, name }, createdVolids)
+  const { volid } = await createVolume(context, task, { entry, vmid: copy.vmid, size, format, name }, createdVolids)
   task.log(`allocated target volume '${volid}'`)
   return driveValue(volid, size, copy.disk.drive)
 }

@@ -1,10 +1,10 @@
 /**
- * POST `/nodes/{node}/qemu`. The configuration exists from the first moment, with the lock `create` and the
- * description; the task creates the disks. Recorded in test/recordings/qemu.jsonl.gz and race.jsonl.gz.
+ * Simulates `POST /nodes/{node}/qemu`, which creates a VM. With the `archive` parameter, it restores a backup instead
+ * (see `qemu-restore.ts`). Based on `qemu.jsonl.gz` and `race.jsonl.gz` in `test/recordings`.
  *
- * So of two calls for the same VMID, the second is refused at once, while a storage that is full shows only in the
- * task's result. `start=1` starts the VM in a second task, which the first does not wait for. With `archive` the call
- * is a restore (qemu-restore.ts).
+ * The request immediately adds a configuration with just the description and the lock `create`, and a task then creates
+ * the disks. So a second request for the same VMID fails right away, whereas a full storage only shows up in the task's
+ * result. `start=1` starts the VM in a second task, which the first one doesn't wait for.
  */
 import { fail, forbidden } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -21,9 +21,9 @@ import { restore } from './qemu-restore.ts'
 import { checkBridges, checkDrives, checkKeys, checkPool, checkStartOrder } from './qemu-rights.ts'
 import { type CreatedDrives, makeDrives } from './qemu-volumes.ts'
 
-export const routes: Routes = { 'POST /nodes/{node}/qemu': create }
+export const routes: Routes = { 'POST /nodes/{node}/qemu': startCreation }
 
-function create(ctx: Context): Json {
+function startCreation(ctx: Context): Json {
   const { vmid } = ctx
   const pool = ctx.optStr('pool')
   checkPool(ctx, pool)
@@ -53,12 +53,15 @@ function create(ctx: Context): Json {
   })
 }
 
-/** The parameter `ha-managed`, since 9.1. */
+/** Puts the new VM under HA, for the `ha-managed` parameter of Proxmox VE 9.1 and later. */
 function addToHa({ config, vmid }: Context, state: string) {
   config.ha.resources.set(`vm:${vmid}`, { sid: `vm:${vmid}`, type: 'vm', keys: { state } })
 }
 
-/** The privilege on the VMID or on the new VM's pool. */
+/**
+ * Throws unless the caller has `VM.Allocate` on the VMID or the pool. For a restore with `force`, `VM.Backup` is
+ * enough.
+ */
 function checkAllocate(ctx: Context, pool: string | undefined) {
   const path = `/vms/${ctx.vmid}`
   if (ctx.isRoot || ctx.can(path, 'VM.Allocate')) return
@@ -67,7 +70,7 @@ function checkAllocate(ctx: Context, pool: string | undefined) {
   throw forbidden('')
 }
 
-/** Creates the disks and completes the configuration. After an error nothing of the VM is left. */
+/** Creates the disks and completes the configuration. On an error, deletes the new volumes and the configuration. */
 async function createDisks(ctx: Context, task: TaskHandle, keys: ConfigKeys) {
   const { vmid } = ctx
   const created: CreatedDrives = { keys: {}, volids: [] }
@@ -99,7 +102,10 @@ function addGeneratedKeys(ctx: Context, requestedKeys: ConfigKeys): ConfigKeys {
   return { ...keys, boot: keys.boot ?? defaultBoot(keys) }
 }
 
-/** Windows takes a newer machine version for other hardware, so Proxmox writes the present one into the configuration. */
+/**
+ * Pins a Windows VM to the current machine version, as Proxmox does, because Windows would treat a newer version as
+ * different hardware.
+ */
 function pinWindowsMachine({ sim }: Context, keys: ConfigKeys): void {
   const { ostype = '', machine = 'pc' } = keys
   if (!String(ostype).startsWith('w') || (machine !== 'pc' && machine !== 'q35')) return

@@ -1,8 +1,9 @@
 /**
- * Makes a VM's disk larger, and moves it to another storage.
+ * Simulates the endpoints that enlarge a VM's disk, or move it to another storage or another VM.
  *
- * A size is absolute (`64G`) or an increase (`+10G`), and a disk never shrinks. A move copies the volume and then
- * switches the VM to the copy. The old volume stays in the configuration as `unusedN`, unless `delete=1` is given.
+ * A new size is either absolute (`64G`) or an increase (`+10G`), and a disk can't shrink. A move to another storage
+ * copies the volume and then switches the VM to the copy. The old volume stays in the configuration as `unusedN`,
+ * unless the request has `delete=1`.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -48,16 +49,16 @@ function setDrive(ctx: Context, key: string, value: string) {
   })
 }
 
-/** Before 8.0 there was no task: the call did the work and returned null. */
+/** Resizes the disk in a task. Before Proxmox VE 8.0, the request did the work itself and returned `null`. */
 async function resize(ctx: Context): Promise<Json> {
   checkRootOnly(ctx, 'skiplock')
-  const run = (worker: Worker) => withGuestLock(ctx, ctx.vmid, worker, () => grow(ctx, worker))
+  const run = (worker: Worker) => withGuestLock(ctx, ctx.vmid, worker, () => growDisk(ctx, worker))
   if (ctx.sim.pve.version !== '7.2') return ctx.task('resize', ctx.vmid, run)
   await run(ctx.worker)
   return null
 }
 
-async function grow(ctx: Context, worker: Worker) {
+async function growDisk(ctx: Context, worker: Worker) {
   const guest = findGuest(ctx, ctx.vmid)
   checkGuestDigest(ctx, guest)
   if (!ctx.flag('skiplock')) checkLock(guest)
@@ -73,7 +74,7 @@ async function grow(ctx: Context, worker: Worker) {
   if (size < volume.size) throw fail('shrinking disks is not supported')
 
   if (size > volume.size) {
-    // QEMU resizes the disk of a running VM, without a log line.
+    // Log nothing for a running VM, because there QEMU itself resizes the disk.
     resizeVolume(found, size, ctx.node.processes.has(guest.vmid) ? () => {} : worker.log)
     setDrive(ctx, key, driveValue(drive.file, volume.size, drive))
   }
@@ -145,13 +146,14 @@ function deleteSource(ctx: Context, task: TaskHandle, volid: string) {
   task.log(`removing source volume '${volid}' after successful copy`)
   const { backing, volume } = requireVolume(ctx, volid)
 
-  // With linked clones the task still ends with OK, and the source is in no configuration any more.
+  // If linked clones still use the source, it stays on the storage although no configuration lists it any more. The
+  // task still succeeds.
   const hasLinkedClones = backing.volumes.some(({ parent }) => parent === volume.name)
   if (hasLinkedClones) return task.log(`base volume '${volume.name}' is still in use by linked clones`)
   return deleteVolume(ctx, task, volid)
 }
 
-/** The parameter `target-vmid`: gives the disk to another VM of the same node. */
+/** Handles the `target-vmid` parameter, which hands the disk over to another VM on the same node. */
 function reassign(ctx: Context, guest: GuestConfig, key: string): Json {
   const target = Number(ctx.params['target-vmid'])
   const targetKey = ctx.optStr('target-disk') ?? key

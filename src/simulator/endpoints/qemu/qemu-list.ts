@@ -1,9 +1,9 @@
 /**
- * Reads the VMs of a node: the list and `status/current`.
+ * Simulates the endpoints that list a node's VMs and report a VM's current status.
  *
- * These calls look at the node's processes, so unlike `/cluster/resources` they are never out of date. `status` is only
- * `running` or `stopped`. That a VM is paused or frozen by an I/O error shows in `qmpstatus`, the state that QEMU
- * itself reports.
+ * They read the node's processes directly, so unlike `/cluster/resources` they are never out of date. `status` is only
+ * ever `running` or `stopped`. Whether a VM is paused or halted by an I/O error shows in `qmpstatus`, the state that
+ * QEMU itself reports.
  */
 
 import type { Json } from '../../base/reply.ts'
@@ -17,26 +17,26 @@ import type { Context, Routes } from '../../requests/router.ts'
 import { findGuest } from '../guests/guest-configs.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/qemu': list,
+  'GET /nodes/{node}/qemu': listVms,
   'GET /nodes/{node}/qemu/{vmid}/status/current': currentStatus,
   'GET /nodes/{node}/qemu/{vmid}/firewall/rules': () => [],
 }
 
-function list(ctx: Context): Json {
+function listVms(ctx: Context): Json {
   const pressure = readPressure(ctx)
   return guestsOn(ctx.config, ctx.node)
     .filter(({ type, vmid }) => type === 'qemu' && ctx.can(`/vms/${vmid}`, 'VM.Audit'))
     .map((guest) => {
       const row = showVm(ctx, guest, pressure)
-      if (ctx.flag('full')) return { ...row, ...askQemu(ctx, guest) }
+      if (ctx.flag('full')) return { ...row, ...queryQemu(ctx, guest) }
 
-      // Proxmox VE 8.4 reports the disk counters only when it asks QEMU, which the plain list does not.
+      // Proxmox VE 8.4 only reports the disk counters when it queries QEMU, which it doesn't do without `full`.
       return ctx.sim.pve.version === '8.4' ? { ...row, diskread: undefined, diskwrite: undefined } : row
     })
 }
 
-/** What `full` adds to the list. QEMU's details of block devices and of the balloon are left out. */
-function askQemu(ctx: Context, guest: GuestConfig): Record<string, Json> {
+/** Returns the fields that `full=1` adds to the list. We leave out QEMU's block device and balloon details. */
+function queryQemu(ctx: Context, guest: GuestConfig): Record<string, Json> {
   const qmpstatus = qmpStatus(ctx, guest)
   if (qmpstatus === 'stopped') return { qmpstatus }
 
@@ -46,7 +46,7 @@ function askQemu(ctx: Context, guest: GuestConfig): Record<string, Json> {
 
 const qmpStatus = ({ node }: Context, { vmid }: GuestConfig) => node.processes.get(vmid)?.qmpstatus ?? 'stopped'
 
-/** The keys that the list and `status/current` have in common. */
+/** Returns the fields that the list and `status/current` have in common. */
 function showVm(ctx: Context, guest: GuestConfig, pressure: Record<string, number>) {
   const { maxcpu, memhost, diskread, diskwrite, ...figures } = localGuestFigures(ctx.sim, ctx.node, guest)
   const process = ctx.node.processes.get(guest.vmid)
@@ -72,13 +72,14 @@ function balloonFigures({ keys }: GuestConfig) {
   return balloon > 0 ? { balloon_min: balloon * MIB, shares: Number(keys.shares ?? 1000) } : {}
 }
 
-/** This loops over all guests of the node, so a list calls it once and not for each VM. */
+/** Returns the node's pressure stall statistics. This loops over all its guests, so call it once per list. */
 const readPressure = ({ node, now }: Context): Record<string, number> => measureNode(node).pressure(now)
 
-/** Proxmox waits this long for a silent QEMU, and then gives `running` as its state. */
+/** How long Proxmox waits for an unresponsive QEMU before it reports the state as `running`. */
 const QMP_TIMEOUT_SECONDS = 3
 
 async function currentStatus(ctx: Context): Promise<Json> {
+  // `isOpeningDisk` means that QEMU is stuck opening a disk and doesn't respond.
   if (ctx.node.processes.get(ctx.vmid)?.isOpeningDisk) await ctx.sim.clock.pause(QMP_TIMEOUT_SECONDS)
 
   const guest = findGuest(ctx, ctx.vmid)
@@ -105,7 +106,7 @@ function showNics(ctx: Context, guest: GuestConfig): Json {
   const { netin, netout } = localGuestFigures(ctx.sim, ctx.node, guest)
   const netKeys = Object.keys(guest.keys).filter(isNetKey)
 
-  // All traffic is counted on the first card.
+  // Attribute all traffic to the first network card.
   const trafficByDevice: Record<string, Json> = {}
   for (const [index, key] of netKeys.entries()) {
     const device = `tap${guest.vmid}i${key.slice('net'.length)}`

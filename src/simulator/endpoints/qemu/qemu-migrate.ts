@@ -1,9 +1,11 @@
 /**
- * GET and POST `migrate`: the preconditions, and the errors before the task.
+ * Simulates a VM's `migrate` endpoint.
  *
- * GET lists what ties a VM to its node, such as local disks and devices, and which nodes could take it. Its keys differ
- * between the releases of Proxmox. POST checks little: most obstacles fail only in the task (qemu-migration.ts). For a
- * VM under high availability (HA), it only passes a request to HA.
+ * GET reports what ties the VM to its node, such as local disks and devices, and which nodes it could move to. The
+ * fields differ between Proxmox versions.
+ *
+ * POST starts the migration after only a few checks. Most obstacles are detected later, in the task (see
+ * `qemu-migration.ts`). For a VM under high availability (HA), it only passes a request to HA.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -23,15 +25,15 @@ import { listVolumes, localDevices, migrateWorker } from './qemu-migration.ts'
 import { checkRootOnly } from './qemu-rights.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/qemu/{vmid}/migrate': preconditions,
+  'GET /nodes/{node}/qemu/{vmid}/migrate': showPreconditions,
   'POST /nodes/{node}/qemu/{vmid}/migrate': migrate,
 }
 
-function preconditions(ctx: Context): Json {
+function showPreconditions(ctx: Context): Json {
   const guest = findGuest(ctx, ctx.vmid)
   const isRunning = ctx.node.processes.has(guest.vmid)
   const { dependent, blockingOn } = readHaConstraints(ctx, 'qemu')
-  const answer: Record<string, Json | undefined> = {
+  const response: Record<string, Json | undefined> = {
     running: bit(isRunning),
     local_disks: localDisks(ctx, guest),
     local_resources: localDevices(guest),
@@ -51,17 +53,17 @@ function preconditions(ctx: Context): Json {
       // Proxmox VE 8.4 and 9 also list the allowed nodes here, each with an empty object.
       if (!isAllowed || !isPve7) obstaclesByNode[node] = obstacles
     }
-    answer.allowed_nodes = allowedNodes
-    answer.not_allowed_nodes = obstaclesByNode
+    response.allowed_nodes = allowedNodes
+    response.not_allowed_nodes = obstaclesByNode
   }
 
   if (!isPve7) {
-    answer['mapped-resources'] = listMappedDevices(guest).map(({ key }) => key)
-    answer['mapped-resource-info'] = {}
+    response['mapped-resources'] = listMappedDevices(guest).map(({ key }) => key)
+    response['mapped-resource-info'] = {}
   }
-  answer['has-dbus-vmstate'] = isPve9(ctx.sim) ? 1 : undefined
-  answer['dependent-ha-resources'] = dependent
-  return answer
+  response['has-dbus-vmstate'] = isPve9(ctx.sim) ? 1 : undefined
+  response['dependent-ha-resources'] = dependent
+  return response
 }
 
 function missingStorages({ config }: Context, { keys }: GuestConfig, node: string) {
@@ -72,13 +74,16 @@ function missingStorages({ config }: Context, { keys }: GuestConfig, node: strin
   return missing.length > 0 ? missing : undefined
 }
 
-/** The storages of all drives, also of CD-ROMs. */
+/** Returns the storages used by the VM's drives, including CD-ROMs. */
 const storagesIn = (keys: ConfigKeys) => {
   const volumes = listDrives(keys).filter(({ drive }) => isVolume(drive))
   return [...new Set(volumes.map(({ drive }) => splitVolid(drive.file)[0]))]
 }
 
-/** Includes CD-ROM images and unused disks. The file `cdrom` is the physical drive of the node. */
+/**
+ * Lists the volumes that aren't on shared storage, including CD-ROM images and unused disks. The special file name
+ * `cdrom` stands for the node's physical drive.
+ */
 function localDisks(ctx: Context, guest: GuestConfig): Json[] {
   return listVolumes(guest).flatMap(({ key, drive, pending }) => {
     const isPhysical = drive.file === 'cdrom'
@@ -113,6 +118,7 @@ function migrate(ctx: Context): Json {
   if (ctx.node.processes.has(vmid) && !ctx.flag('online')) throw fail(`can't migrate running VM without --online`)
 
   const mapping = storageMap(ctx.optStr('targetstorage'))
+  // Throws unless each storage, after mapping, is enabled on the target.
   for (const storage of storagesIn(guest.keys)) storageOn(ctx.config, mapping(storage), target.name)
 
   const sid = haSid(ctx)
