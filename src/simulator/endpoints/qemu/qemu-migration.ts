@@ -1,12 +1,13 @@
 /**
- * The `qmigrate` task, with Proxmox's log (test/recordings/migrate.jsonl.gz). Memory and local disks are copied over a
- * network of one gigabit.
+ * Simulates the `qmigrate` task, which migrates a VM to another node, with the log output recorded in
+ * `test/recordings/migrate.jsonl.gz`. It follows Proxmox's three phases:
  *
- * It follows the three phases of Proxmox. The first locks the VM, checks its devices and copies the disks that are not
- * in use. The second, only for a running VM, copies its disks and memory while it runs. The third moves the
- * configuration file, and only from then on is the VM on the target.
+ * 1. Lock the VM, check its devices, and copy the local disks that aren't in use.
+ * 2. If the VM is running, copy its remaining local disks and its memory while it keeps running.
+ * 3. Move the configuration file. Only from this point on is the VM on the target node.
  *
- * Memory is copied once at a fixed rate; pages that the VM changes meanwhile are not simulated.
+ * Copying takes as long as it would over a gigabit network. Memory is copied only once: we don't simulate pages that
+ * the VM changes in the meantime.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -49,13 +50,16 @@ import { waitInSteps } from '../storage/storage-copy.ts'
 import { isShared } from '../storage/storage-types.ts'
 import { launch } from './qemu-process.ts'
 
-/** Migrates a VM, live if it runs. After an error it is on its node as before. */
+/**
+ * Returns the body of the task, which migrates the VM live if it is running. If it fails before the configuration has
+ * moved, the VM stays on its node unchanged.
+ */
 export const migrateWorker =
-  (place: NodeContext, vmid: number, target: SimNode, options: MigrationOptions = {}): TaskRun =>
+  (context: NodeContext, vmid: number, target: SimNode, options: MigrationOptions = {}): TaskRun =>
   (task) =>
-    withMigrationLock(place, vmid, task, () => {
-      checkLock(findGuest(place, vmid))
-      return runPhases(newMigration(place, vmid, target, task, options))
+    withMigrationLock(context, vmid, task, () => {
+      checkLock(findGuest(context, vmid))
+      return runPhases(newMigration(context, vmid, target, task, options))
     })
 
 async function runPhases(migration: Migration) {
@@ -75,7 +79,10 @@ async function runPhases(migration: Migration) {
   await finish(migration, disks)
 }
 
-/** Phase 1: locks the VM, looks for local devices and disks, and copies the disks of a stopped VM. */
+/**
+ * Phase 1: locks the VM, checks its devices, and copies the disks that won't be mirrored. Returns the local disks to
+ * move.
+ */
 async function prepare(migration: Migration): Promise<LocalDisk[]> {
   const { place, vmid, task, log } = migration
   const disks: LocalDisk[] = []
@@ -116,15 +123,20 @@ function checkMappedDevices({ place, target, running }: Migration, guest: GuestC
   }
 }
 
-/** Keys of USB and PCI devices that exist on this node only. */
+/**
+ * Returns the keys of the USB and PCI devices that exist only on this node, which excludes SPICE and mapped devices.
+ */
 export const localDevices = ({ keys }: GuestConfig) =>
   Object.keys(keys).filter((key) => /^(usb|hostpci)\d+$/.test(key) && !/spice|mapping=/.test(String(keys[key])))
 
-/** The disks of a running VM are mirrored; its unused ones and its cloud-init drive are copied like those of a stopped VM. */
+/**
+ * Returns whether QEMU mirrors the disk while the VM runs. Unused disks and the cloud-init drive are always copied
+ * offline, like the disks of a stopped VM.
+ */
 const isMirrored = ({ running }: Migration, { key, volid }: LocalDisk) =>
   running && !isUnusedKey(key) && !isCloudinit(parseDrive(volid))
 
-/** The drives, those of pending changes included, and the unused volumes. */
+/** Lists the VM's drives, including those in pending changes, and its unused disks, sorted by volume ID. */
 export function listVolumes({ keys, pending }: GuestConfig): (DriveEntry & { pending: boolean })[] {
   const pendingKeys = Object.fromEntries(Object.entries(pending).filter(([, value]) => value !== null)) as ConfigKeys
   const currentVolumes = [...listDrives(keys), ...listUnusedDisks(keys)].map((entry) => ({ ...entry, pending: false }))
@@ -132,7 +144,9 @@ export function listVolumes({ keys, pending }: GuestConfig): (DriveEntry & { pen
   return [...currentVolumes, ...pendingVolumes].sort((a, b) => (a.drive.file < b.drive.file ? -1 : 1))
 }
 
-/** Disks that only this node has. Logs all problems before it throws. */
+/**
+ * Returns the disks that have to be copied to the target. If any can't be migrated, logs all problems and then throws.
+ */
 function findLocalDisks(migration: Migration, guest: GuestConfig): LocalDisk[] {
   const { place, log } = migration
   const disks: LocalDisk[] = []
@@ -170,7 +184,7 @@ function describeUse({ key, pending }: { key: string; pending: boolean }): strin
   return isUnusedKey(key) ? 'unused' : 'attached'
 }
 
-/** The reason, in Proxmox's words, why a local disk cannot be migrated. */
+/** Returns Proxmox's message for why a local disk can't be migrated, or `undefined` if it can. */
 function findDiskProblem(migration: Migration, guest: GuestConfig, { key, drive }: DriveEntry): string | undefined {
   if (isCdrom(drive) && !isCloudinit(drive)) return 'local cdrom image'
   if (!isMirrored(migration, { key, volid: drive.file })) return undefined
@@ -180,7 +194,7 @@ function findDiskProblem(migration: Migration, guest: GuestConfig, { key, drive 
   return undefined
 }
 
-/** Phase 2: starts the VM on the target, copies disks, then memory. */
+/** Phase 2: starts the VM on the target, and copies first its disks and then its memory. */
 async function migrateLive(migration: Migration, disks: LocalDisk[]) {
   const mirrored = disks.filter((disk) => isMirrored(migration, disk))
   const { place, vmid, target, log, sleep } = migration
@@ -198,6 +212,7 @@ async function migrateLive(migration: Migration, disks: LocalDisk[]) {
   log('set migration capabilities')
   log('migration downtime limit: 100 ms')
   const { maxmem } = guestFigures(place.sim, place.node, findGuest(place, vmid))
+  // The cache size is a tenth of the VM's memory, rounded up to a power of two.
   log(`migration cachesize: ${2 ** Math.ceil(Math.log2(maxmem / 10 / MIB))}.0 MiB`)
   log('set migration parameters')
   log(`start migrate command to unix:/run/qemu-server/${vmid}.migrate`)
@@ -217,7 +232,7 @@ async function copyMemory(migration: Migration) {
     log(`migration active, transferred ${renderBytes(total * done)} of ${renderBytes(maxmem)} VM-state, 112.0 MiB/s`)
   })
 
-  // QEMU writes all open changes to the disk before it switches to the target.
+  // QEMU flushes all pending writes before it switches to the target, so wait while the storage is blocked.
   while (isVmBlockedByStorage(migration)) await migration.sleep(1)
 
   log(`average migration speed: ${renderBytes(total / seconds)}/s - downtime ${5 + (vmid % 60)} ms`)
@@ -248,7 +263,7 @@ async function moveConfig(migration: Migration, disks: LocalDisk[]) {
   })
 }
 
-/** The VM is still locked until its disks are gone from this node. A stop fails the task, but undoes nothing. */
+/** Deletes the source disks and then unlocks the VM. Stopping the task at this point fails it, but undoes nothing. */
 async function finish(migration: Migration, disks: LocalDisk[]) {
   const { place, vmid, target, running, task, log, duration } = migration
   deleteSources(migration, disks)
@@ -267,7 +282,7 @@ async function finish(migration: Migration, disks: LocalDisk[]) {
   log(`migration finished successfully (${duration()})`)
 }
 
-/** Undoes a migration that failed after phase 1, and returns the error with which the task ends. */
+/** Rolls back a migration that failed after phase 1, and returns the error for the task to throw. */
 function cleanUp(migration: Migration, disks: LocalDisk[], error: Error): Error {
   const { place, vmid, running, log, task, duration } = migration
   if (!canCleanUp(task)) return error

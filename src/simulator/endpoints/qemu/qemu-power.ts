@@ -1,10 +1,12 @@
 /**
- * Starts and stops VMs. Which errors come before the task and which in it: test/recordings/qemu.jsonl.gz,
- * locked2.jsonl.gz. For VMs under HA the calls only send a request to HA: ha.jsonl.gz.
+ * Simulates a VM's power endpoints: start, stop, shutdown, reboot, reset, suspend and resume. `stop` kills the VM's
+ * process, while `shutdown` asks its operating system to power off and waits.
  *
- * `stop` kills the VM's process, and `shutdown` asks its system to power off and waits. Start, stop and shutdown are
- * the calls that go to high availability (HA). The exported `…Worker` functions are the bodies of their tasks, which HA
- * and a node's `startall` and `stopall` run too.
+ * For a VM under high availability (HA), start, stop and shutdown only pass a request to HA. The exported `…Worker`
+ * functions return the bodies of these three tasks, so that HA and a node's `startall` and `stopall` can run them too.
+ *
+ * Which errors fail the request and which fail the task is based on `qemu.jsonl.gz` and `locked2.jsonl.gz` in
+ * `test/recordings`, and the HA behavior on `ha.jsonl.gz`.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -44,35 +46,36 @@ export const routes: Routes = {
   'POST /nodes/{node}/qemu/{vmid}/status/resume': resume,
 }
 
-/** Proxmox's default for shutdown and reboot. */
+/** Proxmox's default timeout for a shutdown or reboot. */
 const SHUTDOWN_TIMEOUT_SECONDS = 60
 
 interface WorkerOptions {
   skipLock?: boolean
 }
 
-/** What a `qmstart` task does. The HA daemons use it too. */
+/** Returns the body of a `qmstart` task, which starts the VM or resumes it from hibernation. */
 export const startWorker =
-  (place: NodeContext, vmid: number, options: WorkerOptions = {}): TaskRun =>
+  (context: NodeContext, vmid: number, options: WorkerOptions = {}): TaskRun =>
   (task) =>
-    withGuestLock(place, vmid, task, async () => {
-      const guest = findGuest(place, vmid)
+    withGuestLock(context, vmid, task, async () => {
+      const guest = findGuest(context, vmid)
       if (guest.template) throw fail(`you can't start a vm if it's a template`)
       const isSuspended = guest.lock === 'suspended'
       if (!options.skipLock && !isSuspended) checkLock(guest)
-      if (place.node.processes.has(vmid)) throw fail(`VM ${vmid} already running`)
+      if (context.node.processes.has(vmid)) throw fail(`VM ${vmid} already running`)
 
-      // Changes are still pending if the node lost its power.
-      if (!isSuspended) applyPending(place, guest)
-      if (!isSuspended && lacksMonitors(place, guest)) return launchWithoutMonitors(place, guest, task)
+      // Changes can still be pending if the VM was stopped by a power loss.
+      if (!isSuspended) applyPending(context, guest)
+      // If a disk is on a Ceph cluster whose monitors have no quorum, QEMU starts but then hangs.
+      if (!isSuspended && lacksMonitors(context, guest)) return launchWithoutMonitors(context, guest, task)
 
-      await waitForCeph(place, guest, task)
-      checkSnippets(place, guest)
-      checkStartable(place, guest, task)
+      await waitForCeph(context, guest, task)
+      checkSnippets(context, guest)
+      checkStartable(context, guest, task)
 
       await task.sleep(isSuspended ? 3 : 1.8)
-      if (isSuspended) resumeFromDisk(place, vmid, task)
-      launch(place, findGuest(place, vmid))
+      if (isSuspended) resumeFromDisk(context, vmid, task)
+      launch(context, findGuest(context, vmid))
     })
 
 function start(ctx: Context): Json {
@@ -85,30 +88,34 @@ function start(ctx: Context): Json {
   return ctx.task('qmstart', ctx.vmid, startWorker(ctx, ctx.vmid, { skipLock: ctx.flag('skiplock') }))
 }
 
-/** Starts a guest after another task has created it: in a task of its own, as the same user. */
+/**
+ * Starts a VM or container on behalf of another task, such as the one that created it. The start runs in a separate
+ * task as the same user.
+ */
 export function startInTask({ sim, auth }: Context, { node }: TaskHandle, vmid: number) {
   const { userid: user, tokenid } = auth
-  const place = { sim, node }
-  const isContainer = findGuestOnNode(place, vmid)?.type === 'lxc'
+  const context = { sim, node }
+  const isContainer = findGuestOnNode(context, vmid)?.type === 'lxc'
   const spec = { type: isContainer ? 'vzstart' : 'qmstart', id: String(vmid), user, tokenid }
-  startTask(sim, node, spec, isContainer ? containerStart(place, vmid) : startWorker(place, vmid))
+  startTask(sim, node, spec, isContainer ? containerStart(context, vmid) : startWorker(context, vmid))
 }
 
-/** What a `qmstop` task does. It succeeds if the VM is already stopped. */
+/** Returns the body of a `qmstop` task. The task also succeeds if the VM is already stopped. */
 export const stopWorker =
-  (place: NodeContext, vmid: number, options: WorkerOptions = {}): TaskRun =>
+  (context: NodeContext, vmid: number, options: WorkerOptions = {}): TaskRun =>
   (task) =>
-    withGuestLock(place, vmid, task, async () => {
-      const guest = requireGuest(place, vmid)
-      if (!place.node.processes.has(vmid)) return
+    withGuestLock(context, vmid, task, async () => {
+      const guest = requireGuest(context, vmid)
+      if (!context.node.processes.has(vmid)) return
       if (!options.skipLock) checkLock(guest)
 
       await task.sleep(0.8)
-      kill(place, vmid)
+      kill(context, vmid)
     })
 
 function stop(ctx: Context): Json {
   checkRootOnly(ctx, 'skiplock', 'keepActive', 'migratedfrom')
+  // `overrule-shutdown` aborts shutdown tasks in progress, which would otherwise hold the VM's lock.
   const overrules = ctx.flag('overrule-shutdown')
   const sid = haSid(ctx)
   if (overrules && sid !== undefined) throw fail('cannot overrule shutdown tasks of HA-managed guests')
@@ -121,26 +128,26 @@ function stop(ctx: Context): Json {
   })
 }
 
-/** What a `qmshutdown` task does. With `force` it kills a VM that does not shut down in time. */
+/** Returns the body of a `qmshutdown` task. With `force`, it kills a VM that doesn't shut down in time. */
 export const shutdownWorker =
   (
-    place: NodeContext,
+    context: NodeContext,
     vmid: number,
     options: WorkerOptions & { timeoutSeconds?: number | undefined; force?: boolean } = {},
   ): TaskRun =>
   (task) =>
-    withGuestLock(place, vmid, task, async () => {
-      const guest = requireGuest(place, vmid)
-      if (!place.node.processes.has(vmid)) return
+    withGuestLock(context, vmid, task, async () => {
+      const guest = requireGuest(context, vmid)
+      if (!context.node.processes.has(vmid)) return
       if (!options.skipLock) checkLock(guest)
 
       try {
-        await powerDown(place, vmid, task, options.timeoutSeconds ?? SHUTDOWN_TIMEOUT_SECONDS)
+        await powerDown(context, vmid, task, options.timeoutSeconds ?? SHUTDOWN_TIMEOUT_SECONDS)
       } catch (error) {
         if (!options.force || task.signal.aborted) throw error
         task.log('VM still running - terminating now with SIGTERM')
         await task.sleep(0.5)
-        kill(place, vmid)
+        kill(context, vmid)
       }
     })
 
@@ -163,7 +170,7 @@ function shutdown(ctx: Context): Json {
   return ctx.task('qmshutdown', vmid, run)
 }
 
-/** The task ends when the VM is off. qmeventd then starts it again. */
+/** Starts a reboot task, which ends as soon as the VM is off. Proxmox's `qmeventd` then starts the VM again. */
 function reboot(ctx: Context): Json {
   const { vmid } = ctx
   if (requireRunning(ctx, vmid).qmpstatus === 'paused') throw fail('VM is paused - cannot shutdown')
@@ -177,7 +184,10 @@ function reboot(ctx: Context): Json {
   )
 }
 
-/** `qm cleanup` calls the API's start as root (test/recordings/qdevice/other.jsonl.gz), which leaves an HA guest to HA. */
+/**
+ * Starts the VM after a reboot's shutdown. Proxmox's `qm cleanup` calls the start API as root for this, so a VM under
+ * HA is left to HA (see `test/recordings/qdevice/other.jsonl.gz`).
+ */
 function startAfterReboot(ctx: Context): void {
   const { sim, node, vmid } = ctx
   if (!isRunning(node) || !isQuorate(sim, node) || !findGuestOnNode(ctx, vmid)) return
@@ -188,7 +198,7 @@ function startAfterReboot(ctx: Context): void {
     startTask(sim, node, { ...owner, type: 'hastart' }, async (task) => task.log(`Requesting HA start for VM ${vmid}`))
 }
 
-/** A task on a running VM that respects the lock. */
+/** Starts a task that calls `run`, provided that the VM is running and isn't locked (or `skiplock` is set). */
 const withRunningVm = (ctx: Context, type: string, run: (task: TaskHandle) => Promise<void>): Json =>
   ctx.task(type, ctx.vmid, (task) =>
     withGuestLock(ctx, ctx.vmid, task, async () => {
@@ -233,7 +243,10 @@ function resume(ctx: Context): Json {
   return withRunningVm(ctx, 'qmresume', resumeWorker(ctx))
 }
 
-/** The lock of a backup does not keep a VM's process from being resumed, and a start then does the same. */
+/**
+ * Returns whether the VM has a process and is locked by a backup. That lock doesn't prevent resuming the process, and a
+ * start request then resumes it too.
+ */
 const hasBackupProcess = (ctx: Context): boolean =>
   ctx.node.processes.has(ctx.vmid) && findGuestOnNode(ctx, ctx.vmid)?.lock === 'backup'
 

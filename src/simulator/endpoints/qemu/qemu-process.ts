@@ -1,12 +1,12 @@
 /**
- * A VM's QEMU process: what it needs to start, and how it ends.
+ * Simulates the life cycle of a VM's QEMU process: the checks before it starts, pausing it, and how it ends.
  *
- * A VM reacts to ACPI requests within 5 to 15 seconds, always the same for the same VMID. With the tag `no-acpi` (or
- * `acpi: 0`) it does not react, like a VM without an operating system.
+ * Nothing is executed. A process is just an entry in `node.processes`, which containers use too. Its `qmpstatus` is
+ * QEMU's own state, such as `paused` or `io-error`. The cluster's guest list lags behind by up to ten seconds, so each
+ * state change first saves the values that the list should still show (`saveReportedFigures`).
  *
- * Nothing is executed: a process is an entry in `node.processes`, which containers use too. Its `qmpstatus` is QEMU's
- * own state, such as `paused` or `io-error`. An ACPI request is the virtual power button. The cluster's list of guests
- * lags behind by up to ten seconds, so each change first saves the figures that the list still shows.
+ * A VM reacts to an ACPI request (the virtual power button) within 5 to 15 seconds, depending only on its VMID. With
+ * the tag `no-acpi` or the setting `acpi: 0`, it doesn't react at all, like a VM without an operating system.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -26,7 +26,7 @@ import { findGuestOnNode, hasTag, requireRunning } from '../guests/guest-configs
 import { applyPending } from '../guests/guest-update.ts'
 import { activate, findVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 
-/** How long the VM takes to shut down after an ACPI request, if it reacts at all. */
+/** Returns how long the VM takes to shut down after an ACPI request, or `undefined` if it doesn't react. */
 function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
   if (Number(keys.acpi ?? 1) === 0 || hasTag(keys, 'no-acpi')) return undefined
   return 5 + ((vmid * 7) % 11)
@@ -36,10 +36,10 @@ interface LaunchOptions extends Pick<GuestProcess, 'bootedAt' | 'isOpeningDisk' 
   paused?: boolean
 }
 
-/** Creates the process. */
-export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOptions = {}) {
-  const { sim, node } = place
-  saveReportedFigures(place, guest)
+/** Creates the guest's process without any checks. A live migration passes `bootedAt`, since it doesn't reboot. */
+export function launch(context: NodeContext, guest: GuestConfig, options: LaunchOptions = {}) {
+  const { sim, node } = context
+  saveReportedFigures(context, guest)
   const process: GuestProcess = {
     vmid: guest.vmid,
     type: guest.type,
@@ -54,63 +54,63 @@ export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOp
     shutdownSeconds: shutdownSeconds(guest.vmid, guest.keys),
   }
   node.processes.set(guest.vmid, process)
-  logGuestStart(place, process)
+  logGuestStart(context, process)
 
   const isLiveMigration = options.bootedAt !== undefined
   if (!isLiveMigration && !options.isOpeningDisk)
     emit(sim, { kind: 'guest', node, vmid: guest.vmid, change: 'started' })
 }
 
-/** The cluster's list shows the new state after pvestatd's next update. */
-export function setQmpStatus(place: NodeContext, vmid: number, qmpstatus: GuestProcess['qmpstatus']) {
-  const process = requireRunning(place, vmid)
-  const guest = findGuestOnNode(place, vmid)
-  if (guest) saveReportedFigures(place, guest)
+/** Sets QEMU's state. The cluster's guest list only shows it after the next update from `pvestatd`. */
+export function setQmpStatus(context: NodeContext, vmid: number, qmpstatus: GuestProcess['qmpstatus']) {
+  const process = requireRunning(context, vmid)
+  const guest = findGuestOnNode(context, vmid)
+  if (guest) saveReportedFigures(context, guest)
   process.qmpstatus = qmpstatus
-  process.pausedAt = qmpstatus === 'running' ? undefined : (process.pausedAt ?? place.sim.clock.now())
+  process.pausedAt = qmpstatus === 'running' ? undefined : (process.pausedAt ?? context.sim.clock.now())
 }
 
 const WRITE_RETRY_SECONDS = 1
 
-/** Lets a paused VM go on. After an I/O error QEMU tries the write again, and pauses again if there is still no space. */
-export function resumeProcess(place: NodeContext, vmid: number) {
-  const process = requireRunning(place, vmid)
+/** Resumes a paused VM. After an I/O error, QEMU retries the write and pauses again if the storage is still full. */
+export function resumeProcess(context: NodeContext, vmid: number) {
+  const process = requireRunning(context, vmid)
   const hasFailedWrite = process.qmpstatus === 'io-error'
-  setQmpStatus(place, vmid, 'running')
+  setQmpStatus(context, vmid, 'running')
   if (!hasFailedWrite) return
 
-  place.sim.clock.after(WRITE_RETRY_SECONDS, () => {
-    const isStillRunning = place.node.processes.get(vmid) === process && process.qmpstatus === 'running'
-    if (isStillRunning && hasDiskOnFullStorage(place, process)) setQmpStatus(place, vmid, 'io-error')
+  context.sim.clock.after(WRITE_RETRY_SECONDS, () => {
+    const isStillRunning = context.node.processes.get(vmid) === process && process.qmpstatus === 'running'
+    if (isStillRunning && hasDiskOnFullStorage(context, process)) setQmpStatus(context, vmid, 'io-error')
   })
 }
 
 type ProcessEnd = 'shut-down' | 'killed'
 
-/** Ends the process, and logs the cleanup. */
-export function kill(place: NodeContext, vmid: number, end: ProcessEnd = 'killed') {
-  const process = place.node.processes.get(vmid)
-  if (process) writeLog(place, guestEndMessages(place.sim, process))
-  removeProcess(place, vmid, end)
+/** Ends the guest's process and writes the cleanup messages to the node's journal. */
+export function kill(context: NodeContext, vmid: number, end: ProcessEnd = 'killed') {
+  const process = context.node.processes.get(vmid)
+  if (process) writeLog(context, guestEndMessages(context.sim, process))
+  removeProcess(context, vmid, end)
 }
 
-/** Ends the process without a log line, and applies the guest's pending changes if the node has quorum. */
-export function removeProcess(place: NodeContext, vmid: number, end: ProcessEnd = 'killed') {
-  const { sim, node } = place
-  const guest = findGuestOnNode(place, vmid)
-  if (guest) saveReportedFigures(place, guest)
+/** Ends the process without logging, and applies the guest's pending changes if the node has quorum. */
+export function removeProcess(context: NodeContext, vmid: number, end: ProcessEnd = 'killed') {
+  const { sim, node } = context
+  const guest = findGuestOnNode(context, vmid)
+  if (guest) saveReportedFigures(context, guest)
 
-  const hasRun = node.processes.delete(vmid)
-  if (guest && isQuorate(sim, node)) applyPending(place, guest)
-  if (hasRun) emit(sim, { kind: 'guest', node, vmid, change: end })
+  const wasRunning = node.processes.delete(vmid)
+  if (guest && isQuorate(sim, node)) applyPending(context, guest)
+  if (wasRunning) emit(sim, { kind: 'guest', node, vmid, change: end })
 }
 
-/** The time that Proxmox gives QEMU to start a small VM. */
+/** How long Proxmox gives QEMU to start a small VM. */
 const START_TIMEOUT_SECONDS = 30
 
-/** Proxmox then waits for QEMU's socket too, before the task fails. */
+/** How long a hung start takes to fail: the start timeout, plus the time that Proxmox then waits for QEMU's socket. */
 const HUNG_START_SECONDS = 36
-/** How long Ceph's client looks for a monitor. */
+/** How long the Ceph client searches for a monitor before it gives up. */
 const MONITOR_SEARCH_SECONDS = 300
 
 function listPoolConditions({ sim, node }: NodeContext, { keys }: GuestConfig): PoolCondition[] {
@@ -122,40 +122,48 @@ function listPoolConditions({ sim, node }: NodeContext, { keys }: GuestConfig): 
   })
 }
 
-export const lacksMonitors = (place: NodeContext, guest: GuestConfig): boolean =>
-  listPoolConditions(place, guest).includes('no-quorum')
+/** Returns whether the guest uses a Ceph pool whose monitors have no quorum. */
+export const lacksMonitors = (context: NodeContext, guest: GuestConfig): boolean =>
+  listPoolConditions(context, guest).includes('no-quorum')
 
-const isBlockedByCeph = (place: NodeContext, guest: GuestConfig): boolean =>
-  listPoolConditions(place, guest).some((condition) => condition === 'no-quorum' || condition === 'stalled')
+const isBlockedByCeph = (context: NodeContext, guest: GuestConfig): boolean =>
+  listPoolConditions(context, guest).some((condition) => condition === 'no-quorum' || condition === 'stalled')
 
-/** Opening a disk on Ceph blocks while Ceph does not answer. So a start succeeds if Ceph is back in time. */
-export async function waitForCeph(place: NodeContext, guest: GuestConfig, worker: Worker) {
-  const deadline = place.sim.clock.now() + START_TIMEOUT_SECONDS
-  while (isBlockedByCeph(place, guest) && place.sim.clock.now() < deadline) await worker.sleep(1)
+/**
+ * Waits while Ceph isn't responding, for up to the start timeout. Opening a disk on Ceph blocks in that case, so a
+ * start succeeds if Ceph recovers in time.
+ */
+export async function waitForCeph(context: NodeContext, guest: GuestConfig, worker: Worker) {
+  const deadline = context.sim.clock.now() + START_TIMEOUT_SECONDS
+  while (isBlockedByCeph(context, guest) && context.sim.clock.now() < deadline) await worker.sleep(1)
 }
 
 /**
- * Starts a VM on a Ceph without a quorum of monitors (test/recordings/power/fault.jsonl.gz). Its process outlives the failed
- * task, so every list calls it running. That it boots if Ceph returns in time is not recorded.
+ * Starts a VM whose Ceph monitors have no quorum (see `test/recordings/power/fault.jsonl.gz`). QEMU hangs while opening
+ * the disk and the task times out, but the process outlives the task, so all lists show the VM as running.
+ *
+ * The process exits if it doesn't find a monitor within five minutes. We assume that it boots if Ceph returns before
+ * then, although no recording shows that.
  */
-export async function launchWithoutMonitors(place: NodeContext, guest: GuestConfig, worker: Worker): Promise<void> {
-  const { sim, node } = place
+export async function launchWithoutMonitors(context: NodeContext, guest: GuestConfig, worker: Worker): Promise<void> {
+  const { sim, node } = context
   const { vmid } = guest
-  launch(place, guest, { isOpeningDisk: true })
-  // From now on this node reports the VM, also between two processes.
+  launch(context, guest, { isOpeningDisk: true })
+  // Drop the statistics saved from an earlier node failure. From now on this node reports the VM, even while it has no
+  // process.
   node.config.lastSeen.delete(vmid)
-  const process = requireRunning(place, vmid)
+  const process = requireRunning(context, vmid)
   const hasWaited = (seconds: number): boolean => sim.clock.now() >= process.startedAt + seconds
 
   function openDisk(): void {
     if (node.processes.get(vmid) !== process) return
 
-    if (!isBlockedByCeph(place, guest)) {
-      saveReportedFigures(place, guest)
+    if (!isBlockedByCeph(context, guest)) {
+      saveReportedFigures(context, guest)
       process.isOpeningDisk = undefined
       process.bootedAt = sim.clock.now()
       emit(sim, { kind: 'guest', node, vmid, change: 'started' })
-    } else if (hasWaited(MONITOR_SEARCH_SECONDS)) kill(place, vmid)
+    } else if (hasWaited(MONITOR_SEARCH_SECONDS)) kill(context, vmid)
     else sim.clock.after(1, openDisk)
   }
   openDisk()
@@ -167,18 +175,20 @@ export async function launchWithoutMonitors(place: NodeContext, guest: GuestConf
   throw fail(`start failed: command '${command}' failed: got timeout`)
 }
 
-/** Throws the error with which Proxmox or QEMU would fail, in their order. */
-export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log' | 'warn'>) {
+/**
+ * Throws the first error that would stop Proxmox or QEMU from starting the VM, checking in the same order as they do.
+ */
+export function checkStartable(context: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log' | 'warn'>) {
   const { keys } = guest
-  const { hardware } = place.node
+  const { hardware } = context.node
   if (countCores(keys) > hardware.cpus) throw fail(`MAX ${hardware.cpus} vcpus allowed per VM on this node`)
 
   for (const { drive } of listDrives(keys)) {
-    if (isCloudinit(drive)) provideCloudinit(place, guest.vmid, drive.file)
-    if (isVolume(drive)) requireVolume(place, drive.file)
+    if (isCloudinit(drive)) provideCloudinit(context, guest.vmid, drive.file)
+    if (isVolume(drive)) requireVolume(context, drive.file)
   }
 
-  const [unmapped] = unmappedDevicesOn(place.node.config, guest, place.node.name)
+  const [unmapped] = unmappedDevicesOn(context.node.config, guest, context.node.name)
   if (unmapped) throw fail(`${unmapped.type.toUpperCase()} device mapping not found for '${unmapped.id}'`)
 
   if (listDrives(keys).some(({ drive }) => isCloudinit(drive))) task.log('generating cloud-init ISO')
@@ -194,34 +204,37 @@ export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pic
 
   if (getMemoryBytes(keys) > hardware.memory)
     failInQemu(task, `cannot set up guest memory 'pc.ram': Cannot allocate memory`)
-  checkNets(place, guest, task)
+  checkNets(context, guest, task)
 }
 
-/** Each start that is no incoming migration builds the cloud-init image again, from the files that `cicustom` names. */
-export function checkSnippets(place: NodeContext, { keys }: GuestConfig): void {
+/**
+ * Throws if a file listed in `cicustom`, such as `user=local:snippets/user.yml`, is missing. Proxmox rebuilds the
+ * cloud-init image from these files on every start, except for an incoming migration.
+ */
+export function checkSnippets(context: NodeContext, { keys }: GuestConfig): void {
   if (!keys.cicustom || !listDrives(keys).some(({ drive }) => isCloudinit(drive))) return
-  for (const entry of String(keys.cicustom).split(',')) requireVolume(place, entry.slice(entry.indexOf('=') + 1))
+  for (const entry of String(keys.cicustom).split(',')) requireVolume(context, entry.slice(entry.indexOf('=') + 1))
 }
 
-/** A start creates the cloud-init volume on a node that does not have it. */
-function provideCloudinit(place: NodeContext, vmid: number, volid: string): void {
-  if (findVolume(place, volid)) return
+/** Creates the cloud-init volume if this node doesn't have it, as Proxmox does when it starts a VM. */
+function provideCloudinit(context: NodeContext, vmid: number, volid: string): void {
+  if (findVolume(context, volid)) return
 
   const [storage, name] = splitVolid(volid)
   const format = name.endsWith('.qcow2') ? 'qcow2' : 'raw'
-  const ctime = Math.floor(place.sim.clock.now())
-  const backing = activate(place, requireEnabledStorage(place, storage))
+  const ctime = Math.floor(context.sim.clock.now())
+  const backing = activate(context, requireEnabledStorage(context, storage))
   backing.volumes.push({ name, vmid, content: 'images', format, size: 4 * MIB, ctime })
 }
 
-function checkNets(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>) {
+function checkNets(context: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>) {
   for (const [key, value] of Object.entries(guest.keys)) {
-    const message = isNetKey(key) ? findPlugError(place.node, String(value)) : undefined
+    const message = isNetKey(key) ? findPlugError(context.node, String(value)) : undefined
     if (message === undefined) continue
 
-    // Since version 9 Proxmox reads the bridge's MTU for a VirtIO card, before it starts QEMU.
+    // Proxmox VE 9 reads the bridge's MTU for a VirtIO card before it starts QEMU, so a missing bridge fails earlier.
     const isMissing = message.endsWith('does not exist')
-    if (isMissing && isPve9(place.sim) && parseNet(String(value)).model === 'virtio') throw fail(message)
+    if (isMissing && isPve9(context.sim) && parseNet(String(value)).model === 'virtio') throw fail(message)
 
     task.log(message)
     failInQemu(
@@ -237,7 +250,7 @@ function failInQemu(task: Pick<TaskHandle, 'log'>, error: string): never {
   throw fail('start failed: QEMU exited with code 1')
 }
 
-/** Interrupts the tasks that wait for the guest's shutdown, since they hold its lock. */
+/** Aborts the guest's running shutdown tasks, because they hold its file lock. */
 export function overruleShutdowns(
   { node, vmid }: NodeContext & { vmid: number },
   type: 'qmshutdown' | 'vzshutdown',
@@ -248,22 +261,26 @@ export function overruleShutdowns(
   if (tasks.length > 0) worker.log(`overruled ${type} tasks: ${tasks.map(({ upid }) => upid).join(', ')}`)
 }
 
-/** Sends an ACPI request and waits until the VM is off. Throws `VM quit/powerdown failed - got timeout`. */
-export async function powerDown(place: NodeContext, vmid: number, worker: Worker, timeoutSeconds: number) {
-  const process = place.node.processes.get(vmid)
+/**
+ * Sends an ACPI request and waits until the guest is off. Throws `VM quit/powerdown failed - got timeout` if it doesn't
+ * shut down within `timeoutSeconds`.
+ */
+export async function powerDown(context: NodeContext, vmid: number, worker: Worker, timeoutSeconds: number) {
+  const process = context.node.processes.get(vmid)
   if (!process) return
 
-  const isSystemUp = getSystemState(process, place.sim.clock.now(), 0) === 'up'
-  const reacts = isSystemUp && process.qmpstatus === 'running' && !isBlockedByStorage(place, process)
+  const isSystemUp = getSystemState(process, context.sim.clock.now(), 0) === 'up'
+  const reacts = isSystemUp && process.qmpstatus === 'running' && !isBlockedByStorage(context, process)
   const neededSeconds = reacts ? process.shutdownSeconds : undefined
-  const deadline = place.sim.clock.now() + Math.min(neededSeconds ?? timeoutSeconds, timeoutSeconds)
-  while (place.sim.clock.now() < deadline && place.node.processes.get(vmid) === process) {
-    await worker.sleep(Math.min(1, deadline - place.sim.clock.now()))
+  const deadline = context.sim.clock.now() + Math.min(neededSeconds ?? timeoutSeconds, timeoutSeconds)
+  while (context.sim.clock.now() < deadline && context.node.processes.get(vmid) === process) {
+    await worker.sleep(Math.min(1, deadline - context.sim.clock.now()))
   }
 
-  if (place.node.processes.get(vmid) !== process) return
+  // Something else has ended the process in the meantime.
+  if (context.node.processes.get(vmid) !== process) return
   if (neededSeconds === undefined || neededSeconds > timeoutSeconds) {
     throw fail('VM quit/powerdown failed - got timeout')
   }
-  kill(place, vmid, 'shut-down')
+  kill(context, vmid, 'shut-down')
 }

@@ -1,11 +1,12 @@
 /**
- * The parameter `archive` of POST `/nodes/{node}/qemu`: creates a VM from a backup of vzdump, or overwrites one.
+ * Simulates restoring a VM from a `vzdump` backup, either to a new VMID or over an existing VM. This is what
+ * `POST /nodes/{node}/qemu` does when it has the `archive` parameter.
  *
- * A simulated backup holds only the VM's configuration, so the restore creates empty disks of the same sizes and takes
- * the time that reading them would. Devices of the node in the backup need root@pam, which is checked only in the task.
- * As in Proxmox, a failed restore to a new VMID leaves an empty VM behind.
+ * A simulated backup only holds the VM's configuration, so we create empty disks of the same sizes and wait as long as
+ * reading them would take. Restoring passed-through devices needs `root@pam`, which is only checked in the task. As in
+ * Proxmox, a failed restore to a new VMID leaves an empty VM behind.
  *
- * One difference: the disks of an overwritten VM are deleted only after the new ones are complete.
+ * Unlike Proxmox, we only delete an overwritten VM's disks after the new ones are complete.
  */
 
 import { badParams, fail } from '../../base/fault.ts'
@@ -47,7 +48,10 @@ export function restore(ctx: Context): Json {
   })
 }
 
-/** Locks the VMID for the restore. Returns the configuration to overwrite, if any: that needs `force` and a stopped VM. */
+/**
+ * Locks the VMID for the restore. Returns the configuration that will be overwritten, or `undefined` for a new VM.
+ * Overwriting needs `force` and a stopped VM on this node.
+ */
 function reserveVmid(ctx: Context): ConfigKeys | undefined {
   const { vmid } = ctx
   const existing = ctx.config.guests.get(vmid)
@@ -56,16 +60,20 @@ function reserveVmid(ctx: Context): ConfigKeys | undefined {
     return undefined
   }
 
-  const refuse = (reason: string) => fail(`unable to restore VM ${vmid} - ${reason}`)
+  const restoreError = (reason: string) => fail(`unable to restore VM ${vmid} - ${reason}`)
   if (!ctx.flag('force') || !findGuestOnNode(ctx, vmid))
-    throw refuse(`VM ${vmid} already exists on node '${existing.node}'`)
+    throw restoreError(`VM ${vmid} already exists on node '${existing.node}'`)
   checkLock(existing)
-  if (ctx.node.processes.has(vmid)) throw refuse('vm is running')
+  if (ctx.node.processes.has(vmid)) throw restoreError('vm is running')
 
   existing.lock = 'create'
   return existing.keys
 }
 
+/**
+ * Runs the restore: validates the backup, recreates its disks, and then replaces the VM's configuration. On an error,
+ * deletes the new volumes and unlocks the VM.
+ */
 async function extract(
   ctx: Context,
   task: TaskHandle,
@@ -85,9 +93,11 @@ async function extract(
     checkKeys(ctx, vmid, Object.fromEntries(devices))
 
     task.log(describeRestoreCommand(entry, volume.name))
-    const leftOut = listDisks(archived).filter(({ key }) => /\bbackup=(?:0|no|off|false)\b/.test(String(archived[key])))
+    const excludedDisks = listDisks(archived).filter(({ key }) =>
+      /\bbackup=(?:0|no|off|false)\b/.test(String(archived[key])),
+    )
     const disks = listDisks(archived).filter(
-      ({ key, drive }) => !isCloudinit(drive) && !leftOut.some((disk) => disk.key === key),
+      ({ key, drive }) => !isCloudinit(drive) && !excludedDisks.some((disk) => disk.key === key),
     )
     task.log(`CFG: size: ${JSON.stringify(archived).length} name: qemu-server.conf`)
     for (const [i, { key, drive }] of disks.entries()) {
@@ -96,8 +106,9 @@ async function extract(
     task.log(`CTIME: ${localtime(volume.ctime)}`)
 
     const keys: ConfigKeys = { ...archived }
-    // Proxmox turns the line of such a disk into a comment (restore_update_config_line in QemuServer.pm).
-    for (const { key } of leftOut) delete keys[key]
+    // Drop the disks that were excluded from the backup. Proxmox turns their lines into comments (see
+    // `restore_update_config_line` in `QemuServer.pm`).
+    for (const { key } of excludedDisks) delete keys[key]
     for (const disk of disks) keys[disk.key] = await createDisk(ctx, task, disk, createdVolids)
     if (volume.isCorrupt) {
       task.log('vma: restore failed - wrong vma extent header chechsum')
@@ -112,7 +123,7 @@ async function extract(
     )
     discardVolumes(ctx, replacedVolids, task.log)
 
-    // A backup does not contain the cloud-init drive: it is generated again.
+    // A backup doesn't contain the cloud-init drive, so generate a new one.
     for (const { key, drive } of listDisks(archived).filter((disk) => isCloudinit(disk.drive))) {
       keys[key] = await makeCloudinit(
         ctx,
@@ -126,9 +137,9 @@ async function extract(
     editGuest(ctx, vmid, (guest) => {
       const restoredKeys = ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys
       guest.keys = { ...restoredKeys, ...readConfigKeys(ctx) }
-      // Unlike a change of the configuration, a restore does not sort the tags.
+      // Unlike a configuration update, a restore doesn't sort the tags.
       if (ctx.optStr('tags')) guest.keys.tags = ctx.str('tags')
-      // This tag stands for what is on the disks, so new tags do not replace it.
+      // The simulator's `no-boot` tag represents the contents of the disks, so keep it even if the tags are replaced.
       if (hasNoBootTag(archived) && !hasNoBootTag(guest.keys)) guest.keys.tags = `${guest.keys.tags};no-boot`
       guest.pending = {}
       guest.snapshots = []
@@ -149,7 +160,7 @@ async function extract(
 
 const hasNoBootTag = ({ tags = '' }: ConfigKeys): boolean => String(tags).split(/[;, ]/).includes('no-boot')
 
-/** The line of the log that names the backup. No recording has the line for a backup server. */
+/** Returns the log line with the restore command. The one for a Proxmox Backup Server isn't based on a recording. */
 function describeRestoreCommand(entry: FoundVolume['entry'], name: string): string {
   if (entry.type === 'pbs') {
     const repository = `${entry.options.server}:${entry.options.datastore}`
@@ -183,7 +194,7 @@ async function readArchive(task: TaskHandle, totalBytes: number, archiveBytes: n
   task.log(`total bytes read ${totalBytes}, sparse bytes ${sparseBytes} (${sparsePercent}%)`)
 }
 
-/** The parameter `unique`: new MAC addresses and ids. */
+/** Generates new MAC addresses and IDs, for the `unique` parameter. */
 const withNewIdentity = (ctx: Context, keys: ConfigKeys): ConfigKeys => {
   const { smbios1, vmgenid } = identityKeys(ctx.sim)
   return { ...withNewMacs(ctx, keys), smbios1, vmgenid }

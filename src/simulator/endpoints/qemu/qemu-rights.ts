@@ -1,9 +1,10 @@
 /**
- * The privileges that each key of a VM's configuration needs, in addition to those of the endpoint.
+ * Checks the privileges that Proxmox requires for the individual keys of a VM's configuration, on top of those for the
+ * endpoint itself.
  *
- * For example, `cores` needs VM.Config.CPU on the VM, and a new disk also needs Datastore.AllocateSpace on its storage.
- * Some values, such as a USB device or a path of the node, are allowed only to root@pam with a login ticket. No
- * privilege replaces that, so even root's API tokens are refused.
+ * For example, `cores` needs `VM.Config.CPU` on the VM, and a new disk also needs `Datastore.AllocateSpace` on its
+ * storage. Some values, such as a physical USB device or a path on the node, can only be set by `root@pam` with a login
+ * ticket. No privilege grants that, so even root's API tokens are rejected.
  */
 import { badParams, fail, forbidden } from '../../base/fault.ts'
 import {
@@ -38,13 +39,13 @@ const PRIVILEGE_BY_KEY = new Map(
   Object.entries(KEYS_BY_PRIVILEGE).flatMap(([priv, keys]) => keys.split(' ').map((key) => [key, priv] as const)),
 )
 
-/** Throws if the caller is not root@pam and uses one of these parameters. */
+/** Throws if the request has any of these parameters and the caller isn't `root@pam`. */
 export function checkRootOnly(ctx: Context, ...names: string[]) {
   const name = names.find((candidate) => ctx.params[candidate] !== undefined)
   if (name !== undefined && !ctx.isRoot) throw badParams({ [name]: 'Only root may use this option.' })
 }
 
-/** Throws for the first key that the caller may not change. `pool` is the pool that a new VM will be in. */
+/** Throws for the first key that the caller may not change. For a new VM, privileges on its `pool` count too. */
 export function checkKeys(ctx: Context, vmid: number, keys: ConfigKeys, pool?: string) {
   if (ctx.isRoot) return
   for (const [key, value] of Object.entries(keys)) {
@@ -56,12 +57,12 @@ export function checkKeys(ctx: Context, vmid: number, keys: ConfigKeys, pool?: s
   }
 }
 
-/** The start order changes how the node behaves. Containers have no such check. */
+/** Requires `Sys.Modify` to set `startup`, because the start order affects the node. Containers have no such check. */
 export function checkStartOrder(ctx: Context, keys: ConfigKeys) {
   if (keys.startup !== undefined) ctx.check('/', 'Sys.Modify')
 }
 
-/** The privileges of which one is enough to change the key. */
+/** Returns the privileges that allow setting the key to this value. Any one of them is enough. */
 function privilegesFor(key: string, value: string): string[] | 'root-only' {
   if (isDriveKey(key)) return [isCdrom(parseDrive(value)) ? 'VM.Config.CDROM' : 'VM.Config.Disk']
   if (isUnusedKey(key)) return ['VM.Config.Disk']
@@ -82,7 +83,7 @@ function rootOnlyText(key: string): string {
   return text
 }
 
-/** Checks the storages and volumes that drives name, and whether the caller may use them. */
+/** Throws if a drive refers to an invalid storage or volume name, or to one that the caller may not use. */
 export function checkDrives(ctx: Context, vmid: number, keys: ConfigKeys) {
   for (const [key, value] of Object.entries(keys)) {
     const drive = parseDrive(String(value))
@@ -126,7 +127,10 @@ function checkNewDisk(ctx: Context, storage: string) {
   throw badParams({ storage: `storage '${storage}' does not support vm images` })
 }
 
-/** Throws `unable to parse directory volume name 'abc'` for a name that the storage cannot have. */
+/**
+ * Throws unless the caller may use the volume. A name that isn't valid for the storage fails with an error such as
+ * `unable to parse directory volume name 'abc'`.
+ */
 function checkVolume(ctx: Context, vmid: number, volid: string) {
   const [storage, name] = splitVolid(volid)
   const { vmid: owner, content } = parseVolumeName(findStorage(ctx.config, storage), name)
@@ -135,7 +139,7 @@ function checkVolume(ctx: Context, vmid: number, volid: string) {
   ctx.checkAny(`/storage/${storage}`, 'Datastore.AllocateSpace', 'Datastore.Audit')
 }
 
-/** Since 8.0 the use of a bridge needs SDN.Use. */
+/** Throws unless the caller has `SDN.Use` on each network card's bridge, as required since Proxmox VE 8.0. */
 export function checkBridges(ctx: Context, keys: ConfigKeys) {
   if (ctx.sim.pve.version === '7.2' || ctx.isRoot) return
   for (const [key, value] of Object.entries(keys)) {
@@ -145,7 +149,7 @@ export function checkBridges(ctx: Context, keys: ConfigKeys) {
   }
 }
 
-/** Throws 403 `(pool 'x' does not exist)`. */
+/** Throws a 403 error, `(pool 'x' does not exist)`, if a pool is given and doesn't exist. */
 export function checkPool(ctx: Context, pool: string | undefined) {
   if (pool === undefined || ctx.config.access.pools.has(pool)) return
   throw forbidden(`pool '${pool}' does not exist`)

@@ -1,9 +1,11 @@
 /**
- * Saves a VM's memory to a volume: for hibernation, which keeps the lock `suspended`, and for snapshots.
+ * Simulates saving a VM's memory to a volume, both for snapshots and for hibernation (suspend to disk).
  *
- * Proxmox allocates twice the VM's memory plus 500 MiB for it, and names the volume in the key `vmstate`. It also
- * records the machine type and CPU that the VM ran with, because the memory can be loaded only into the same hardware.
- * Starting a hibernated VM deletes the volume.
+ * Proxmox allocates twice the VM's memory plus 500 MiB, and stores the volume's ID in the `vmstate` key. It also
+ * records the machine type and CPU that the VM was running with, because the memory can only be loaded into the same
+ * hardware.
+ *
+ * A hibernated VM has the lock `suspended` until it is started again, which deletes the volume.
  */
 import { fail } from '../../base/fault.ts'
 import { MIB, renderBytes } from '../../base/sizes.ts'
@@ -19,23 +21,23 @@ import { copySeconds } from '../storage/storage-copy.ts'
 import { createVolume, discardVolumes, freeVolume, imageName } from '../storage/storage-volumes.ts'
 import { kill } from './qemu-process.ts'
 
-/** Returns the id of the new volume. `stem` is its name without an extension. */
-export async function saveMemory(place: NodeContext, guest: GuestConfig, stem: string, task: TaskHandle) {
+/** Saves the VM's memory to a new volume and returns the volume's ID. `stem` is its name without an extension. */
+export async function saveMemory(context: NodeContext, guest: GuestConfig, stem: string, task: TaskHandle) {
   const storage = stateStorage(guest)
-  const entry = requireEnabledStorage(place, storage)
-  const usedBytes = localGuestFigures(place.sim, place.node, guest).mem
+  const entry = requireEnabledStorage(context, storage)
+  const usedBytes = localGuestFigures(context.sim, context.node, guest).mem
   const size = 2 * getMemoryBytes(guest.keys) + 500 * MIB
   const name = imageName(entry, guest.vmid, stem, 'raw')
   const isSnapshot = !stem.includes('-state-suspend-')
 
-  const { volume, volid } = await createVolume(place, task, { entry, vmid: guest.vmid, size, format: 'raw', name })
+  const { volume, volid } = await createVolume(context, task, { entry, vmid: guest.vmid, size, format: 'raw', name })
   if (isSnapshot) task.log(`saving VM state and RAM using storage '${storage}'`)
 
   const seconds = Math.max(1, copySeconds(usedBytes))
   try {
     await task.sleep(seconds)
   } catch (error) {
-    discardVolumes(place, [volid], task.log)
+    discardVolumes(context, [volid], task.log)
     throw error
   }
 
@@ -45,7 +47,7 @@ export async function saveMemory(place: NodeContext, guest: GuestConfig, stem: s
   return volid
 }
 
-/** The key `vmstatestorage`, or the storage of the first disk. */
+/** Returns the storage for the saved memory: the `vmstatestorage` setting, or else the storage of the first disk. */
 function stateStorage({ keys }: GuestConfig): string {
   if (keys.vmstatestorage !== undefined) return String(keys.vmstatestorage)
   const [first] = listDisks(keys)
@@ -53,28 +55,28 @@ function stateStorage({ keys }: GuestConfig): string {
   return splitVolid(first.drive.file)[0]
 }
 
-export async function suspendToDisk(place: NodeContext, vmid: number, task: TaskHandle) {
-  editGuest(place, vmid, (guest) => {
+export async function suspendToDisk(context: NodeContext, vmid: number, task: TaskHandle) {
+  editGuest(context, vmid, (guest) => {
     guest.lock = 'suspending'
   })
 
   try {
-    const date = new Date(place.sim.clock.now() * 1000).toISOString().slice(0, 10)
-    const volid = await saveMemory(place, findGuest(place, vmid), `vm-${vmid}-state-suspend-${date}`, task)
-    editGuest(place, vmid, (guest) => {
+    const date = new Date(context.sim.clock.now() * 1000).toISOString().slice(0, 10)
+    const volid = await saveMemory(context, findGuest(context, vmid), `vm-${vmid}-state-suspend-${date}`, task)
+    editGuest(context, vmid, (guest) => {
       guest.lock = 'suspended'
-      Object.assign(guest.keys, { vmstate: volid, ...runningKeys(place, guest) })
+      Object.assign(guest.keys, { vmstate: volid, ...runningKeys(context, guest) })
     })
-    kill(place, vmid, 'shut-down')
+    kill(context, vmid, 'shut-down')
   } catch (error) {
-    unlock(place, vmid)
+    unlock(context, vmid)
     throw error
   }
 }
 
 const listNetKeys = ({ keys }: GuestConfig) => Object.keys(keys).filter(isNetKey)
 
-/** What QEMU needs to load the memory again. */
+/** Returns the keys that record the running VM's hardware, which QEMU needs in order to load the memory again. */
 export const runningKeys = ({ sim }: NodeContext, guest: GuestConfig) => ({
   runningmachine: `pc-i440fx-${QEMU_VERSIONS[sim.pve.version].replace(/\.\d+$/, '')}+pve0`,
   runningcpu: String(guest.keys.cpu ?? 'kvm64'),
@@ -87,21 +89,21 @@ export function logResume(guest: GuestConfig, task: TaskHandle) {
   for (const key of listNetKeys(guest)) task.log(`netdev ${key}: not adding 'host_mtu' parameter for migration compat`)
 }
 
-/** The keys that describe saved memory, in the configuration of a suspended VM or in a snapshot. */
+/** The keys that describe saved memory, in a snapshot or in the configuration of a hibernated VM. */
 const SAVED_STATE_KEYS = ['vmstate', 'runningmachine', 'runningcpu', 'running-nets-host-mtu']
 
 export const withoutSavedState = (keys: ConfigKeys): ConfigKeys =>
   Object.fromEntries(Object.entries(keys).filter(([key]) => !SAVED_STATE_KEYS.includes(key)))
 
-/** The first part of the start of a suspended VM. */
-export function resumeFromDisk(place: NodeContext, vmid: number, task: TaskHandle) {
-  editGuest(place, vmid, (guest) => {
+/** Does the first part of starting a hibernated VM: deletes the saved memory and its keys, and removes the lock. */
+export function resumeFromDisk(context: NodeContext, vmid: number, task: TaskHandle) {
+  editGuest(context, vmid, (guest) => {
     task.log('Resuming suspended VM')
     logResume(guest, task)
 
     const { vmstate } = guest.keys
     task.log(`activating and using '${vmstate}' as vmstate`)
-    const stateVolume = findVolume(place, String(vmstate))
+    const stateVolume = findVolume(context, String(vmstate))
     if (stateVolume) freeVolume(stateVolume, task.log)
 
     guest.keys = withoutSavedState(guest.keys)

@@ -1,9 +1,13 @@
 /**
- * The volumes of a VM's drives: new ones, and which of them belong to the VM.
+ * Creates the volumes for a simulated VM's drives, and works out which volumes a VM owns.
  *
- * A drive's value either names an existing volume or asks for a new one: `local-lvm:32` for 32 GiB,
- * `local-lvm:cloudinit` for a cloud-init drive, or `local-lvm:0,import-from=VOLUME` for a copy of an image. The request
- * is replaced by the new volume's id, such as `local-lvm:vm-100-disk-0,size=32G`.
+ * A drive's value either refers to an existing volume or requests a new one:
+ *
+ * - `local-lvm:32` for a 32 GiB disk
+ * - `local-lvm:cloudinit` for a cloud-init drive
+ * - `local-lvm:0,import-from=VOLUME` for a copy of an image
+ *
+ * Once created, the volume replaces the request in the value, as in `local-lvm:vm-100-disk-0,size=32G`.
  */
 import { fail } from '../../base/fault.ts'
 import { KIB, MIB } from '../../base/sizes.ts'
@@ -19,34 +23,39 @@ import { imageFormats, volumePath } from '../storage/storage-types.ts'
 import { createVolume, imageName } from '../storage/storage-volumes.ts'
 
 export interface CreatedDrives {
-  /** The values for the configuration. */
+  /** The final drive values to store in the configuration. */
   keys: ConfigKeys
-  /** The new volumes, to be deleted after an error. */
+  /** The IDs of the new volumes, so that they can be deleted after an error. */
   volids: string[]
 }
 
-/** Creates the new volumes of all drives among `keys`, with the log of `qm create`. Adds them to `made` one by one. */
+/**
+ * Creates the volumes that the drives in `keys` request, and logs them like `qm create`. Results are added to `created`
+ * as we go, so that the caller can clean up if a later drive fails.
+ */
 export async function makeDrives(
-  place: NodeContext,
+  context: NodeContext,
   vmid: number,
   keys: ConfigKeys,
   worker: Worker,
-  made: CreatedDrives,
+  created: CreatedDrives,
 ) {
   for (const key of Object.keys(keys).filter(isDriveKey).sort()) {
     const drive = parseDrive(String(keys[key]))
     const isNew = newDisk(drive) !== undefined || newCloudinit(drive) !== undefined
-    made.keys[key] = isNew ? await makeDrive(place, vmid, key, drive, worker, made.volids) : existingDrive(place, drive)
+    created.keys[key] = isNew
+      ? await makeDrive(context, vmid, key, drive, worker, created.volids)
+      : existingDrive(context, drive)
   }
 }
 
-function existingDrive(place: NodeContext, drive: Drive): string {
+function existingDrive(context: NodeContext, drive: Drive): string {
   if (isEmptyCdrom(drive) || drive.file.startsWith('/')) return printDrive(drive)
-  return driveValue(drive.file, requireVolume(place, drive.file).volume.size, drive)
+  return driveValue(drive.file, requireVolume(context, drive.file).volume.size, drive)
 }
 
 async function makeDrive(
-  place: NodeContext,
+  context: NodeContext,
   vmid: number,
   key: string,
   drive: Drive,
@@ -56,17 +65,17 @@ async function makeDrive(
   const cloudinit = newCloudinit(drive)
   const value =
     cloudinit === undefined
-      ? await makeDisk(place, vmid, key, drive, worker, volids)
-      : await makeCloudinit(place, vmid, cloudinit, worker, volids)
+      ? await makeDisk(context, vmid, key, drive, worker, volids)
+      : await makeCloudinit(context, vmid, cloudinit, worker, volids)
   worker.log(`${key}: successfully created disk '${value}'`)
   return value
 }
 
-/** Disks for EFI variables and TPM state have this size, whatever was requested. */
+/** The size of a disk for EFI variables or TPM state, regardless of the requested size. */
 const STATE_DISK_SIZE = 4 * MIB
 
 async function makeDisk(
-  place: NodeContext,
+  context: NodeContext,
   vmid: number,
   key: string,
   { file, options }: Drive,
@@ -74,61 +83,65 @@ async function makeDisk(
   volids: string[],
 ): Promise<string> {
   const requested = newDisk({ file, options })!
-  const entry = requireEnabledStorage(place, requested.storage)
+  const entry = requireEnabledStorage(context, requested.storage)
   const { format: requestedFormat, 'import-from': source, size: _, ...keptOptions } = options
-  const imported = source === undefined ? undefined : requireSource(place, source)
+  const imported = source === undefined ? undefined : requireSource(context, source)
 
-  // An imported image keeps its format where the storage supports it.
+  // An imported image keeps its format if the storage supports it.
   const format = requestedFormat ?? imageFormats(entry).find((supported) => supported === imported?.format)
   const isStateDisk = /^(efidisk|tpmstate)/.test(key)
   const size = isStateDisk ? STATE_DISK_SIZE : (imported?.size ?? Math.ceil(requested.gib * MIB) * KIB)
-  const { volume, volid, backing } = await createVolume(place, worker, { entry, vmid, size, format }, volids)
+  const { volume, volid, backing } = await createVolume(context, worker, { entry, vmid, size, format }, volids)
 
   if (key === 'efidisk0' && backing.failsEfiDisks) {
-    // Proxmox learns the name of an EFI disk only once it is filled, so it does not remove this one (`create_efidisk` in OVMF.pm).
+    // Leave this volume out of the cleanup. Proxmox only learns an EFI disk's name after filling it, so it doesn't
+    // remove the disk if that fails (see `create_efidisk` in `OVMF.pm`).
     volids.splice(volids.indexOf(volid), 1)
     const command = 'virt-fw-vars --input /usr/share/pve-edk2-firmware/OVMF_VARS_4M.ms.fd --print --verbose'
     throw fail(`command '${command}' failed: exit code 1`)
   }
 
-  // The firmware of 9.2 has Microsoft's certificates of 2023, and `create_efidisk` notes that.
-  if (isPve9(place.sim) && keptOptions['pre-enrolled-keys'] === '1' && !imported) keptOptions['ms-cert'] = '2023k'
+  // The firmware in 9.2 includes Microsoft's 2023 certificates, which `create_efidisk` records in this option.
+  if (isPve9(context.sim) && keptOptions['pre-enrolled-keys'] === '1' && !imported) keptOptions['ms-cert'] = '2023k'
 
   await worker.sleep(imported ? copySeconds(size) : 0.5)
   if (imported) volume.used = imported.size
   return driveValue(volid, volume.size, { options: keptOptions })
 }
 
-function requireSource(place: NodeContext, volid: string): Volume {
+function requireSource(context: NodeContext, volid: string): Volume {
   const [storage, name] = splitVolid(volid)
-  const isMissingFile = name.startsWith('import/') && !findVolume(place, volid)
-  if (isMissingFile) throw fail(`failed to stat '${volumePath(requireEnabledStorage(place, storage), name)}'`)
-  return requireVolume(place, volid).volume
+  const isMissingFile = name.startsWith('import/') && !findVolume(context, volid)
+  if (isMissingFile) throw fail(`failed to stat '${volumePath(requireEnabledStorage(context, storage), name)}'`)
+  return requireVolume(context, volid).volume
 }
 
 export async function makeCloudinit(
-  place: NodeContext,
+  context: NodeContext,
   vmid: number,
   storage: string,
   worker: Worker,
   volids: string[],
 ) {
-  const entry = requireEnabledStorage(place, storage)
+  const entry = requireEnabledStorage(context, storage)
   const format = imageFormats(entry).includes('qcow2') ? 'qcow2' : 'raw'
   const name = imageName(entry, vmid, `vm-${vmid}-cloudinit`, format)
-  const { volid } = await createVolume(place, worker, { entry, vmid, size: 4 * MIB, format, name }, volids)
+  const { volid } = await createVolume(context, worker, { entry, vmid, size: 4 * MIB, format, name }, volids)
   return `${volid},media=cdrom`
 }
 
-/** The volume id of a drive's value, if the volume belongs to this VM and is deleted with it. */
-export function findOwnedVolume(place: NodeContext, vmid: number, value: string): string | undefined {
+/**
+ * Returns the volume ID in a drive's value if the VM owns that volume, meaning that it is deleted with the VM. Returns
+ * `undefined` otherwise, or if the storage is unreachable.
+ */
+export function findOwnedVolume(context: NodeContext, vmid: number, value: string): string | undefined {
   const drive = parseDrive(value)
-  return isDisk(drive) && volumeIfReachable(place, drive.file)?.vmid === vmid ? drive.file : undefined
+  return isDisk(drive) && volumeIfReachable(context, drive.file)?.vmid === vmid ? drive.file : undefined
 }
 
-function volumeIfReachable(place: NodeContext, volid: string): Volume | undefined {
+function volumeIfReachable(context: NodeContext, volid: string): Volume | undefined {
   try {
-    return findVolume(place, volid)?.volume
+    return findVolume(context, volid)?.volume
   } catch {
     return undefined
   }

@@ -1,9 +1,9 @@
 /**
- * The ZFS pools and thin pools on the disks of a node.
+ * Simulates the endpoints that report the ZFS pools and LVM thin pools on a node's disks. Proxmox builds these
+ * responses from the output of `zpool` and LVM.
  *
- * Proxmox builds these answers from the output of `zpool` and LVM. A ZFS pool consists of "vdevs", which are single
- * disks or groups such as a mirror. The states and error counts are those that a scenario or test has set; the usage of
- * a ZFS pool is not simulated.
+ * A ZFS pool consists of "vdevs", each a single disk or a group such as a mirror. Their states and error counts are
+ * whatever a scenario or test has set. The space usage of a ZFS pool isn't simulated.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -20,7 +20,7 @@ export const routes: Routes = {
 const poolsOfKind = ({ pools = [] }: SimNode, kind: DiskPool['kind']): DiskPool[] =>
   pools.filter((pool) => pool.kind === kind)
 
-/** Errors, spares and cache disks do not change the state of a pool. */
+/** Derives a pool's state from its vdevs alone. Error counts, spares and cache disks don't affect it. */
 const zfsState = ({ vdevs = [] }: DiskPool): string =>
   vdevs.every(({ state }) => state === 'ONLINE') ? 'ONLINE' : 'DEGRADED'
 
@@ -36,10 +36,10 @@ function listZfsPools({ node }: Context): Json {
   }))
 }
 
-/** As `zpool status` shows it: the pool with its disks or groups of disks, then the sections for caches and spares. */
+/** Returns the tree that `zpool status` shows: the pool with its vdevs, followed by sections for caches and spares. */
 function showZfsPool(ctx: Context): Json {
   const name = ctx.str('name')
-  const pool = poolsOfKind(ctx.node, 'zfspool').find((one) => one.name === name)
+  const pool = poolsOfKind(ctx.node, 'zfspool').find((candidate) => candidate.name === name)
   if (!pool) throw fail(`cannot open '${name}': no such pool`)
 
   const { vdevs = [], cache = [], spares = [], status, dataErrorCount, checksumErrorsByDisk = {} } = pool
@@ -53,6 +53,7 @@ function showZfsPool(ctx: Context): Json {
   }
   const dataRows = vdevs.flatMap((vdev) => {
     const disks = vdev.disks.map((disk) => showDisk({ name: disk, state: vdev.state }))
+    // A vdev without a name stands for plain disks, which are listed without a group.
     return vdev.name === '' ? disks : [showGroup(vdev, disks)]
   })
 
@@ -64,16 +65,19 @@ function showZfsPool(ctx: Context): Json {
   return { name, state, status, scan: 'none requested', errors, children, leaf: 0 }
 }
 
-/** Proxmox takes the three words of "currently in use" for the three error counters. */
+/**
+ * Formats a spare. One in use gets error counters, because Proxmox mistakes the three words "currently in use" in the
+ * `zpool` output for them.
+ */
 function showSpare(spare: ZfsDevice): Json {
   const row = { ...spare, msg: '', leaf: 1 }
   return spare.state === 'INUSE' ? { ...row, read: 0, write: 0, cksum: 0 } : row
 }
 
-/** Seconds since the epoch, as the text that LVM prints. */
+/** The creation time of every thin pool: a Unix timestamp, as a string like in LVM's output. */
 const THIN_POOL_CREATED_AT = '1700000000'
 
-/** The pool that the installer makes, and those that were added. */
+/** Lists the thin pool that the installer creates (`pve/data`) and any that were added later. */
 function listThinPools({ node }: Context): Json {
   const pools = poolsOfKind(node, 'lvmthin')
   const installed = node.local.get('local-lvm')
@@ -86,7 +90,7 @@ function listThinPools({ node }: Context): Json {
       ({ options }) => options.vgname === vg && options.thinpool === lv,
     )
     const backing = storage && node.local.get(storage.storage)
-    // Proxmox gives 1 % of the size to the metadata.
+    // Proxmox reserves 1% of the size for metadata.
     const metadataBytes = Math.floor(total / 100)
     return {
       vg,

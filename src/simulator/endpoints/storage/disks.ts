@@ -1,4 +1,7 @@
-/** The disks of a node. */
+/**
+ * Simulates the endpoints that list and wipe a node's physical disks. The Ceph OSD endpoints share the exported
+ * helpers.
+ */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
@@ -7,17 +10,17 @@ import type { SimNode } from '../../model/model.ts'
 import { bit, type Context, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/disks/list': list,
+  'GET /nodes/{node}/disks/list': listDisks,
   'PUT /nodes/{node}/disks/wipedisk': wipe,
 }
 
-function list(ctx: Context): Json {
+function listDisks(ctx: Context): Json {
   const unusedOnly = ctx.optStr('type') === 'unused'
   const disks = ctx.node.hardware.disks.filter(({ used }) => !unusedOnly || used === '')
-  return ctx.flag('include-partitions') ? [...disks.map(show), ...disks.flatMap(partitionsOf)] : disks.map(show)
+  return ctx.flag('include-partitions') ? [...disks.map(showDisk), ...disks.flatMap(partitionsOf)] : disks.map(showDisk)
 }
 
-const show = ({ osdId, failsWipe, ...disk }: DiskDevice): Json => ({
+const showDisk = ({ osdId, failsWipe, ...disk }: DiskDevice): Json => ({
   ...disk,
   wwn: 'unknown',
   by_id_link: `/dev/disk/by-id/ata-${disk.model.replaceAll(' ', '_')}_${disk.serial}`,
@@ -38,7 +41,10 @@ const partitionsOf = (disk: DiskDevice): Json[] =>
     gpt: 1,
   }))
 
-/** The installer makes three partitions on each disk that it uses. An OSD takes its disk whole. */
+/**
+ * Makes up a disk's partitions from how it is used. A system disk has the installer's three partitions, while a Ceph
+ * OSD uses its whole disk and has none.
+ */
 function getLayout({ used, size, osdId }: DiskDevice): { used: string; size: number }[] {
   if (used === 'partitions') return [{ used: 'ext4', size: size - MIB }]
   if (used !== 'LVM' || osdId !== undefined) return []
@@ -52,7 +58,7 @@ function getLayout({ used, size, osdId }: DiskDevice): { used: string; size: num
 export function requireDisk({ hardware }: SimNode, devpath: string): DiskDevice {
   if (!devpath.startsWith('/dev/'))
     throw fail(`got unusual device path '${devpath.startsWith('/') ? '' : '/dev/'}${devpath}'`)
-  const disk = hardware.disks.find((one) => one.devpath === devpath)
+  const disk = hardware.disks.find((candidate) => candidate.devpath === devpath)
   if (disk) return disk
   throw fail(
     devpath.startsWith('/dev/loop') ? `unable to get device info for '${devpath}'` : 'not a valid block device',

@@ -1,7 +1,10 @@
-/** The folders of the API: GET lists what is below them. */
+/**
+ * Simulates the directory endpoints of the Proxmox API, which only list the paths below them. For example,
+ * `GET /nodes/{node}/hardware` returns `[{ type: 'pci' }, { type: 'usb' }]`.
+ */
 import type { Routes } from '../../requests/router.ts'
 
-/** The key of each entry, then the entries. */
+/** For each path, the property name that its entries use, followed by the entries, all separated by spaces. */
 const FOLDERS: Record<string, string> = {
   '/': 'subdir version cluster nodes storage access pools',
   '/access': 'subdir users groups roles acl domains openid tfa ticket password',

@@ -1,9 +1,13 @@
 /**
- * Finds storages and volumes, with Proxmox's errors.
+ * Helpers that the simulated endpoints use to look up storages and volumes. They throw the same errors as Proxmox.
  *
- * A volume id has the form `STORAGE:NAME`, such as `local:iso/debian.iso`. Using one takes three steps, each with its
- * own errors: the storage must be in storage.cfg, be enabled for this node, and be activated, which for Proxmox means
- * mounting or connecting it. Activation gives the `Backing`, the simulated disk space that holds the volumes.
+ * A volume ID has the form `STORAGE:NAME`, such as `local:iso/debian.iso`. Accessing one takes three steps, each with
+ * its own errors:
+ *
+ * 1. The storage must be defined in `storage.cfg` (`findStorage`).
+ * 2. It must be enabled for this node (`requireEnabledStorage`).
+ * 3. It must be activated, which in Proxmox means mounting or connecting it (`activate`). This returns the `Backing`,
+ *    the simulated disk space that holds the volumes.
  */
 import { fail, PveFault } from '../../base/fault.ts'
 import { type ClusterConfig, getVisibleConfig, isQuorate, type NodeContext, type SimNode } from '../../model/model.ts'
@@ -22,7 +26,7 @@ import { getLayout, isShared, mountPoint } from './storage-types.ts'
 export const findStorage = (config: ClusterConfig, storage: string): StorageEntry =>
   requireEntry(config.storages, storage, `storage '${storage}' does not exist`)
 
-/** Like `findStorage`, but also throws if storage.cfg does not enable the storage on that node. */
+/** Like `findStorage`, but also throws if the storage is disabled or isn't configured for that node. */
 export function storageOn(config: ClusterConfig, storage: string, node: string): StorageEntry {
   const entry = findStorage(config, storage)
   if (entry.disable) throw fail(`storage '${storage}' is disabled`)
@@ -30,18 +34,20 @@ export function storageOn(config: ClusterConfig, storage: string, node: string):
   return entry
 }
 
-/** The storage as the node that executes the call can use it. */
+/** Like `storageOn`, for the node that is handling the request. */
 export const requireEnabledStorage = ({ node }: Pick<NodeContext, 'node'>, storage: string) =>
   storageOn(getVisibleConfig(node), storage, node.name)
 
-/** The disk space behind a storage. Throws Proxmox's error if the storage cannot be activated. */
+/** Returns the disk space behind a storage. Throws Proxmox's error if the storage can't be activated. */
 export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backing {
   const backing = findBacking(sim, node, entry) ?? newFolder(node, entry)
+  // If the storage is built on another one that has been lost, report the error for that base storage.
   if (!backing) throw fail(activationError({ sim, node }, findLostBase({ sim, node }, entry) ?? entry))
   if (backing.condition === 'stalled') throw new PveFault(596, 'Connection timed out', { bare: true })
   return backing
 }
 
+/** Returns the message that Proxmox gives when a storage of this type can't be activated. */
 function activationError({ sim, node }: NodeContext, entry: StorageEntry): string {
   const { type, storage, options } = entry
   const { server } = options
@@ -70,14 +76,17 @@ function activationError({ sim, node }: NodeContext, entry: StorageEntry): strin
   return `no such volume group '${options.vgname}'`
 }
 
-/** Throws the server's error for a wrong user or password. */
+/** Throws the storage server's error if it requires a login and the user name or password is wrong. */
 export function logIn({ storage, type, options }: StorageEntry, { login }: Backing, password: string | undefined) {
   if (!login || (login.username === options.username && login.password === password)) return
   if (type === 'pbs') throw fail(`${storage}: error fetching datastores - 401 Unauthorized`)
   throw fail('session setup failed: NT_STATUS_LOGON_FAILURE')
 }
 
-/** Proxmox creates the directory of a storage when it is first used. */
+/**
+ * Creates the directory of a local `dir` or `btrfs` storage, as Proxmox does on first use. Returns `undefined` for
+ * other storages, or if it already exists.
+ */
 export function newFolder(node: SimNode, entry: StorageEntry): Backing | undefined {
   if (!['dir', 'btrfs'].includes(entry.type) || entry.shared || node.local.has(entry.storage)) return undefined
   const folder = folderOn(node)
@@ -85,14 +94,14 @@ export function newFolder(node: SimNode, entry: StorageEntry): Backing | undefin
   return folder
 }
 
-/** A directory on the root file system. */
+/** Returns the backing for an empty directory on the node's root file system. */
 export const folderOn = ({ hardware }: SimNode): Backing => ({
   total: hardware.rootTotal,
   baseUsed: hardware.rootUsed,
   volumes: [],
 })
 
-/** `[storage, name]`; throws `unable to parse volume ID 'x'`. */
+/** Splits a volume ID into `[storage, name]`. Throws `unable to parse volume ID 'x'` if it is malformed. */
 export function splitVolid(volid: string): [storage: string, name: string] {
   const [, storage, name] = /^([a-z][a-z0-9\-_.]*[a-z0-9]):(.+)$/i.exec(volid) ?? []
   if (storage === undefined || name === undefined) throw fail(`unable to parse volume ID '${volid}'`)
@@ -106,17 +115,17 @@ export interface FoundVolume {
   volid: string
 }
 
-/** Finds a volume, if it exists. Throws if its storage cannot be used. */
-export function findVolume(place: NodeContext, volid: string): FoundVolume | undefined {
+/** Returns the volume, or `undefined` if it doesn't exist. Throws if its storage can't be used. */
+export function findVolume(context: NodeContext, volid: string): FoundVolume | undefined {
   const [storage, name] = splitVolid(volid)
-  const entry = requireEnabledStorage(place, storage)
-  const backing = activate(place, entry)
+  const entry = requireEnabledStorage(context, storage)
+  const backing = activate(context, entry)
   const volume = backing.volumes.find((candidate) => candidate.name === name)
   return volume && { entry, backing, volume, volid }
 }
 
-export function requireVolume(place: NodeContext, volid: string): FoundVolume {
-  const found = findVolume(place, volid)
+export function requireVolume(context: NodeContext, volid: string): FoundVolume {
+  const found = findVolume(context, volid)
   if (!found) throw fail(`volume '${volid}' does not exist`)
   return found
 }
@@ -124,16 +133,17 @@ export function requireVolume(place: NodeContext, volid: string): FoundVolume {
 const LOCK_WAIT_SECONDS = 10
 
 /**
- * Changes a storage with its lock (`cluster_lock_storage` in Storage/Plugin.pm): a file of the node for a local storage,
- * and a lock of pmxcfs, which needs quorum, for a shared one.
+ * Calls `change` once the storage's lock is free, and throws if that takes more than ten seconds. As in
+ * `cluster_lock_storage` (`Storage/Plugin.pm`), a local storage uses a lock file on the node, and a shared storage uses
+ * a cluster-wide lock, which needs quorum.
  */
 export async function withStorageLock<T>(
-  place: NodeContext,
+  context: NodeContext,
   entry: StorageEntry,
   worker: Worker,
   change: () => T,
 ): Promise<T> {
-  const { sim, node } = place
+  const { sim, node } = context
   const backing = findBacking(sim, node, entry)
   const lock = `storage-${entry.storage}`
   const lacksQuorum = (): boolean => isShared(entry) && !isQuorate(sim, node)
@@ -148,6 +158,7 @@ export async function withStorageLock<T>(
     await worker.sleep(1)
   }
 
+  // `lockSeconds` simulates a slow storage, on which each change holds the lock for that long.
   if (backing?.lockSeconds) {
     backing.lockedUntil = sim.clock.now() + backing.lockSeconds
     await worker.sleep(backing.lockSeconds)
