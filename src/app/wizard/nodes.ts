@@ -1,4 +1,7 @@
-/** The step of `quorum setup` that asks for the address of a cluster and reads the certificates of its nodes. */
+/**
+ * The step of the `quorum setup` wizard that asks for a Proxmox cluster's address and name, and fetches the TLS
+ * certificate of each node that the user entered.
+ */
 import { isIPv6 } from 'node:net'
 import type { Config } from '../../config.ts'
 import { type Certificate, readCertificate } from '../../proxmox/http/certificate.ts'
@@ -15,8 +18,9 @@ export interface OnlineNode {
 export interface ClusterNodes {
   name: string
   endpoints: string[]
+  /** The nodes in `endpoints` that responded. There is at least one. */
   online: [OnlineNode, ...OnlineNode[]]
-  /** What quorum.yaml says about this cluster, if it has it already. */
+  /** The cluster's existing entry in `quorum.yaml`, if it has one. */
   configured?: Config['clusters'][number] | undefined
 }
 
@@ -24,7 +28,10 @@ export const connectTimeoutMs = 5000
 
 const clusterNamePattern = /^[A-Za-z0-9][\w.-]{0,62}$/
 
-/** Asks where the cluster is. One address is enough, since a running Quorum learns the others from the cluster. */
+/**
+ * Asks for the cluster's addresses and name. One address is enough, because Quorum discovers the other nodes at
+ * runtime.
+ */
 export async function askForNodes(context: SetupContext): Promise<ClusterNodes> {
   const { flags, dialog, translate, installation } = context
   const { clusters } = installation.config
@@ -43,17 +50,20 @@ export async function askForNodes(context: SetupContext): Promise<ClusterNodes> 
   const name = await askForClusterName(endpoints, context)
   const configured = clusters.find((cluster) => cluster.name === name)
 
-  // Naming some of the configured nodes must not drop the others.
-  const namesOnlySome =
+  // If the user entered only some of the configured nodes, keep the rest instead of dropping them.
+  const isSubsetOfConfigured =
     configured !== undefined &&
     endpoints.length !== configured.endpoints.length &&
     endpoints.every((endpoint) => configured.endpoints.includes(endpoint))
-  if (!namesOnlySome) return { name, endpoints, online, configured }
+  if (!isSubsetOfConfigured) return { name, endpoints, online, configured }
 
   const allNodes = await reachNodes(configured.endpoints.join(' '), context)
   return { name, ...allNodes, configured }
 }
 
+/**
+ * Connects to each address in a list separated by spaces or commas. Throws if a new one, or every one, is unreachable.
+ */
 async function reachNodes(
   addresses: string,
   { dialog, translate, installation }: SetupContext,
@@ -71,7 +81,7 @@ async function reachNodes(
     }
 
     const problem = translate('nodeSilent', { endpoint, why: certificate.why })
-    // A configured node may be off for now, while a new address that does not answer is probably mistyped.
+    // A configured node may just be switched off, but a new address that doesn't respond is probably a typo.
     if (!configuredEndpoints.includes(endpoint)) throw new CliError(problem)
     dialog.warn(problem)
   }
@@ -81,7 +91,10 @@ async function reachNodes(
   return { endpoints, online: [first, ...others] }
 }
 
-/** Also reads what people copy from the browser, such as `https://pve1:8006/#v1:0:18`, and an IPv6 address without brackets. */
+/**
+ * Normalizes an address to an origin such as `https://pve1:8006`. Also accepts a bare IPv6 address, and a URL copied
+ * from the browser such as `https://pve1:8006/#v1:0:18`.
+ */
 export function readAddress(address: string, translate: WizardTranslate): string {
   try {
     return endpointOrigin(isIPv6(address) ? `[${address}]` : address.replace(/\/(?:[#?].*|api2\/json\/?)$/, ''))
@@ -90,7 +103,10 @@ export function readAddress(address: string, translate: WizardTranslate): string
   }
 }
 
-/** An unknown address can be a new cluster or a moved one, and only the person knows which. */
+/**
+ * Returns the cluster's name. If other clusters are configured and the address is unknown, we have to ask, because it
+ * could belong to a new cluster or to one that has moved.
+ */
 function askForClusterName(
   endpoints: string[],
   { flags, dialog, translate, installation }: SetupContext,

@@ -1,9 +1,11 @@
 /**
- * The step of `quorum setup` that gets access to Proxmox.
+ * The step of the `quorum setup` wizard that gets access to Proxmox.
  *
- * Quorum uses two API tokens: `read` for the bot and `act` for workers. The person can log in once, so that the setup
- * creates both later; the password is not saved. Or they paste one token, which then serves as both, or keep the saved
- * tokens if Proxmox still accepts them.
+ * Quorum uses two API tokens: `read` for the bot and `act` for the workers. The user has three ways to provide them:
+ *
+ * - `login`: log in once, so that the wizard can create both tokens later. The password isn't saved.
+ * - `token`: paste a single token, which is then used for both.
+ * - `keep`: keep the saved tokens, if Proxmox still accepts them.
  */
 import { Secret } from '../../core/secret.ts'
 import { shellOptions } from '../../core/shell.ts'
@@ -17,7 +19,7 @@ import { type AccessContext, readToken, refuseWith, type SetupContext } from './
 import type { ClusterNodes } from './nodes.ts'
 import type { TextName, WizardTranslate } from './texts.ts'
 
-/** `USER@REALM!NAME`, such as `quorum@pve!read`. */
+/** Matches a token ID of the form `USER@REALM!NAME`, such as `quorum@pve!read`. */
 const tokenIdPattern = /^[^\s:/!=$]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/
 
 export interface Tokens {
@@ -25,12 +27,12 @@ export interface Tokens {
   act: ApiToken
 }
 
-/** Where the tokens come from. `auth` serves the requests of the setup itself. */
+/** How the tokens will be obtained. `auth` is what the wizard uses for its own requests. */
 export type TokenSource =
   | { method: 'login'; auth: Auth; validTokens: Partial<Tokens> }
   | { method: 'token' | 'keep'; auth: Auth; tokens: Tokens }
 
-/** Asks for the credentials and tests them. It changes nothing on Proxmox. */
+/** Asks for credentials and verifies them, without changing anything on Proxmox. */
 export async function askForAccess(
   node: TrustedNode,
   cluster: ClusterNodes,
@@ -42,13 +44,13 @@ export async function askForAccess(
   const validTokens = await findValidTokens(node, cluster, context)
   if (flags.password) return { method: 'login', auth: await logIn(node, context), validTokens }
 
-  const login = { value: 'login', label: translate('methodLogin', { user: readLoginUser(context) }) } as const
-  const token = { value: 'token', label: translate('methodToken') } as const
-  const keep = { value: 'keep', label: translate('methodKeep') } as const
+  const loginChoice = { value: 'login', label: translate('methodLogin', { user: readLoginUser(context) }) } as const
+  const tokenChoice = { value: 'token', label: translate('methodToken') } as const
+  const keepChoice = { value: 'keep', label: translate('methodKeep') } as const
   const { read, act } = validTokens
   const method = await dialog.choose<TokenSource['method']>(
     translate('method'),
-    read && act ? [keep, login, token] : [login, token],
+    read && act ? [keepChoice, loginChoice, tokenChoice] : [loginChoice, tokenChoice],
   )
 
   if (method === 'keep' && read && act) return { method, auth: { token: read }, tokens: { read, act } }
@@ -56,6 +58,7 @@ export async function askForAccess(
   return { method: 'login', auth: await logIn(node, context), validTokens }
 }
 
+/** Returns the saved tokens that Proxmox still accepts, and warns about those that it rejects. */
 async function findValidTokens(
   node: TrustedNode,
   { configured }: ClusterNodes,
@@ -81,6 +84,7 @@ export function readLoginUser({ flags: { user = 'root' } }: AccessContext): stri
   return user.includes('@') ? user : `${user}@pam`
 }
 
+/** Asks for the password and, if the account needs one, a second factor. Returns credentials for later requests. */
 export async function logIn(node: TrustedNode, context: AccessContext): Promise<Auth> {
   const { flags, dialog, translate } = context
   const user = readLoginUser(context)
@@ -97,11 +101,12 @@ export async function logIn(node: TrustedNode, context: AccessContext): Promise<
   if (!needsSecondFactor) return { root: { user, password: new Secret(password) } }
 
   return dialog.askSecret({ message: translate('secondFactor'), flag: '--tfa', answer: flags.tfa }, async (code) => {
-    // Each attempt gets a new challenge, because one can expire while the person looks for the code.
+    // Request a new challenge for each attempt, because the old one can expire while the user looks for the code.
     const challenge = await sendPassword(node, user, password)
     const { ticket } = await sendSecondFactor(node, user, challenge.ticket, code).catch(
       explainRefusal(translate, 'secondFactorRefused'),
     )
+    // Later requests use the resulting ticket in place of the password.
     return { root: { user, password: ticket } }
   })
 }
@@ -124,7 +129,7 @@ export async function askForToken(
     answer: flags.tokenSecret,
   }
   return dialog.askSecret(question, async (pasted) => {
-    // People also paste the whole header, `PVEAPIToken=ID=SECRET`.
+    // Accept the whole header value too, which users sometimes paste: `PVEAPIToken=ID=SECRET`.
     const secret = readToken(pasted.replace('PVEAPIToken=', '').replace(`${id}=`, ''), translate)
     const token = { id, secret: new Secret(secret) }
     await requireReadAccess(node, { token }, translate)
@@ -132,7 +137,12 @@ export async function askForToken(
   })
 }
 
-/** Proxmox answers an account without permissions with empty lists, so a request that succeeds proves too little. */
+/**
+ * Throws unless the credentials can read the whole cluster. The error includes the shell command that grants access.
+ *
+ * We check the permissions explicitly, because Proxmox responds to an account without any with empty lists rather than
+ * an error.
+ */
 export async function requireReadAccess(node: TrustedNode, auth: Auth, translate: WizardTranslate): Promise<void> {
   const permissions = await withSetupClient(node, auth, (client) => client.permissions()).catch(
     explainRefusal(translate, 'tokenRefused'),
@@ -142,12 +152,13 @@ export async function requireReadAccess(node: TrustedNode, auth: Auth, translate
   const id = 'token' in auth ? auth.token.id : (auth.root.user ?? '')
   const [user = ''] = id.split('!')
   const accounts = id === user ? { users: user } : { users: user, tokens: id }
-  const line = `pveum acl modify / ${shellOptions({ ...accounts, roles: 'PVEAuditor' })}`
-  throw new CliError(translate('tokenCannotRead', { token: id, line }))
+  const grantCommand = `pveum acl modify / ${shellOptions({ ...accounts, roles: 'PVEAuditor' })}`
+  throw new CliError(translate('tokenCannotRead', { token: id, line: grantCommand }))
 }
 
 const isUnauthorized = (error: unknown): boolean => error instanceof PveError && error.status === 401
 
+/** Returns a `catch` handler that throws a `CliError`, with the given text for a 401 and a generic one otherwise. */
 const explainRefusal =
   (translate: WizardTranslate, unauthorized: TextName<'why'>) =>
   (error: unknown): never =>

@@ -1,13 +1,16 @@
+/** Undoes the changes that `quorum setup` has made on Proxmox if a later step fails, so that nothing is left behind. */
+
 interface Undo {
-  /** The shell line that does the same, for when `run` fails. */
+  /** The equivalent shell command, which we show to the user if `run` fails. */
   line: string
   run(): Promise<void>
 }
 
-/** Remembers how to undo each change, so that a setup that fails leaves nothing behind. */
+/** Records how to undo each change. */
 export class Rollback {
   readonly #undos: Undo[] = []
 
+  /** Awaits `change` and records its `undo`. A failed change is recorded too if it may still have taken effect. */
   async track<T>(change: Promise<T>, undo: Undo): Promise<T> {
     try {
       const result = await change
@@ -19,7 +22,7 @@ export class Rollback {
     }
   }
 
-  /** Undoes the newest change first. Returns the shell lines for what could not be undone. */
+  /** Undoes all changes, newest first. Returns the shell commands for those that couldn't be undone. */
   async undoAll(): Promise<string[]> {
     const remainingLines: string[] = []
     for (const { line, run } of this.#undos.toReversed()) await run().catch(() => remainingLines.push(line))

@@ -1,11 +1,12 @@
 /**
- * `quorum setup` connects a Proxmox cluster and a chat, and writes quorum.yaml and the files with its secrets.
+ * The `quorum setup` wizard, which connects Quorum to a Proxmox cluster and a chat platform, and writes `quorum.yaml`
+ * and the environment files with its secrets. It has two phases:
  *
- * It has two phases. The first asks every question and tests each answer, and changes nothing but for a test message.
- * The second, after one confirmation, creates Quorum's account on Proxmox and saves the files. If it fails, the changes
- * on Proxmox are undone, and the error lists the shell lines for any that could not be.
+ * 1. `askForPlan` asks all questions and verifies each answer. It changes nothing, apart from posting a test message.
+ * 2. After one confirmation, `applyPlan` creates Quorum's account on Proxmox and saves the files. If that fails, we
+ *    undo the changes on Proxmox, and the error lists shell commands for any that we couldn't undo.
  *
- * It can be run again, to add a cluster or replace a token, and keeps the rest of the files.
+ * The wizard can be run again to add a cluster or replace a token. It preserves the rest of the files.
  */
 import { listLogGrantLines, logPrivilege } from '../../cluster/access/log-access.ts'
 import { getPrivilegeCoverage } from '../../cluster/access/rights.ts'
@@ -32,12 +33,13 @@ import { askForScreens, provideScreens } from './screens.ts'
 import { textsIn, type WizardTranslate } from './texts.ts'
 import { chooseTrust, confirmCertificate } from './trust.ts'
 
-/** Holds every answer, each of them tested. Apart from the test message, nothing has been changed for it yet. */
+/** All of the user's verified answers, which haven't been applied yet. */
 interface Plan {
   context: SetupContext
   cluster: ClusterNodes
   node: TrustedNode
   access: TokenSource
+  /** Whether to grant the privilege that lets Quorum show VM screens in the chat. */
   wantsScreens: boolean
   chat: ChatAnswers | 'keep'
   draft: ConfigDraft
@@ -45,13 +47,17 @@ interface Plan {
 
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** @throws CliError that says what is left changed */
+/**
+ * Runs the wizard.
+ *
+ * @throws CliError that says which changes remain, if any
+ */
 export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env): Promise<void> {
   const translate = textsIn(flags.language)
   const context = { flags, dialog, translate, installation: readInstallation(shellEnv, translate) }
   const plan = await askForPlan(context).catch((error) => Promise.reject(describeFailure(error, [], translate)))
 
-  // Stopping now would leave tokens whose secrets are saved nowhere.
+  // Ignore stop signals from here on. Stopping now could leave tokens on Proxmox whose secrets aren't saved anywhere.
   const refuseToStop = (): void => dialog.warn(translate('finishing'))
   for (const signal of stopSignals) process.on(signal, refuseToStop)
   try {
@@ -78,6 +84,7 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
 
   const chat = await askForChat(context)
   if (chat !== 'keep') draftChat(draft, chat, cluster.name, context)
+  // A new configuration gets default settings. In an existing one, we only change `solo` if the flag asks for it.
   if (installation.configText.trim() === '') draftFirstSettings(draft, await askForSolo(chat, context), context)
   else if (flags.solo) draft.set(['approvals', 'solo'], flags.solo)
 
@@ -118,7 +125,9 @@ function applyPlan({ context, cluster, node, access, wantsScreens, draft }: Plan
   })
 }
 
-/** A token may be limited on purpose, so this does not end the setup. */
+/**
+ * Warns if the token is missing privileges that commands need. This isn't an error, since it may be limited on purpose.
+ */
 async function warnOfMissingPrivileges(
   node: TrustedNode,
   token: ApiToken,
@@ -133,7 +142,10 @@ async function warnOfMissingPrivileges(
   if (missing) dialog.warn(translate('privilegesMissing', { token: token.id, missing }))
 }
 
-/** Only a login can add the privilege. A saved or pasted token works without it. */
+/**
+ * Warns if the token can't read the nodes' system logs. We can only add that privilege after a login, and a saved or
+ * pasted token is usable without it.
+ */
 async function warnOfUnreadableLogs(
   node: TrustedNode,
   token: ApiToken,
@@ -149,16 +161,17 @@ async function warnOfUnreadableLogs(
 
 function describeFailure(error: unknown, remainingLines: string[], translate: WizardTranslate): CliError {
   const cause = error instanceof Error ? error.message : String(error)
-  const state = remainingLines.length === 0 ? translate('nothingChanged') : translate('notUndone')
-  return new CliError([cause, state, ...remainingLines].join('\n'), { cause: error })
+  const changesNote = remainingLines.length === 0 ? translate('nothingChanged') : translate('notUndone')
+  return new CliError([cause, changesNote, ...remainingLines].join('\n'), { cause: error })
 }
 
+/** Prints where the files were saved, warns about shell variables that override them, and says what to do next. */
 function reportResult({ context: { dialog, translate, installation }, chat, draft }: Plan): void {
   const { configPath, envFiles, shellEnv } = installation
   dialog.success(translate('saved', { configPath, envPath: envFiles.map(({ path }) => path).join(', ') }))
 
   for (const [name, value] of Object.entries(draft.variables)) {
-    // The key of the shell is the one that was saved, though perhaps in another encoding.
+    // Skip `QUORUM_KEY`, because the shell's key is the one that we saved, although perhaps in another encoding.
     const isShadowed = name !== 'QUORUM_KEY' && (shellEnv[name] ?? value) !== value
     if (isShadowed) dialog.warn(translate('shadowed', { name }))
   }

@@ -1,4 +1,7 @@
-/** Writes the files of `quorum setup`: all of them, or none. */
+/**
+ * Writes the files that `quorum setup` has prepared, such as `quorum.yaml` and the environment files. Either all of
+ * them are replaced or none.
+ */
 import {
   chmodSync,
   chownSync,
@@ -16,11 +19,14 @@ import { loadConfig } from '../../config.ts'
 import type { ConfigDraft, DraftFile } from './draft.ts'
 import type { Installation } from './installation.ts'
 
-/** A link is followed, so that it still leads to the file afterwards. */
+/** Resolves symlinks, so that we replace the file that a link points to and the link keeps working. */
 const resolveLink = (path: string): string => (existsSync(path) ? realpathSync(path) : path)
 const temporaryPathFor = (path: string): string => `${resolveLink(path)}.${process.pid}.new`
 
-/** The files get their names only when all are on disk and the configuration loads, so a full disk changes none of them. */
+/**
+ * Writes every file under a temporary name, checks that the new configuration loads, and only then renames them into
+ * place. A full disk or an invalid configuration therefore leaves the existing files unchanged.
+ */
 export function saveDraft(draft: ConfigDraft, { configPath, env }: Installation): void {
   const configMode = statSync(configPath, { throwIfNoEntry: false })?.mode ?? 0o644
   const files: DraftFile[] = [
@@ -33,7 +39,7 @@ export function saveDraft(draft: ConfigDraft, { configPath, env }: Installation)
   try {
     for (const folder of newFolders) {
       mkdirSync(folder)
-      // The user of a container must be able to read the certificate, whatever the umask is.
+      // Override the umask, because a container's user must be able to read the certificate in this folder.
       chmodSync(folder, 0o755)
     }
 
@@ -53,7 +59,7 @@ function writeTemporary({ path, text, mode }: DraftFile): void {
   writeFileSync(temporary, text, { flag: 'wx', mode: 0o600, flush: true })
   chmodSync(temporary, mode)
 
-  // After `sudo quorum setup`, the user of the service must still be able to read its files.
+  // Preserve the owner, so that the service's user can still read its files after `sudo quorum setup`.
   const replaced = statSync(path, { throwIfNoEntry: false })
   if (replaced && process.getuid?.() === 0) chownSync(temporary, replaced.uid, replaced.gid)
 }

@@ -1,8 +1,9 @@
 /**
- * The step of `quorum setup` that lets Quorum show the screens of VMs.
+ * The step of the `quorum setup` wizard that lets Quorum show VM screens in the chat.
  *
- * That needs the privilege VM.Console, which also allows typing. So it is given only after a yes, only to the token
- * `act`, and a no never takes it away.
+ * This needs the `VM.Console` privilege, which also allows typing into the VM. So we only grant it if the user
+ * explicitly agrees, and only to the workers' `act` token, never to the bot's `read` token. Answering no doesn't revoke
+ * it.
  */
 import { describeConsoleGrantTo, hasConsolePrivilege } from '../../cluster/access/console.ts'
 import type { TrustedNode } from '../../proxmox/http/login.ts'
@@ -13,7 +14,10 @@ import type { TokenSource, Tokens } from './proxmox-access.ts'
 import { provideConsolePrivilege } from './proxmox-account.ts'
 import type { Rollback } from './rollback.ts'
 
-/** Asks only if the answer can change something. No comes first, so a setup without questions gives nothing. */
+/**
+ * Returns whether to enable screens. We only ask if the answer could change anything. "No" is the first choice, so a
+ * non-interactive setup grants nothing by default.
+ */
 export async function askForScreens(
   node: TrustedNode,
   access: TokenSource,
@@ -22,7 +26,8 @@ export async function askForScreens(
   if (flags.screens !== undefined) return flags.screens
   if (access.method !== 'login') return false
 
-  // A token that the bot shares is replaced by two new ones, so its privileges say nothing.
+  // Don't ask if `act` has the privilege already, unless it is also the `read` token. Such a shared token is about to
+  // be replaced by two new ones.
   const { read, act } = access.validTokens
   if (act && act.id !== read?.id && (await canUseConsoles(node, act))) return false
 
@@ -41,7 +46,12 @@ interface Account {
   rollback: Rollback
 }
 
-/** Only a login can add the privilege. @throws CliError if the bot's token has it afterwards */
+/**
+ * Grants the privilege if the user logged in, which is the only case in which we can, and reports whether screens now
+ * work.
+ *
+ * @throws CliError if the bot's `read` token ends up with the privilege too
+ */
 export async function provideScreens(
   { node, access, tokens: { read, act }, client, rollback }: Account,
   { dialog, translate }: SetupContext,

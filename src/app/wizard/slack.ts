@@ -1,4 +1,7 @@
-/** The step of `quorum setup` that connects Slack: the app's tokens, the people and the channel. */
+/**
+ * The step of the `quorum setup` wizard that connects Slack. It asks for the app's tokens, the admin and colleagues,
+ * and the alert channel, and verifies each answer with Slack's API.
+ */
 import { manifest, newAppLink, usesSocketMode } from '../../chat/slack/manifest.ts'
 import { inspectTokens } from '../../chat/slack/scopes.ts'
 import { listCandidates, postText, type SlackWorkspace } from '../../chat/slack/setup.ts'
@@ -16,7 +19,10 @@ import { askForPeople } from './colleagues.ts'
 import { readToken, refuseWith, type SetupContext } from './context.ts'
 import type { WizardTranslate } from './texts.ts'
 
-/** An app with token rotation has a bot token that expires (`xoxe.xoxb-`) and a refresh token (`xoxe-`). */
+/**
+ * Matches the tokens of an app with token rotation, which we don't support: an expiring bot token (`xoxe.xoxb-`) or a
+ * refresh token (`xoxe-`).
+ */
 const rotatingTokenPrefix = /^xoxe(?:\.xoxb)?-/
 
 export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
@@ -43,6 +49,7 @@ export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
   return { platform: 'slack', settings: { apiUrl: workspace.apiUrl }, secrets, ...people, channelId }
 }
 
+/** Returns whether we need an app-level token, which Slack's Socket Mode requires. */
 function needsAppToken({ flags, installation }: SetupContext): boolean {
   return Boolean(flags.slackAppToken) || usesSocketMode(installation.config.chat.slack)
 }
@@ -51,21 +58,24 @@ function buildManifest(context: SetupContext): object {
   return manifest({ socketMode: needsAppToken(context), publicUrl: context.installation.config.http?.publicUrl })
 }
 
-/** Prints the steps for both of Slack's dialogs: the older one reads the manifest from the link, the newer may not. */
+/**
+ * Prints how to create the Slack app. Slack's older dialog reads the manifest from the link, but the newer one may not,
+ * so we also print it for pasting.
+ */
 function explainNewApp(context: SetupContext): void {
   const { dialog, translate } = context
-  const app = buildManifest(context)
+  const appManifest = buildManifest(context)
 
   dialog.info(translate('slackCreate'))
-  dialog.link(newAppLink(app))
+  dialog.link(newAppLink(appManifest))
   dialog.info(translate('slackManifest'))
-  dialog.link(JSON.stringify(app))
+  dialog.link(JSON.stringify(appManifest))
   dialog.info(translate('slackInstall'))
 }
 
 /**
- * Prints the manifest and refuses the token of an app that differs from it. Repairing only the visible `problem` would
- * leave an app that passes setup, but has no `/pve` and no events.
+ * Rejects an app that doesn't match our manifest, and prints the manifest with which to repair it. If the user only
+ * fixed the reported `problem`, the app could pass the setup and still have no `/pve` command and no events.
  */
 function refuseApp(problem: string, context: SetupContext): never {
   const { dialog, translate } = context

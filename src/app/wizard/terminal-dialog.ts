@@ -1,27 +1,38 @@
+/**
+ * The interactive implementation of `Dialog`, which `quorum setup` uses in a terminal. It is built on `@clack/prompts`.
+ */
 import type { Readable, Writable } from 'node:stream'
 import { confirm, intro, log, outro, password, select, text } from '@clack/prompts'
 import { CliError } from '../cli-error.ts'
 import type { Accept, Dialog, Prompt, PromptChoice } from './dialog.ts'
 import type { WizardTranslate } from './texts.ts'
 
-/** The person has ended the setup. Unlike a wrong answer, this is not followed by the same question. */
+/**
+ * Thrown when the user cancels the setup. Unlike a `CliError` for an invalid answer, it doesn't repeat the question.
+ */
 class Cancelled extends Error {}
 
 const marginColumns = 4
 
-/** Asks for what the flags leave open, and again after a wrong answer. */
+/** Creates a dialog that prompts for whatever the flags didn't answer, and asks again after an invalid answer. */
 export function openTerminalDialog(
   translate: WizardTranslate,
   streams: { input: Readable; output: Writable & { columns?: number } },
 ): Dialog {
-  /** The library wraps questions but not messages, which the terminal would then break inside a word. */
+  /** Wraps a message at spaces. The library only wraps questions, so the terminal would break messages mid-word. */
   function wrap(message: string): string {
     const width = Math.max(40, (streams.output.columns || 80) - marginColumns)
+    // While more than `width` characters remain, matches as many words as fit (or one overlong word) and the next
+    // space.
     const fullRow = new RegExp(`(?=.{${width + 1}})(.{1,${width}}|\\S+) `, 'gy')
-    // A line to paste must stay in one piece.
+    // Don't wrap `pveum` commands, which the user has to paste.
     return message.replace(/^(?!pveum).+/gm, (line) => line.replace(fullRow, '$1\n'))
   }
 
+  /**
+   * Awaits a prompt, and throws `Cancelled` if it resolves to a symbol, which is how the library signals a
+   * cancellation.
+   */
   async function awaitAnswer<T>(prompt: Promise<T | symbol>): Promise<T> {
     const answer = await prompt
     if (typeof answer === 'symbol') throw new Cancelled(translate('cancelled'))
@@ -65,7 +76,7 @@ export function openTerminalDialog(
     askSecret: (question, accept) =>
       askUntilAccepted(question, () => password({ ...streams, message: question.message }), accept),
     async choose<T extends string>(message: string, choices: readonly PromptChoice<T>[]): Promise<T> {
-      // The library has its instructions in English only.
+      // Hide the library's instructions, which are only available in English.
       const prompt = select<string>({ ...streams, message, options: [...choices], showInstructions: false })
       return (await awaitAnswer(prompt)) as T
     },

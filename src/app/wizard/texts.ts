@@ -1,3 +1,4 @@
+/** The English and Spanish texts of the `quorum setup` wizard. `{name}` marks a placeholder. */
 import { createTranslate, defineTranslation, type Language, type Translate } from '../../core/language.ts'
 import type { Placeholders } from '../../core/placeholders.ts'
 
@@ -312,12 +313,19 @@ const es = defineTranslation(en, {
 
 export type WizardTranslate = Translate<typeof es>
 
-/** The names of the texts that need no value but the `Supplied` ones. */
+/**
+ * The keys of the texts that have no placeholders other than `Supplied`. For example, `TextName<'why'>` includes
+ * `proxmoxFailed` but not `nodeSilent`, which also needs `{endpoint}`.
+ */
 export type TextName<Supplied extends string> = {
   [Name in keyof typeof es]: Placeholders<(typeof es)[Name]> extends Supplied ? Name : never
 }[keyof typeof es]
 
-/** @param replacements for another command that shares steps of the setup */
+/**
+ * Returns a function that looks up and fills in the texts in this language.
+ *
+ * @param replacements overrides some texts, for a command such as `quorum check` that reuses steps of the wizard
+ */
 export const textsIn = (
   language: Language,
   replacements: Partial<Record<keyof typeof es, string>> = {},

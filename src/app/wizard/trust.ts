@@ -1,9 +1,10 @@
 /**
- * The step of `quorum setup` that decides how the certificates of a cluster's nodes are verified.
+ * The step of the `quorum setup` wizard that decides how Quorum verifies the TLS certificates of a cluster's nodes.
  *
- * By default a Proxmox cluster signs its certificates with an authority of its own, which no machine trusts. So the
- * person compares one fingerprint before any password is sent. Over that connection the setup can fetch the cluster's
- * authority, which covers the other nodes and later renewals. Fingerprints are pinned only if no authority fits.
+ * By default, a Proxmox cluster signs its certificates with its own certificate authority (CA), which no machine
+ * trusts. So we have the user compare one fingerprint before we send any password. Over that verified connection we can
+ * fetch the cluster's CA, which also covers the other nodes and future renewals. We only pin fingerprints if no CA
+ * works.
  */
 import { existsSync } from 'node:fs'
 import { inspectCertificate } from '../../proxmox/http/certificate.ts'
@@ -17,7 +18,10 @@ import type { AccessContext, SetupContext } from './context.ts'
 import { readText } from './installation.ts'
 import { type ClusterNodes, connectTimeoutMs, type OnlineNode } from './nodes.ts'
 
-/** How quorum.yaml will verify the nodes. */
+/**
+ * What to write to `quorum.yaml`: keep the current setting, use the system's CAs, use a specific CA, or pin
+ * fingerprints.
+ */
 export type Trust =
   | { kind: 'unchanged' }
   | { kind: 'system' }
@@ -26,7 +30,12 @@ export type Trust =
 
 const systemAuthorities: TlsTrust = {}
 
-/** Shows the certificate of a node and has it confirmed, before any secret is sent there. */
+/**
+ * Shows a node's certificate and makes sure that it can be trusted. Call this before sending any secret to the node.
+ *
+ * We check it against `--fingerprint` or `--ca` if either is set. Otherwise the user has to confirm it, unless the
+ * configured or system trust already verifies it.
+ */
 export async function confirmCertificate(
   node: OnlineNode,
   cluster: Pick<ClusterNodes, 'configured'>,
@@ -52,7 +61,11 @@ export async function confirmCertificate(
   return { endpoint, tls: { fingerprints: [fingerprint] } }
 }
 
-/** Prefers an authority, because a pinned fingerprint stops working when the certificate is renewed. */
+/**
+ * Chooses how to verify the nodes, using the first of these that covers all online nodes: `--ca`, the existing setting,
+ * the system's CAs, the cluster's own CA, and finally pinned fingerprints. Pins come last because they stop working
+ * when a certificate is renewed.
+ */
 export async function chooseTrust(
   cluster: ClusterNodes,
   first: TrustedNode,
@@ -63,6 +76,7 @@ export async function chooseTrust(
   const { online, configured } = cluster
   if (flags.ca) return { kind: 'authority', pem: await readAuthorityFile(flags.ca, online, context) }
 
+  // Only keep the existing setting if it is a CA, or if it may be needed for nodes that we can't check right now.
   const configuredTrust = readConfiguredTrust(cluster)
   const hasOfflineNodes = online.length < cluster.endpoints.length
   const prefersConfigured = configuredTrust.ca || hasOfflineNodes
@@ -73,7 +87,7 @@ export async function chooseTrust(
   const pem = await withSetupClient(first, auth, (client) => client.clusterAuthority())
   if (await verifiesAll({ ca: pem }, online)) return { kind: 'authority', pem }
 
-  // No authority covers all nodes, so each is pinned. The first one was confirmed before the login.
+  // No CA covers all nodes, so pin each one. The first node was already confirmed before the login.
   for (const node of online.slice(1)) await confirmCertificate(node, cluster, context)
   dialog.warn(translate('pinned'))
 
@@ -82,7 +96,7 @@ export async function chooseTrust(
   return { kind: 'pins', fingerprints: [...new Set(fingerprints)] }
 }
 
-/** Also reads the line of openssl, `sha256 Fingerprint=AB:CD:…`. */
+/** Normalizes a fingerprint to uppercase hex digits. Also accepts OpenSSL's output, `sha256 Fingerprint=AB:CD:…`. */
 export const toHexDigits = (fingerprint: string): string => fingerprint.replace(/^.*=|[\s:]/g, '').toUpperCase()
 
 function readConfiguredTrust({ configured }: Pick<ClusterNodes, 'configured'>): TlsTrust {
@@ -90,8 +104,9 @@ function readConfiguredTrust({ configured }: Pick<ClusterNodes, 'configured'>): 
   return readTlsTrust(configured)
 }
 
+/** Returns the certificates in a PEM file, and throws unless they verify all of `nodes`. */
 async function readAuthorityFile(path: string, nodes: OnlineNode[], { translate }: AccessContext): Promise<string> {
-  // The copy is readable by everybody, so a private key in the same file is left out.
+  // Keep only the certificates. Our copy is world-readable, and the file may also contain a private key.
   const certificates = readText(path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
   const pem = `${certificates.join('\n')}\n`
   if (!(await verifiesAll({ ca: pem }, nodes))) throw new CliError(translate('authorityDiffers', { path }))

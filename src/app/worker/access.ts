@@ -1,7 +1,8 @@
 /**
- * Opens the clients with the `access` token, which manages the users and permissions of a cluster.
+ * Creates the Proxmox clients that use the `access` token, which manages a cluster's users and permissions.
  *
- * It is optional, and separate so that the acting token needs no right to grant rights. Only workers have it.
+ * The token is optional, and only workers have it. It is separate so that the `act` token, which makes all other
+ * changes, doesn't need the privilege to grant privileges.
  */
 import { createProxmoxAccess } from '../../proxmox/client.ts'
 import type { AccessTokens, ProxmoxAccess } from '../../proxmox/port.ts'

@@ -1,8 +1,8 @@
 /**
- * Tests whether this worker can log in as root on some nodes, while a command is being planned.
+ * Tests whether this worker can log in as root on a set of nodes, while a command is still being planned.
  *
- * A wrong password, a second factor or an untrusted certificate would otherwise show only when the job is under way.
- * Each problem is returned as the code of the error that the person will read.
+ * Otherwise a wrong password, a required second factor or an untrusted certificate would only show up once the job is
+ * running. Each problem is returned as the code of the error message that the user will see.
  */
 import type { RootProblem } from '../../cluster/nodes/root-access.ts'
 import { UserError } from '../../core/errors.ts'
@@ -10,7 +10,10 @@ import { redact } from '../../core/redact.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
 import type { RootAccess } from '../../proxmox/port.ts'
 
-/** Logs in on each node as a job would, and changes nothing. A node whose password a person will enter is left out. */
+/**
+ * Returns a function that logs in to each node the way a job would, without changing anything. It skips nodes without a
+ * configured password, because a user will enter theirs later.
+ */
 export function createRootChecker(root: RootAccess) {
   async function findProblem(cluster: string, node: string): Promise<RootProblem | undefined> {
     const client = root.open({ host: node, cluster })
@@ -23,6 +26,7 @@ export function createRootChecker(root: RootAccess) {
       await client.nodeVersion(node, { signal })
       return undefined
     } catch (error) {
+      // `root-other-host` comes from the check that the node really belongs to this cluster.
       if (error instanceof UserError && error.code === 'root-other-host') return { node, code: error.code }
 
       const isUntrusted = error instanceof CertificateMismatch || error instanceof CertificateUntrusted

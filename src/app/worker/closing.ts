@@ -1,10 +1,11 @@
+/** Keeps a worker's shutdown from hanging forever. BullMQ never finishes closing while Redis is down. */
 import { pause } from '../../core/pause.ts'
 
 const maxIdleSeconds = 10
 
 /**
- * Waits for a worker to close, but only briefly once it runs no job. BullMQ never finishes closing while Redis is down. A job
- * gets all the time that it needs, because ending the process could interrupt apt.
+ * Waits for `closing`, but gives up once the worker has had no running jobs for `maxIdleSeconds`. We wait for running
+ * jobs indefinitely, because exiting could interrupt `apt`.
  */
 export async function waitForClosing(closing: Promise<void>, hasRunningJobs: () => boolean): Promise<void> {
   const finished = new AbortController()

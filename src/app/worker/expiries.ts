@@ -1,4 +1,6 @@
-/** Snapshots and temporary guests can have an expiry date. This loop notices when one has come. */
+/**
+ * Snapshots and temporary guests can have an expiry date. This file starts the loop that handles those that are due.
+ */
 import { checkExpiries } from '../../cluster/guests/expiry/expiry-check.ts'
 import { ExpiryStore } from '../../cluster/guests/expiry/expiry-store.ts'
 import type { DispatchServices } from '../../orders/events.ts'

@@ -1,9 +1,9 @@
 /**
- * Reads the facts of hosts that are in no cluster yet, for the checks before they create or join one.
+ * Inspects ("measures") standalone Proxmox hosts, for the checks that run before they create or join a cluster.
  *
- * A cluster's tokens do not exist on such a host, so it is asked at its own address with root's password. A person is
- * waiting for the answer. A host that cannot be read in time is therefore returned as not measured, with the reason,
- * and does not fail the others.
+ * The cluster's API tokens don't exist on such a host yet, so we query it at its own address with the root password. A
+ * user is waiting for the result, so a host that can't be read in time doesn't fail the others. It is returned as not
+ * measured, with the reason.
  */
 import { type NodeFacts, notMeasured } from '../../cluster/nodes/node-check.ts'
 import { readClocks, readNodes } from '../../cluster/nodes/node-facts.ts'
@@ -15,8 +15,8 @@ import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/
 import type { ProxmoxRoot, RootAccess } from '../../proxmox/port.ts'
 
 /**
- * Measures hosts that are in no cluster, each by its own API as root. The clocks of all hosts and of the cluster's nodes
- * are read together, because only times from the same moment can be compared.
+ * Returns a function that reads the facts of the named hosts. It then reads the clocks of those hosts and of the
+ * cluster's nodes together, because only times taken at the same moment can be compared.
  */
 export function createHostMeasurer(root: RootAccess, clusters: { get(name: string): ProxmoxPort }) {
   return async (cluster: string, names: readonly string[]): Promise<HostMeasurements> => {
@@ -47,13 +47,14 @@ export function createHostMeasurer(root: RootAccess, clusters: { get(name: strin
 
 async function measure(host: string, client: ProxmoxRoot, signal: AbortSignal): Promise<NodeFacts> {
   try {
-    // The read starts before the login has ended, since somebody waits for the answer. Both use the same login.
-    const reading = bestEffort(readNodes(client, undefined, signal), 'the host is then shown as not measured')
+    // Start reading before the login has finished, because a user is waiting. Both calls share the same login.
+    const factsPromise = bestEffort(readNodes(client, undefined, signal), 'the host is then shown as not measured')
     if ((await client.logIn({ signal })) !== 'in') return notMeasured(host, 'no-login')
 
-    const facts = await reading
+    const facts = await factsPromise
     if (!facts) return notMeasured(host, 'no-answer')
 
+    // If the name isn't listed, the configured address belongs to a different host.
     const hostFacts = facts.hosts.find(({ name }) => name === host)
     return hostFacts ? { ...hostFacts, standalone: 'measured' } : notMeasured(host, 'other-host')
   } catch (error) {

@@ -1,9 +1,9 @@
 /**
- * Gives a worker the services with which the bot has planned a job, so that it can plan the job again.
+ * Gives a worker the same services that the bot uses to plan commands, so that it can plan a job again before running
+ * it. The cluster may have changed between the user's confirmation and the start of the job.
  *
- * Time passes between a confirmation and the start of its job, and the cluster may change in it. So the worker runs the
- * command's planning once more. Unlike the bot, it has no chat tokens to check, and lists storages with its own acting
- * token.
+ * There are two differences from the bot: a worker has no chat tokens to check, and it lists storage contents directly
+ * with its own `act` token.
  */
 import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { openRootChecks } from '../../cluster/nodes/root-access.ts'
@@ -24,8 +24,9 @@ export function openPlanning(
     config: Config
     environment: Environment
     jobs: JobService
+    /** Looks up the jobs and requests that have finished on any host, according to the audit trail. */
     ends: Pick<AuditedJobEnds, 'of'>
-    /** The clients with the acting token. */
+    /** The Proxmox clients with the `act` token. */
     writers: Pick<Clusters, 'get'>
     lab?: boolean
   },

@@ -1,8 +1,8 @@
 /**
- * Answers the bot's questions that need root's password: measuring hosts, and testing logins.
+ * Handles the bot's requests that need the root password: inspecting standalone hosts, and testing root logins.
  *
- * Only a worker that was started with `--root` has that password. The bot puts each question into a queue in Redis
- * while it plans a command, and waits briefly for the answer.
+ * Only a worker that was started with `--root` has that password. While the bot plans a command, it puts each request
+ * (a "question") into a Redis queue and waits briefly for a worker's answer.
  */
 import { answerHostMeasurements } from '../../cluster/nodes/host-measurements.ts'
 import { answerRootChecks } from '../../cluster/nodes/root-access.ts'
@@ -19,6 +19,7 @@ export class RootAnswers {
   readonly #runtime: Runtime
   readonly #rootOf: (cluster: string) => RootAccess
   readonly #writers: Writers
+  /** The queue consumers. Undefined until `start` or `close` is called. */
   #workers: { close(): Promise<void> }[] | undefined
 
   constructor(runtime: Runtime, rootOf: (cluster: string) => RootAccess, writers: Writers) {
@@ -27,21 +28,28 @@ export class RootAnswers {
     this.#writers = writers
   }
 
-  /** Starts to serve both queues. It does nothing the second time, or after `close`. */
+  /** Starts consuming both queues. Does nothing if it has been called before, or after `close`. */
   start(): void {
-    const queues = { ...this.#runtime, redis: this.#runtime.queueRedis, now: Date.now }
-    const warn = (error: Error): void => queues.log.warn({ error: error.message }, 'root checks')
+    const queueOptions = { ...this.#runtime, redis: this.#runtime.queueRedis, now: Date.now }
+    const warn = (error: Error): void => queueOptions.log.warn({ error: error.message }, 'root checks')
 
     this.#workers ??= [
       answerHostMeasurements({
-        ...queues,
+        ...queueOptions,
         look: (cluster, names) => createHostMeasurer(this.#rootOf(cluster), this.#writers)(cluster, names),
       }),
-      answerRootChecks(queues, (cluster, nodes) => createRootChecker(this.#rootOf(cluster))(cluster, nodes), warn),
+      answerRootChecks(
+        queueOptions,
+        (cluster, nodes) => createRootChecker(this.#rootOf(cluster))(cluster, nodes),
+        warn,
+      ),
     ]
   }
 
-  /** Each queue costs a connection and regular checks. Where only these services ask, it is served from their first question on. */
+  /**
+   * Wraps `services` so that their first request calls `start`. Each queue costs a connection and regular polling, so
+   * use this instead of `start` if nothing else sends requests.
+   */
   startWithFirstQuestionOf(services: DispatchServices): void {
     const { measureHosts, checkRootAccess } = services
     services.measureHosts = (...question) => {
@@ -55,6 +63,7 @@ export class RootAnswers {
   }
 
   async close(): Promise<void> {
+    // Setting the list keeps a later `start` from doing anything.
     this.#workers ??= []
     for (const worker of this.#workers) await worker.close()
   }

@@ -1,12 +1,16 @@
 /**
- * Logs in as root@pam, for the calls that Proxmox refuses to API tokens, such as joining a cluster.
+ * Creates Proxmox clients that log in as `root@pam`, for the calls that Proxmox doesn't allow to API tokens, such as
+ * joining a cluster. This file decides which address a root password is sent to, and which certificate that address
+ * must present.
  *
- * The password comes from the node's entry under `hosts:` in quorum.yaml, else from `root:` of its cluster, else from a
- * person who enters it for one job. This file decides which address gets the password, and which certificate that
- * address must show.
+ * The password comes from the first of these that exists:
  *
- * A node gets a new certificate when it joins a cluster. So besides the configured one, the fingerprint that the
- * cluster lists for that member is trusted.
+ * 1. The node's entry under `hosts:` in `quorum.yaml`.
+ * 2. The `root:` setting of its cluster.
+ * 3. A user, who enters it for a single job.
+ *
+ * A node gets a new certificate when it joins a cluster, so we also trust the fingerprint that the cluster lists for
+ * it.
  */
 import { findEntry, listOwnHosts, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import type { Config } from '../../config.ts'
@@ -24,8 +28,8 @@ import type { Runtime } from '../runtime.ts'
 const connectTimeoutMs = 3000
 
 /**
- * @param clients tell what identifies a cluster, and the certificate of a host that has joined it
- * @param ownCluster the cluster of the job. The hosts of other clusters are out of its reach.
+ * @param clients used to read a cluster's identity, and the certificate of a host that has joined it
+ * @param ownCluster the job's cluster. Hosts that belong to other clusters can't be reached.
  */
 export function openRoot(
   config: Pick<Config, 'clusters' | 'hosts'>,
@@ -38,11 +42,16 @@ export function openRoot(
   const findCluster = (name: string | undefined) => clusters.find((cluster) => cluster.name === name)
   const findOwnHost = (name: string) => listOwnHosts(hosts, scope).find((host) => host.name === name)
 
-  /** @throws UserError `ambiguous-entry`, unless the cluster's own password makes the entry needless */
+  /**
+   * Returns the node's `hosts:` entry, if it has one that belongs to this cluster.
+   *
+   * @throws UserError `ambiguous-entry` if we can't tell which cluster the entry belongs to, unless the cluster's own
+   *   password makes the entry unnecessary
+   */
   function findHost({ host, cluster }: RootPlace) {
     const lookup = findEntry('hosts', hosts, host, scope)
-    const hasOwnPassword = findCluster(cluster)?.root?.password !== undefined
-    if (lookup.kind === 'ambiguous' && !hasOwnPassword) throw toAmbiguityError(lookup.ambiguity)
+    const hasClusterPassword = findCluster(cluster)?.root?.password !== undefined
+    if (lookup.kind === 'ambiguous' && !hasClusterPassword) throw toAmbiguityError(lookup.ambiguity)
     return findOwnHost(host)
   }
 
@@ -58,15 +67,22 @@ export function openRoot(
     throw new UserError('unknown-host', { given: name, hosts: names.join(', ') || '-' })
   }
 
-  /** Read again each time, because the join may have ended a moment ago, in another process. */
+  /**
+   * Returns the fingerprint that the cluster lists for the host, if any. It isn't cached, because another process may
+   * have finished the join a moment ago.
+   */
   async function readMemberFingerprints({ host }: RootPlace): Promise<string[]> {
-    const reading = clients.get(ownCluster).joinInfo(undefined, { avoid: [host], wait: 'probe' })
-    const info = await bestEffort(reading, 'without it, only the configured certificate is trusted')
+    const request = clients.get(ownCluster).joinInfo(undefined, { avoid: [host], wait: 'probe' })
+    const info = await bestEffort(request, 'without it, only the configured certificate is trusted')
     const fingerprint = info?.members.find(({ name }) => name === host)?.fingerprint
     return fingerprint ? [fingerprint] : []
   }
 
-  /** Each node keeps its own root password after a join, so that password is sent to the node's own address. */
+  /**
+   * Chooses where to connect: the cluster's endpoints if the node has no `hosts:` entry or uses the cluster's password,
+   * and otherwise the address in its entry. A node keeps its own root password after joining, so we send that password
+   * to the node's own address.
+   */
   function chooseConnection(place: RootPlace): Omit<ProxmoxOptions, 'auth'> {
     const cluster = findCluster(place.cluster)
     const host = findHost(place)
@@ -74,13 +90,13 @@ export function openRoot(
     if (cluster && (!host || usesClusterPassword)) {
       const { name, endpoints } = cluster
       const connection = { cluster: name, endpoints, nodes: nodes.get(name), tls: readTlsTrust(cluster) }
-      // Without a stored password, a person has entered the one of this very node.
+      // Without a stored password, the user entered this particular node's, so prefer that node.
       return password(place) === undefined ? { ...connection, prefer: place.host } : connection
     }
 
     const { endpoint, tls } = requireHost(place.host)
-    const configured = readTlsTrust(cluster?.endpoints.includes(endpoint) ? cluster : { tls })
-    const trust = { ...configured, readMemberFingerprints: () => readMemberFingerprints(place) }
+    const configuredTrust = readTlsTrust(cluster?.endpoints.includes(endpoint) ? cluster : { tls })
+    const trust = { ...configuredTrust, readMemberFingerprints: () => readMemberFingerprints(place) }
     return { cluster: place.host, endpoints: [endpoint], tls: trust }
   }
 
@@ -97,7 +113,8 @@ export function openRoot(
       if (!rootPassword) throw new Error(`root's password of ${JSON.stringify(place)} is unknown`)
       const client = createProxmoxRoot({ ...chooseConnection(place), auth: { root: { password: rootPassword } } })
 
-      // A host that is to join has no cluster to prove. The join checks its name, and that it is in none.
+      // Verify on login that the node belongs to our cluster, except for a host that has yet to join. The join itself
+      // checks that host's name, and that it isn't in any cluster.
       if (place.cluster === undefined) return client
       return withClusterProof(client, clients.get(ownCluster), place.host)
     },

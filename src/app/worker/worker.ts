@@ -1,12 +1,12 @@
 /**
- * The worker process, which runs jobs on Proxmox and the background loops of all features.
+ * The worker process, which runs jobs against Proxmox as well as the features' background loops.
  *
- * It has the tokens that change a cluster, and none for a chat: it takes jobs from a queue in Redis, and puts cards
- * into the outbox for the bot to deliver. Any number of workers can run, on any host. When one stops or crashes,
- * another takes over its jobs.
+ * A worker has the API tokens that can change a cluster, but no chat tokens. It takes jobs from a queue in Redis, and
+ * puts chat messages into an outbox for the bot to deliver. Any number of workers can run on any hosts. If one stops or
+ * crashes, another takes over its jobs.
  *
- * `runWorker` is the part that each student of a class also gets, inside the bot's process. `startWorker` adds what
- * only a real process does, such as the alarm about Redis and calls to people.
+ * `runWorker` is the core, which in a class also runs once per student inside the bot's process. `startWorker` adds
+ * what only a standalone process does, such as the Redis alarm and on-call notifications.
  */
 import { RemoteGroupMembership } from '../../cluster/nodes/membership/membership-facts.ts'
 import { answerVolumeLists } from '../../cluster/storage/volume-lists.ts'
@@ -49,15 +49,17 @@ import { RootAnswers } from './root-answers.ts'
 interface WorkerOptions {
   config: Config
   environment: Environment
-  /** Also runs jobs that need root's password. The configuration must be loaded for the role `root-worker`. */
+  /**
+   * Whether to also run jobs that need the root password. The configuration must be loaded for the `root-worker` role.
+   */
   root?: boolean
-  /** If no channel is configured, the lab posts incidents to its own chat. */
+  /** Whether the cluster is simulated. The lab posts incidents to its own chat if no channel is configured. */
   lab?: boolean
-  /** For tests on a fast simulator: how much more often jobs read what they wait for. @default 1 */
+  /** Makes jobs poll this many times more often, for tests on a fast simulator. Defaults to 1. */
   tempo?: number
 }
 
-/** Starts a worker process. Only the lab passes `labTime`, its simulated clock in milliseconds. */
+/** Starts a worker process. Only `quorum lab` passes `labTime`, which returns its simulated time in milliseconds. */
 export async function startWorker(
   options: WorkerOptions & { key: Buffer; membership: Membership; labTime?: () => number },
 ): Promise<{ close(): Promise<void> }> {
@@ -68,11 +70,11 @@ export async function startWorker(
   await alarm.waitUntilWritable()
 
   const lab = options.lab === true
-  const queues = toQueueOptions(runtime)
+  const queueOptions = toQueueOptions(runtime)
 
-  // Only the bot has the chat tokens, so workers ask it who is in which group.
-  const facts = new RemoteGroupMembership(queues, ['slack', 'discord'])
-  membership.add(facts)
+  // Only the bot has the chat tokens, so workers ask it which groups a user is in.
+  const remoteMembership = new RemoteGroupMembership(queueOptions, ['slack', 'discord'])
+  membership.add(remoteMembership)
 
   const writers = openWriters(runtime)
   const worker = await runWorker(runtime, { ...options, writers, secrets: openSecrets(runtime, runtime.queueRedis) })
@@ -83,7 +85,8 @@ export async function startWorker(
     services: worker.services,
     tempo: options.tempo,
   })
-  const volumeLists = answerVolumeLists(queues, writers, (error) =>
+  // Respond to the bot's requests for the contents of storages.
+  const volumeLists = answerVolumeLists(queueOptions, writers, (error) =>
     runtime.log.warn({ error: error.message }, 'volume lists'),
   )
 
@@ -97,7 +100,7 @@ export async function startWorker(
     await features.close()
     await worker.close()
     await volumeLists.close()
-    await facts.close()
+    await remoteMembership.close()
     await runtime.close()
   }
   return { close: () => waitForClosing(closeAll(), worker.hasRunningJobs) }
@@ -106,7 +109,7 @@ export async function startWorker(
 type Writers = ReturnType<typeof openWriters>
 
 interface RunningWorker {
-  /** The services with which it plans a job again. */
+  /** The services with which the worker plans a job again before running it. */
   services: DispatchServices
   jobServices: RunServices
   hasRunningJobs(): boolean
@@ -116,14 +119,17 @@ interface RunningWorker {
 interface WorkerParts {
   writers: Writers
   secrets: Secrets
-  /** No other process works on its store, as for a student. It then polls less often for the work of others. */
+  /**
+   * Whether no other process uses this data in Redis, as for a student. The worker then polls less often for others'
+   * work.
+   */
   isAlone?: boolean
 }
 
-/** The pause of a worker that is alone, in those loops that have nothing to do. */
+/** How long idle loops pause in a worker with `isAlone`. */
 const idlePauseWhenAloneMs = 5000
 
-/** Runs jobs and watches the clusters, but calls nobody. The caller closes the runtime. */
+/** Starts running jobs and watching the clusters, without on-call notifications. The caller must close the runtime. */
 export async function runWorker(runtime: Runtime, options: WorkerOptions & WorkerParts): Promise<RunningWorker> {
   const { config, environment, writers, isAlone = false } = options
   const lab = options.lab === true
@@ -136,7 +142,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   if (!isAlone) rootAnswers?.start()
 
   const auditedEnds = openAuditedJobEnds(runtime, environment.dataDir, restMs)
-  // No job may start before the ended ones are known, or it could run twice.
+  // Load the list of finished jobs before starting any, or a job could run twice.
   await auditedEnds.catchUp()
 
   const planning = openPlanning(runtime, { ...options, jobs: jobService, ends: auditedEnds, writers })
@@ -152,6 +158,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     drains: services.drains,
     expiries,
   }
+  // A job's services may only reach the machines of the job's own cluster.
   const jobServicesIn = (cluster: string): RunServices => ({
     ...jobServices,
     ...limitToCluster(cluster, jobServices, { runtime, environment, clients: writers }),
@@ -218,7 +225,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       runtime.loops.abort()
       await features.close()
       await runner.close()
-      // Until the runner is closed it may take a job, and must then know which ones have ended.
+      // Close this after the runner, which may still take a job and then needs to know which ones have finished.
       await auditedEnds.close()
       await planning.close()
       await tasks.stop()
@@ -229,10 +236,13 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   }
 }
 
-/** What a service needs to exchange questions and answers with the bot. */
+/** Returns the options for a service that exchanges requests and responses with the bot through Redis. */
 const toQueueOptions = (runtime: Runtime) => ({ ...runtime, redis: runtime.queueRedis, now: Date.now })
 
-/** One poller per cluster reads the state of all running Proxmox tasks, and its board shares that with every job. */
+/**
+ * Starts one poller per cluster, which reads the status of all running Proxmox tasks and shares it with every job
+ * through a board in Redis.
+ */
 function startTaskPollers(
   runtime: Runtime,
   writers: Writers,
