@@ -1,9 +1,9 @@
 /**
- * All endpoints of the simulated Proxmox. A new file with routes is listed here under its topic, or its routes are
- * included in those of a listed file.
+ * Collects all endpoints of the simulated Proxmox API. To add a file with routes, list it here under its topic, or
+ * include its routes in those of a listed file.
  *
- * A handler is registered under the method and path of Proxmox's API schema, such as `GET /nodes/{node}/qemu`. A call
- * that the schema has but no file handles is answered with 501.
+ * Each handler is keyed by its method and path in Proxmox's API schema, such as `GET /nodes/{node}/qemu`. The simulator
+ * responds with 501 to a call that is in the schema but has no handler.
  */
 
 import { routes as acl } from './endpoints/access/acl.ts'
@@ -80,7 +80,7 @@ const ROUTES_BY_TOPIC: Record<string, Routes[]> = {
   storage: [disks, folders, storageConfig, storageContent, storageDownload, storagePrune, storageScan, storageStatus],
 }
 
-/** By method and path, as the schema writes them. Throws if two files answer the same call. */
+/** Returns all handlers, keyed by method and path. Throws if two files handle the same endpoint. */
 export function allRoutes(): Routes {
   const routesByFile = Object.values(ROUTES_BY_TOPIC).flat()
   const entries = routesByFile.flatMap((fileRoutes) => Object.entries(fileRoutes))

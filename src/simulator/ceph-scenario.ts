@@ -1,3 +1,4 @@
+/** Sets up the simulator's `ceph` scenario: a cluster with a healthy Ceph installation and three VMs that use it. */
 import { addOsd, addPool, newCeph, newDaemon, storageFor } from './ceph/create.ts'
 import { IDEAL_GROUP_COUNT } from './ceph/health.ts'
 import { installCeph } from './ceph/install.ts'
@@ -6,7 +7,10 @@ import type { Ceph } from './model/ceph.ts'
 import type { SimCluster } from './model/model.ts'
 import { addGuest } from './odd/add-guest.ts'
 
-/** Gives a cluster a healthy Ceph at once: three monitors and managers, an OSD on each free disk, and the pool and storage `vms`. */
+/**
+ * Adds a running Ceph to the cluster, skipping the installation steps. It has a monitor and a manager on each of the
+ * first three nodes, an OSD on every free disk, and a pool and storage named `vms`.
+ */
 export function addCeph(sim: SimCluster): Ceph {
   const { config, ip } = sim.nodes[0]!
   const network = ip.replace(/\d+$/, '0/24')
@@ -22,7 +26,7 @@ export function addCeph(sim: SimCluster): Ceph {
     installCeph(node, sim.pve.version === '7.2' ? 'pacific' : 'squid')
     const freeDisks = node.hardware.disks.filter(({ used }) => used === '')
     for (const disk of freeDisks) {
-      // The OSD has run since its node booted, so it is up at once.
+      // Backdate the OSD's start to its node's boot, so that it is up immediately.
       const osd = addOsd({ sim, node }, ceph, disk)
       osd.commandAt = node.bootedAt
     }
@@ -36,7 +40,7 @@ export function addCeph(sim: SimCluster): Ceph {
   return ceph
 }
 
-/** Adds a VM under HA on each of the first three nodes, with its disk on Ceph. */
+/** Adds an HA-managed VM with its disk on Ceph to each of the first three nodes. */
 export function addCephGuests(sim: SimCluster): void {
   for (const [index, name] of ['web', 'db', 'files'].entries()) {
     const vmid = 100 + index

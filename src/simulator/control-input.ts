@@ -1,4 +1,4 @@
-/** Reads the requests to the control API, and words its errors. */
+/** Request parsing and error responses for the simulator's control API (see `control.ts`). */
 import type { Context } from 'hono'
 import { z } from 'zod'
 import type { SimCluster } from './model/model.ts'
@@ -7,7 +7,7 @@ export interface ApiError {
   error: { code: string; says: string; hint: string }
 }
 
-/** The description of the schema is the example in the hint. */
+/** Parses and validates a JSON request body. The schema's description is used as the example in the error's hint. */
 export async function readBody<T>(c: Context, schema: z.ZodType<T>): Promise<{ body: T } | ApiError> {
   if (!/^application\/json(;|$)/i.test(c.req.header('content-type') ?? '')) {
     return malformed('The body is not application/json.', schema)

@@ -1,10 +1,12 @@
 /**
- * The control API of the simulator, which Proxmox does not have: power, network, storage and time. `GET /api/lab`,
- * `POST /api/lab/nodes/NAME`, `/api/lab/clock`, `/api/lab/reset`. Served by `quorum sim` and by the lab's web chat.
+ * The simulator's control API, through which tests and users cause failures and control power, network, storage and
+ * time. Real Proxmox has no equivalent. It is served by `quorum sim` and by the web chat of `quorum lab`.
  *
- * Tests and people cause failures with it. For example, `POST /api/lab/nodes/pve1` with `{"power":"off"}` cuts that
- * node's power, and the simulated Proxmox API then shows the consequences as they unfold. There is no login, so
- * `serveControl` accepts only requests from this machine.
+ * For example, `POST /api/lab/nodes/pve1` with `{"power":"off"}` cuts that node's power, and the simulated Proxmox API
+ * then shows the consequences as they unfold. `GET /api/lab` returns the current state, and `POST /api/lab/clock` and
+ * `POST /api/lab/reset` change the speed and reload a scenario.
+ *
+ * There is no authentication, so `serveControl` only accepts requests from this machine.
  */
 
 import type { Server } from 'node:http'
@@ -28,6 +30,7 @@ import type { RunningSim } from './sim.ts'
 import { pasteLine } from './system/paste.ts'
 import { upsRoutes } from './ups-routes.ts'
 
+// Each schema's description is shown as an example when a request is invalid.
 const NodeChange = z
   .strictObject({ power: z.enum(['on', 'off']).optional(), network: z.enum(['cut', 'up']).optional() })
   .refine((change) => change.power !== undefined || change.network !== undefined, 'power or network is needed')
@@ -56,7 +59,7 @@ const PoolChange = z.strictObject({ usedRatio: z.number().min(0).max(1) }).descr
 const resetTo = (scenarios: Scenario[]) =>
   z.strictObject({ scenario: z.enum(scenarios) }).describe(`{"scenario":"${scenarios.join('|')}"}`)
 
-/** Every POST answers with the new state. */
+/** Creates the control API's routes. Every successful POST responds with the new state. */
 export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners'>, base = '/api/lab') {
   const app = new Hono().basePath(base)
   const { cluster } = sim
@@ -87,6 +90,7 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
     return c.json(labState(cluster))
   })
 
+  // Simulates a user pasting a shell command that Quorum suggested, such as `pvecm expected 1`, on a node.
   app.post('/nodes/:name/paste', async (c) => {
     const pasted = await readBody(c, PastedLine)
     if ('error' in pasted) return c.json(pasted, 400)
@@ -103,7 +107,7 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
     return c.json(labState(cluster))
   })
 
-  // A TCP port that answers while the guest runs, to measure its downtime.
+  // Returns a TCP port that accepts connections while the guest is running, for measuring its downtime.
   app.get('/guests/:vmid/probe', async (c) => {
     const port = await sim.listeners.of(Number(c.req.param('vmid')))
     if (port === undefined) return c.json(unknownGuest(c.req.param('vmid')), 404)
@@ -145,6 +149,7 @@ const DISK_ACTIONS = { pull: pullDisk, reinsert: reinsertDisk, insert: insertDis
 
 function cephRoutes(cluster: SimCluster): Hono {
   const app = new Hono()
+  // The Ceph helpers throw a `RangeError` for a request that refers to something that doesn't exist.
   app.onError((error, c) => {
     if (!(error instanceof RangeError)) throw error
     const hint = 'In the chat, `ceph plan` lists the disks and `ceph status` the pools.'
@@ -190,7 +195,10 @@ function unknownStorage(name: string, { shared }: SimCluster): ApiError {
   return { error: { code: 'unknown-storage', says: `The lab has no storage ${name}.`, hint } }
 }
 
-/** The shared disk space behind the storage with this name, or whose key in `SimCluster.shared` begins with it. */
+/**
+ * Returns the shared disk space behind the storage called `name`. `name` can also be a type such as `nfs`, which is how
+ * the keys of `SimCluster.shared` begin.
+ */
 function findBackings(sim: SimCluster, name: string): Backing[] {
   const keys = new Set<string>()
   for (const { config } of sim.nodes) {
@@ -206,16 +214,19 @@ export interface ControlServer {
   close(): Promise<void>
 }
 
-/** Listens on a free loopback port and checks the `Host` header, so that no web page of another origin can switch nodes off. */
+/**
+ * Serves the control API on a free loopback port. It checks the `Host` and `Origin` headers, so that a web page from
+ * another origin can't switch nodes off.
+ */
 export async function serveControl(sim: RunningSim): Promise<ControlServer> {
   const app = new Hono()
   let url = ''
   app.use(async (c, next) => {
     const origin = c.req.header('origin')
     const host = (c.req.header('host') ?? '').replace(/^localhost:/, '127.0.0.1:')
-    const isOwnHost = `http://${host}` === url
-    const isOwnOrigin = origin === undefined || origin.replace('//localhost:', '//127.0.0.1:') === url
-    if (isOwnHost && isOwnOrigin) return next()
+    const isExpectedHost = `http://${host}` === url
+    const isExpectedOrigin = origin === undefined || origin.replace('//localhost:', '//127.0.0.1:') === url
+    if (isExpectedHost && isExpectedOrigin) return next()
 
     const hint = `Call ${url}/api/lab from this machine.`
     return c.json({ error: { code: 'foreign-origin', says: 'This address is not for other sites.', hint } }, 403)

@@ -1,4 +1,7 @@
-/** The routes of the control API that cause faults of guests, nodes and storages, and make guests busy. */
+/**
+ * The routes of the simulator's control API that inject faults into guests, nodes and storages, or put load on a guest.
+ * For example, `POST /api/lab/guests/100/fault` with `{"fault":"crash"}` crashes that guest.
+ */
 
 import { type Context, Hono } from 'hono'
 import { z } from 'zod'
@@ -53,21 +56,21 @@ const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {
 }
 for (const fault of QDEVICE_FAULTS) NODE_FAULTS[fault] = (_sim, node) => changeQdevice(node, fault)
 
-const chooseFault = (names: string[]) =>
+const faultSchema = (names: string[]) =>
   z.strictObject({ fault: z.enum(names) }).describe(`{"fault":"${names.join('|')}"}`)
 
-const GuestFault = chooseFault(Object.keys(GUEST_FAULTS))
-const NodeFault = chooseFault(Object.keys(NODE_FAULTS))
+const GuestFault = faultSchema(Object.keys(GUEST_FAULTS))
+const NodeFault = faultSchema(Object.keys(NODE_FAULTS))
 const SpaceChange = z.strictObject({ action: z.enum(['fill', 'free']) }).describe('{"action":"fill|free"}')
 
 const FileSystemChange = z.strictObject({ usedRatio: z.number().min(0).max(1) }).describe('{"usedRatio":0.95}')
 
-const Share = z.number().min(0).max(1).exactOptional()
+const Fraction = z.number().min(0).max(1).exactOptional()
 const BytesPerSecond = z.number().min(0).max(1e11).exactOptional()
 const LoadChange = z
   .strictObject({
-    cpu: Share,
-    memory: Share,
+    cpu: Fraction,
+    memory: Fraction,
     diskread: BytesPerSecond,
     diskwrite: BytesPerSecond,
     netin: BytesPerSecond,
@@ -75,13 +78,13 @@ const LoadChange = z
   })
   .describe('{"cpu":0.9,"diskwrite":300000000}, or {} for an idle guest')
 
-/** Every POST answers with the new state. */
+/** Creates the routes. Every successful POST responds with the simulator's new state. */
 export function faultRoutes(sim: SimCluster): Hono {
   const app = new Hono()
 
   function onGuest<T>(path: string, schema: z.ZodType<T>, change: (vmid: number, body: T) => void): void {
     app.post(`/guests/:vmid{[0-9]+}/${path}`, (c) =>
-      carryOut(c, schema, (body) => change(Number(c.req.param('vmid')), body)),
+      handleChange(c, schema, (body) => change(Number(c.req.param('vmid')), body)),
     )
   }
 
@@ -90,11 +93,14 @@ export function faultRoutes(sim: SimCluster): Hono {
       const name = String(c.req.param('name'))
       const node = nodeByName(sim, name)
       if (!node) return c.json(unknownNode(name, sim), 404)
-      return carryOut(c, schema, (body) => change(node, body, c))
+      return handleChange(c, schema, (body) => change(node, body, c))
     })
   }
 
-  async function carryOut<T>(c: Context, schema: z.ZodType<T>, change: (body: T) => void): Promise<Response> {
+  /**
+   * Validates the body and applies the change. A `RangeError` means that the change isn't possible, and becomes a 409.
+   */
+  async function handleChange<T>(c: Context, schema: z.ZodType<T>, change: (body: T) => void): Promise<Response> {
     const request = await readBody(c, schema)
     if ('error' in request) return c.json(request, 400)
 

@@ -1,10 +1,9 @@
 /**
- * TCP ports on loopback that answer while a guest runs, to measure its downtime. Opened for a guest when first asked
- * for.
+ * Gives simulated guests real loopback TCP ports, so that their downtime can be measured.
  *
- * A drill probes a guest's own service, because Proxmox can list a guest as running when it is not. These ports stand
- * for such a service. One is open only while the guest has booted, is not paused, and reaches its disks and the
- * network.
+ * An HA drill probes a service inside the guest, because Proxmox can list a guest as running when it isn't. These ports
+ * stand in for such a service. A guest's port is allocated on first request, and is only open while the guest has
+ * booted, isn't paused, and can reach its disks and the network.
  */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -12,7 +11,7 @@ import { getSystemState } from './model/guest-system.ts'
 import { isRunning, type SimCluster } from './model/model.ts'
 import { isBlockedByStorage } from './model/storages.ts'
 
-/** The time from the start of QEMU until the services of the guest answer. */
+/** The simulated time from the start of QEMU until the guest's services respond. */
 const BOOT_SECONDS = 3
 const CHECK_INTERVAL_MS = 50
 
@@ -25,16 +24,16 @@ interface Listener {
 
 export class GuestListeners {
   readonly #sim: SimCluster
-  readonly #all = new Map<number, Listener>()
+  readonly #listenersByVmid = new Map<number, Listener>()
   #timer: NodeJS.Timeout | undefined
 
   constructor(sim: SimCluster) {
     this.#sim = sim
   }
 
-  /** The port of a guest, if that guest exists. */
+  /** Returns the guest's port, allocating it on the first call. Returns `undefined` if there is no such guest. */
   async of(vmid: number): Promise<number | undefined> {
-    const existing = this.#all.get(vmid)
+    const existing = this.#listenersByVmid.get(vmid)
     if (existing) return existing.port
     if (!this.#sim.nodes.some(({ config }) => config.guests.has(vmid))) return undefined
 
@@ -43,11 +42,11 @@ export class GuestListeners {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
 
     const listener = { vmid, port: (server.address() as AddressInfo).port, server, isOpen: true }
-    this.#all.set(vmid, listener)
+    this.#listenersByVmid.set(vmid, listener)
     this.#update(listener)
 
     this.#timer ??= setInterval(() => {
-      for (const other of this.#all.values()) this.#update(other)
+      for (const other of this.#listenersByVmid.values()) this.#update(other)
     }, CHECK_INTERVAL_MS).unref()
     return listener.port
   }
@@ -67,15 +66,15 @@ export class GuestListeners {
 
   close(): void {
     clearInterval(this.#timer)
-    for (const { server } of this.#all.values()) {
+    for (const { server } of this.#listenersByVmid.values()) {
       server.close()
       server.closeAllConnections()
     }
-    this.#all.clear()
+    this.#listenersByVmid.clear()
   }
 }
 
-/** Whether a service inside the guest would answer now. */
+/** Returns whether a service inside the guest would respond right now. */
 export function isServiceUp(sim: SimCluster, vmid: number): boolean {
   return sim.nodes.some((node) => {
     const process = node.processes.get(vmid)

@@ -1,4 +1,7 @@
-/** The real state of all nodes, for the control API and the picture in the web chat; Proxmox shows only what a node sees. */
+/**
+ * Summarizes the true state of the simulated cluster, for the control API and the diagram in the web chat. The Proxmox
+ * API can't be used for this, because it only shows what one node can see.
+ */
 import { isShared } from './endpoints/storage/storage-types.ts'
 import { findProcess, formatSid, type GuestConfig } from './model/guests.ts'
 import { type ClusterConfig, isQuorate, isRunning, nodeByName, type SimCluster, type SimNode } from './model/model.ts'
@@ -9,13 +12,14 @@ import { measureUps, type UpsMeasures } from './ups/battery.ts'
 
 export interface LabState {
   scenario: string
+  /** When the scenario was loaded, in seconds on the simulated clock. */
   startedAt: number
   clock: { now: number; speed: number }
   ups?: UpsMeasures | undefined
-  /** Whether a node can still change the cluster. Single nodes always can. */
+  /** Whether any running node has quorum and so can change the cluster. A standalone node always can. */
   quorate: boolean
   nodes: { name: string; power: string; network: string; online: boolean; votes: number }[]
-  /** `isVoting`: every node that is online has its vote. */
+  /** `isVoting` is true if every online node gets the QDevice's vote. */
   qdevice?: { votes: number; isVoting: boolean } | undefined
   guests: GuestState[]
   storages: { storage: string; type: string; shared: boolean; nodes: string[] }[]
@@ -24,15 +28,17 @@ export interface LabState {
 }
 
 interface GuestState {
-  /** The id in HA, such as `vm:100`. */
+  /** The guest's HA service ID, such as `vm:100`. */
   sid: string
   vmid: number
   name: string
   type: string
   node: string
-  /** `stopped`, QEMU's state such as `running` or `io-error`, or `still` for a guest that is blocked because it cannot reach a disk. */
+  /**
+   * `stopped`, a QEMU state such as `running` or `io-error`, or `still` if the guest is blocked on an unreachable disk.
+   */
   status: string
-  /** The state in HA, if HA manages the guest. */
+  /** The guest's HA state. Undefined if HA doesn't manage it. */
   ha?: string
   template?: true
 }
@@ -47,6 +53,7 @@ interface TaskState {
 const SHOWN_TASKS = 25
 
 export function labState(sim: SimCluster): LabState {
+  // The nodes of a cluster share one configuration object, while each standalone node has its own.
   const configs = [...new Set(sim.nodes.map((node) => node.config))]
   return {
     scenario: sim.scenario,

@@ -1,10 +1,10 @@
 /**
- * Saves a simulated cluster and starts it again. Every field of `SimCluster` that is plain data is carried, also new
- * ones.
+ * Saves a simulated cluster to a buffer and restores it. A class uses this to put each student's cluster away while it
+ * isn't in use.
  *
- * Timers and running code cannot be saved. So a cluster is first run until it is idle (`settle`), and after a restore
- * its high availability (HA) daemons start again from the saved configuration. The course uses this to keep each
- * student's cluster while it is not in use.
+ * All plain data in `SimCluster` is saved, including fields that are added later. Timers and running code can't be
+ * saved, so the caller first runs the cluster until it is idle (`settle`). After a restore, the HA daemons start again
+ * from the saved configuration.
  */
 import { randomInt } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
@@ -17,50 +17,56 @@ import { type RunningSim, startSim } from './sim.ts'
 import { isTaskRunning } from './system/tasks.ts'
 
 interface SavedCluster {
-  /** The secrets of the tokens and root's password follow from it. */
+  /** The token secrets and the root password are derived from this seed. */
   seed: number
   ca: string
   nowSeconds: number
   data: Omit<SimCluster, 'clock' | 'random' | 'hashOrder' | 'listeners' | 'ha' | 'intercept'>
 }
 
-/** Tasks, boots and corosync's timeouts wait on timers, which cannot be saved. A cluster without any of them is idle. */
+/** Returns whether no task, boot or corosync timeout is in progress. They all wait on timers, which can't be saved. */
 export const isIdle = (cluster: SimCluster): boolean => cluster.nodes.every((node) => isNodeIdle(cluster, node))
 
 function isNodeIdle(cluster: SimCluster, node: SimNode): boolean {
   if (node.power === 'booting' || node.power === 'stopping' || node.bootAwaits) return false
 
-  // The start of the guests may wait for quorum without end, so it begins again after a restore.
+  // Ignore a `startall` task that is waiting for quorum, since it may wait forever. A restore starts it again.
   const waitsForQuorum = (task: TaskRecord) => isBootTask(task) && !isQuorate(cluster, node)
   if (node.tasks.some((task) => isTaskRunning(task) && !waitsForQuorum(task))) return false
 
+  // Corosync's membership must have caught up with the node's power and network state.
   return node.member === (isRunning(node) && node.network === 'up')
 }
 
 const maxSettleSeconds = 3600
 
-/** Jumps ahead until the cluster is idle, by an hour at most. */
+/** Advances the simulated clock until the cluster is idle, but by at most an hour. */
 export async function settle(cluster: SimCluster): Promise<void> {
   for (let seconds = 0; seconds < maxSettleSeconds && !isIdle(cluster); seconds++) await cluster.clock.advance(1)
 }
 
-/** V8's format keeps maps, and objects that several nodes share. The cluster must be idle. */
+/** Serializes an idle cluster. We use V8's format because it preserves maps and objects that several nodes share. */
 export function saveCluster({ seed, ca, cluster }: RunningSim): Buffer {
   const { clock, random, hashOrder, listeners, ha, intercept, ...data } = cluster
   return serialize({ seed, ca, nowSeconds: clock.now(), data } satisfies SavedCluster)
 }
 
-/** The HA daemons start again. After this time they have a master and have written their status. */
+/** How long the restarted HA daemons need to elect a master and write their status. */
 const haStartSeconds = 30
 
-/** Starts a saved cluster on free ports. @throws Error if the bytes are no saved cluster */
+/**
+ * Starts a new simulator from a saved cluster, on free ports.
+ *
+ * @throws Error if `bytes` isn't a saved cluster
+ */
 export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   const { seed, ca, nowSeconds, data } = deserialize(bytes) as SavedCluster
 
   const fill = (cluster: SimCluster): void => {
-    // The same sequence of random numbers would give new guests the MAC addresses of existing ones.
+    // Reseed the generator. Repeating the old sequence would give new guests the MAC addresses of existing ones.
     Object.assign(cluster, data, { random: createRandom(randomInt(2 ** 31)) })
-    // A clock that ran fast is ahead of real time and must not go back. It has no timers yet, so it jumps at once.
+    // A clock that ran fast is ahead of real time and must not go back. There are no timers yet, so it advances
+    // immediately.
     void cluster.clock.advance(Math.max(0, nowSeconds - cluster.clock.now()))
   }
 
@@ -68,7 +74,7 @@ export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   const sim = await startSim({ ...(await createSharedSimOptions()), seed, pve: data.pve.version, scenario })
   sim.ca = ca
 
-  // Every server listens at first. This event closes those of the nodes that are off.
+  // Every node's server starts out listening. This event closes those of the nodes that are off.
   for (const node of data.nodes) if (!isRunning(node)) emit(sim.cluster, { kind: 'power', node })
 
   for (const node of data.nodes) resumeBoot(sim.cluster, node)
@@ -77,7 +83,7 @@ export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   return sim
 }
 
-/** Puts a running simulator back to what was saved of it. Its addresses stay, and its clock does not go back. */
+/** Resets a running simulator to a saved state. It keeps its addresses, and its clock doesn't go back. */
 export async function rewindCluster(sim: RunningSim, bytes: Buffer): Promise<void> {
   const { data } = deserialize(bytes) as SavedCluster
   await sim.reset({ name: data.scenario, hosts: data.nodes, fill: (cluster) => void Object.assign(cluster, data) })
@@ -86,6 +92,7 @@ export async function rewindCluster(sim: RunningSim, bytes: Buffer): Promise<voi
   await sim.cluster.clock.advance(haStartSeconds)
 }
 
+/** Replaces a `startall` task that was waiting for quorum when the cluster was saved with a new one. */
 function resumeBoot(cluster: SimCluster, node: SimNode): void {
   const waitingTask = node.tasks.find((task) => isBootTask(task) && isTaskRunning(task))
   if (!waitingTask) return

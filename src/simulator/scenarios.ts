@@ -1,10 +1,12 @@
 /**
- * The scenarios with which a lab can start.
+ * The initial states (scenarios) that the Proxmox simulator can start from. Every scenario has a NAS, a disk array and
+ * an Active Directory server on its network.
  *
- * Each has a NAS, a disk array and an Active Directory in its network. In `empty` and `azuay` three hosts are freshly
- * installed and in no cluster. `cluster` joins them, and adds the shared storages and a VM template. `odd` adds a guest
- * for each special case to that, and `ceph` adds a healthy Ceph with three VMs. `single` and `pair` are small sites with
- * one host and with two.
+ * - `empty` and `azuay`: three freshly installed hosts that aren't in a cluster.
+ * - `cluster`: the three hosts in a cluster, with shared storages and a VM template.
+ * - `odd`: like `cluster`, plus a guest for each special case.
+ * - `ceph`: like `cluster`, plus a healthy Ceph with three VMs.
+ * - `single` and `pair`: small sites with one and two hosts.
  */
 
 import { GIB } from './base/sizes.ts'
@@ -31,15 +33,15 @@ export interface HostIdentity {
   authority: NodeCertificate
 }
 
-/** The nodes of a scenario and their contents. Tests can provide their own. */
+/** Describes a scenario's nodes and how to populate them. Tests can provide their own. */
 export interface ScenarioSetup {
   name: string
   hosts: HostAddress[]
-  /** The nodes belong to no cluster, so each has its own certificate authority. */
+  /** Whether the nodes are standalone, so that each has its own certificate authority. */
   alone?: boolean
-  /** Replaces the contents of `sim`. The `identities` are those of `hosts`, in the same order. */
+  /** Replaces the contents of `sim`. `identities` has the certificates of `hosts`, in the same order. */
   fill(sim: SimCluster, identities: HostIdentity[], secrets: Secrets): void
-  /** With `stopped`, HA does not run, and its status stays as it was filled in. */
+  /** With `stopped`, HA doesn't run, and its status stays as `fill` left it. */
   ha?: 'stopped'
 }
 
@@ -51,11 +53,17 @@ const HOSTS: HostAddress[] = [
 
 const HOST_COUNTS: Record<Scenario, number> = { cluster: 3, empty: 3, azuay: 3, odd: 3, ceph: 3, single: 1, pair: 2 }
 
-/** A running simulator keeps its servers, so it can only be reset to a scenario with as many hosts. */
+/**
+ * Returns the scenarios with the same number of hosts as now. A reset keeps the servers, so it can't switch to any
+ * other.
+ */
 export const listResetScenarios = ({ nodes }: SimCluster): Scenario[] =>
   SCENARIOS.filter((scenario) => HOST_COUNTS[scenario] === nodes.length)
 
-/** @param ips addresses of the nodes, instead of the default ones */
+/**
+ * @param ips overrides the nodes' default addresses
+ * @param grant the privileges of Quorum's `act` token
+ */
 export function createScenarioSetup(
   scenario: Scenario,
   ips: readonly string[] = [],
@@ -87,6 +95,7 @@ function populate(
   grant: TokenGrant,
 ) {
   sim.nodes = hosts.map((host, i) => {
+    // Give each node a different uptime: about 40, 33 and 26 hours.
     const uptime = (40 - 7 * i) * HOUR_SECONDS + sim.random.int(HOUR_SECONDS)
     return makeHost(sim, { ...host, ...identities[i]!, uptime, rootPassword: secrets.rootPassword })
   })
@@ -94,7 +103,7 @@ function populate(
   for (const node of sim.nodes) fillLocal(sim, node)
 
   if (isClustered(scenario)) formCluster(sim.nodes, 'pvecluster')
-  // The nodes of a cluster share one configuration.
+  // The nodes of a cluster share one configuration, so add the accounts only once.
   const nodesWithOwnConfig = isClustered(scenario) ? sim.nodes.slice(0, 1) : sim.nodes
   for (const node of nodesWithOwnConfig) addQuorumAccounts(node.config.access, secrets, grant)
 
@@ -112,6 +121,7 @@ function populate(
   }
 }
 
+/** Creates a 30-day-old ISO image or container template. A template's format is `tzst` for a `.tar.zst` file. */
 const makeFile = (sim: SimCluster, content: Volume['content'], name: string, size: number): Volume => ({
   name: `${content}/${name}`,
   content,
@@ -147,7 +157,7 @@ export const ARRAY: StorageEntry = {
   options: { vgname: 'vg_array' },
 }
 
-/** The NAS and the disk array with their contents. They exist even if no storage.cfg names them. */
+/** Creates the NAS and the disk array with their contents. They exist even if no `storage.cfg` refers to them. */
 function connectShared(sim: SimCluster) {
   const nas: Backing = { total: 8192 * GIB, baseUsed: 410 * GIB, volumes: [] }
   nas.volumes.push(
@@ -168,7 +178,7 @@ function connectShared(sim: SimCluster) {
   })
 }
 
-/** An Active Directory with some accounts, which `cn=reader` can read. */
+/** Creates an Active Directory with a few accounts, which `cn=reader` can read. */
 function activeDirectory(): Directory {
   const person = (name: string, firstname: string, lastname: string, ...groups: string[]) => ({
     name,
@@ -189,7 +199,7 @@ function activeDirectory(): Directory {
   }
 }
 
-/** Named as Proxmox names LUNs. */
+/** Creates an iSCSI LUN, named the way Proxmox names them. */
 const makeLun = (sim: SimCluster, number: number, size: number, holds: NonNullable<Volume['holds']>): Volume => ({
   name: `0.0.${number}.scsi-36001405c0ffee00000000000000000${number}`,
   content: 'images',
@@ -199,7 +209,7 @@ const makeLun = (sim: SimCluster, number: number, size: number, holds: NonNullab
   holds,
 })
 
-/** Adds the shared storages to storage.cfg, and a template on a thin pool, which allows linked clones. */
+/** Adds the shared storages to `storage.cfg`, and creates a VM template on a thin pool, which allows linked clones. */
 function addStoragesAndTemplate(sim: SimCluster, storages: StorageEntry[]) {
   const [first] = sim.nodes
   if (!first) return

@@ -1,30 +1,38 @@
+/** Helpers with which the tooling scripts run child processes and pass signals such as Ctrl-C on to them. */
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
 
-/** The folder of package.json; every step runs there. */
+/** The project's root folder, which is the working directory of every child process. */
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 
+/** The signal that interrupted a step, if any. */
 let stoppedBy
 
-/** Runs a step of the preparation. Without `show` its output is kept and comes back, newest last. */
+/**
+ * Runs a preparation step such as `npm ci`, and resolves with `{ ok, output }`. The output is the last 20,000
+ * characters of stdout and stderr, or empty with `show`, which prints it instead.
+ *
+ * If we receive a stop signal in the meantime, we forward it and exit as soon as the child has finished.
+ */
 export function step(file, args, { show = false } = {}) {
   return new Promise((resolve, reject) => {
-    const shown = show ? 'inherit' : 'pipe'
-    const child = spawn(file, args, { cwd: root, stdio: ['ignore', shown, shown] })
+    const outputMode = show ? 'inherit' : 'pipe'
+    const child = spawn(file, args, { cwd: root, stdio: ['ignore', outputMode, outputMode] })
     let output = ''
     for (const stream of [child.stdout, child.stderr]) {
       stream?.on('data', (chunk) => {
         output = (output + chunk).slice(-20_000)
       })
     }
-    const release = onSignals((signal) => {
+    const removeListeners = onSignals((signal) => {
       stoppedBy = signal
       child.kill(signal)
     })
     child.on('error', reject)
     child.on('close', (code) => {
-      release()
+      removeListeners()
+      // By convention, a process that was stopped by a signal exits with 128 plus the signal's number.
       if (stoppedBy) process.exit(128 + constants.signals[stoppedBy])
       resolve({ ok: code === 0, output: output.trim() })
     })
@@ -40,8 +48,10 @@ function onSignals(listener) {
 }
 
 /**
- * Runs the command in its own process group, so that Ctrl-C in a terminal reaches it only once, from this process. Processes
- * that the command leaves behind are killed. Returns the command's exit code.
+ * Runs the main command with Node, and resolves with its exit code. Any processes that it leaves behind are killed.
+ *
+ * The command gets its own process group, so that Ctrl-C in a terminal reaches it only once, through us. A third stop
+ * signal kills the whole group.
  */
 export function handOver(args, env) {
   const child = spawn(process.execPath, args, { cwd: root, stdio: 'inherit', detached: true, env })
@@ -50,36 +60,38 @@ export function handOver(args, env) {
   onSignals((signal) => {
     if (!isNew(signal)) return
     presses += 1
-    if (presses > 2) return tell(-child.pid, 'SIGKILL')
-    tell(signal === 'SIGINT' ? -child.pid : child.pid, signal === 'SIGHUP' ? 'SIGTERM' : signal)
+    if (presses > 2) return sendSignal(-child.pid, 'SIGKILL')
+    // A negative PID addresses the group. SIGINT goes to the whole group, as from a terminal, and SIGHUP becomes
+    // SIGTERM.
+    sendSignal(signal === 'SIGINT' ? -child.pid : child.pid, signal === 'SIGHUP' ? 'SIGTERM' : signal)
   })
   return new Promise((resolve, reject) => {
     child.on('error', reject)
     child.on('exit', (code, signal) => {
-      tell(-child.pid, 'SIGKILL')
+      sendSignal(-child.pid, 'SIGKILL')
       resolve(code ?? 128 + constants.signals[signal])
     })
   })
 }
 
 /**
- * Recognizes a second press of Ctrl-C. A single press arrives twice: the terminal signals npm and this process, and npm passes
- * its signal on.
+ * Returns a function that tells whether a signal is new, or a duplicate of one in the last 400 ms. One press of Ctrl-C
+ * arrives twice, because the terminal signals both npm and this process, and npm then forwards its signal.
  */
 export function newPresses(now = Date.now) {
   const seenAt = new Map()
   return (signal) => {
-    const before = seenAt.get(signal) ?? Number.NEGATIVE_INFINITY
+    const lastSeenAt = seenAt.get(signal) ?? Number.NEGATIVE_INFINITY
     seenAt.set(signal, now())
-    return now() - before > 400
+    return now() - lastSeenAt > 400
   }
 }
 
-function tell(pid, signal) {
+function sendSignal(pid, signal) {
   try {
     process.kill(pid, signal)
   } catch {
-    // It has ended in the meantime.
+    // The process has already exited.
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Installs the servers of long tests that the package managers of systems lack, or have in another version. They come
- * from conda-forge, and each gets a folder of its own in `node_modules/.cache`.
+ * Installs the servers for the long tests that system package managers either don't have or have in the wrong version.
+ * They come from conda-forge, and each gets its own folder in `node_modules/.cache`.
  */
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { lastLines, root, step } from './children.mjs'
 import { ToolingFault } from './fault.mjs'
 
-/** A program fits if it prints `pattern` when it is called with `option`. */
+/** The programs that we can install. An installed program is suitable if its output for `option` matches `pattern`. */
 export const condaPrograms = {
   ntfy: {
     condaPackage: 'ntfy=2.21.0',
@@ -50,7 +50,7 @@ function describeMissing(name) {
 }
 
 /**
- * Returns the name or path of a program that fits, if there is one.
+ * Returns the name or path of a suitable program from the `PATH` or our cache, or `undefined` if there is none.
  * @param {CondaName} name
  * @returns {string | undefined}
  */
@@ -61,9 +61,9 @@ export function findCondaProgram(name) {
 }
 
 /**
- * Returns the same as `findCondaProgram`, and throws with the way to install the program if there is none.
+ * Like `findCondaProgram`, but throws an error with installation instructions if there is no suitable program.
  * @param {CondaName} name
- * @param {string} detail added to the error's message
+ * @param {string} detail appended to the error message
  * @returns {string}
  */
 export function requireCondaProgram(name, detail = '') {
@@ -82,7 +82,7 @@ export async function installCondaProgram(name, micromamba) {
   const { condaPackage } = condaPrograms[name]
   const folder = getFolder(name)
   console.log(`Installing ${condaPackage} (micromamba) …`)
-  // micromamba refuses a folder that an interrupted installation has left.
+  // Start with a clean folder, because micromamba rejects one that an interrupted installation left behind.
   rmSync(folder, { recursive: true, force: true })
   const onlyCondaForge = ['--override-channels', '-c', 'conda-forge']
   const { output } = await step(micromamba, ['create', '-y', '-p', folder, ...onlyCondaForge, condaPackage])

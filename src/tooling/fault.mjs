@@ -1,7 +1,9 @@
-/** The person at the terminal can fix it: only the message is printed. */
+/** An error that the user at the terminal can fix. We print only its message, without a stack trace. */
 export class ToolingFault extends Error {}
 
-/** Why this version of Node.js cannot run Quorum; undefined if it can. Our packages exclude 21 and 23. */
+/**
+ * Returns why this version of Node.js can't run Quorum, or `undefined` if it can. Our dependencies exclude 21 and 23.
+ */
 export function nodeFault(version) {
   const [major, minor] = version.split('.').map(Number)
   if (major >= 24 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19)) return undefined

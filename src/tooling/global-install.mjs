@@ -1,11 +1,14 @@
+/** A workaround that makes `npm install -g GIT_URL` work for this package. It runs as part of the `prepare` script. */
 import { lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './children.mjs'
 
 /**
- * For `npm install -g GIT_URL`, npm prepares a temporary clone with a second npm, which inherits `-g` and links the clone
- * into the global folder. The package would be unpacked through that link and deleted with the clone, so the link is
- * replaced by a folder. The `bundleDependencies` of package.json make npm wait for this before it unpacks any dependency there.
+ * Replaces the global symlink to npm's temporary clone with an empty folder. Does nothing in any other kind of install.
+ *
+ * To install from Git, npm prepares a temporary clone by running a second npm, which inherits `-g` and links the clone
+ * into the global folder. The package would then be unpacked through that link, and deleted along with the clone. The
+ * `bundleDependencies` in `package.json` make npm wait for us before it unpacks any dependency there.
  * @param {NodeJS.ProcessEnv} env
  * @returns {void}
  */

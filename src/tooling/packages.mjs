@@ -1,3 +1,6 @@
+/**
+ * Installs the npm packages if they are missing or outdated, so that commands such as `npm test` work in a fresh clone.
+ */
 import { existsSync, readFileSync } from 'node:fs'
 import { copyFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -8,37 +11,39 @@ import { findProgram } from './programs.mjs'
 const readJson = (path) => JSON.parse(readFileSync(join(root, path), 'utf8'))
 
 /**
- * Whether node_modules holds what package-lock.json asks for, on this platform. npm's own note of what it installed is
- * compared, so that an `npm ci` by hand counts, and a pruned, half-installed or copied node_modules does not.
+ * Returns whether `node_modules` matches `package-lock.json` on this platform. We compare against npm's own record of
+ * what it installed, so a manual `npm ci` passes, but a pruned, half-installed or copied `node_modules` doesn't.
  */
 function packagesAreInstalled() {
   if (!existsSync(join(root, 'node_modules/.package-lock.json'))) return false
   const wanted = readJson('package-lock.json').packages
   const installed = readJson('node_modules/.package-lock.json').packages
-  const fits = ([path, { version, optional, devOptional }]) =>
+  // Only the project itself (the empty path) and optional packages may be missing.
+  const isSatisfied = ([path, { version, optional, devOptional }]) =>
     installed[path] ? installed[path].version === version : path === '' || optional || devOptional
+  // If no native package is for this platform, the folder was copied from another one.
   const isNative = ({ os, cpu }) => os?.includes(process.platform) && cpu?.includes(process.arch)
-  return Object.entries(wanted).every(fits) && Object.values(installed).some(isNative)
+  return Object.entries(wanted).every(isSatisfied) && Object.values(installed).some(isNative)
 }
 
-/** Installs exactly what package-lock.json lists, if it is missing. */
+/** Installs exactly what `package-lock.json` lists, unless it is already installed. */
 export async function installPackages() {
   if (packagesAreInstalled()) return
   console.error('Installing packages (npm) …')
   const isFreshClone = !existsSync(join(root, 'node_modules'))
-  if (isFreshClone && (await installWithAddresses().catch(() => 'failed')) === 'installed') return
+  if (isFreshClone && (await installWithResolvedUrls().catch(() => 'failed')) === 'installed') return
 
   const { ok, output } = await runCleanInstall(root)
   if (!ok) throw new ToolingFault(`npm could not install the packages:\n${npmErrors(output)}`)
 }
 
 /**
- * The lock file names no registry, so npm would fetch the list of all versions of each package only to learn its address,
- * which doubles its work. This installs from a copy with the usual addresses on the user's own registry. It fails on a
- * registry with another layout.
+ * A faster install for a fresh clone. Our lock file has no download URLs, so npm would fetch every package's version
+ * list just to find them, which doubles its work. We install from a copy of the lock file with the conventional URLs on
+ * the user's registry filled in. This fails if the registry uses another URL layout.
  * @returns {Promise<'installed' | 'failed'>}
  */
-async function installWithAddresses() {
+async function installWithResolvedUrls() {
   const registry = /^https?:\S+$/m.exec((await runNpm(['config', 'get', 'registry'])).output)?.[0].replace(/\/$/, '')
   if (!registry) return 'failed'
 
@@ -61,9 +66,9 @@ async function installWithAddresses() {
 
 /** @param {string} folder */
 function runCleanInstall(folder) {
-  // With its scripts, an optional package of BullMQ would need a compiler. Its prebuilt version does not.
+  // Skip install scripts, or an optional dependency of BullMQ would need a compiler. Its prebuilt version doesn't.
   const flags = ['--include=dev', '--include=optional', '--ignore-scripts', '--no-audit', '--no-fund', '--no-progress']
-  // As a script of `npm install -g` or `npm pack --dry-run`, this npm would inherit their options.
+  // Override the options that we would inherit when running inside `npm install -g` or `npm pack --dry-run`.
   return runNpm(['ci', ...flags, '--global=false', '--location=project', '--dry-run=false', `--prefix=${folder}`])
 }
 
@@ -77,7 +82,7 @@ function runNpm(args) {
   return step(npm, args)
 }
 
-/** The lines in which npm names the cause, or else its last lines. */
+/** Extracts up to 12 error lines from npm's output, or returns its last lines if there are none. */
 function npmErrors(output) {
   const errors = output.split('\n').filter((line) => /^npm (error|ERR!) \S/.test(line))
   return errors.slice(0, 12).join('\n') || lastLines(output, 12)

@@ -1,6 +1,6 @@
 /**
- * Finds the programs that the lab and the tests start, such as Redis, and installs a missing one with the system's package
- * manager. If that is not possible or not allowed, the error names the line to run by hand.
+ * Finds the external programs that `quorum lab` and the tests need, such as Redis, and installs missing ones with the
+ * system's package manager. If we can't or may not, the error tells the user which command to run.
  */
 
 import { accessSync, constants, statSync } from 'node:fs'
@@ -11,7 +11,13 @@ import { condaPrograms, findCondaProgram, installCondaProgram } from './conda.mj
 import { ToolingFault } from './fault.mjs'
 import { requestSudo } from './sudo.mjs'
 
-/** Programs that npm cannot install. `packages`: their names for each package manager, the usual one first. */
+/**
+ * The programs that npm can't install:
+ *
+ * - `names`: the executables to look for
+ * - `otherwise`: describes the program in the message that says that it is missing
+ * - `packages`: the package names for each package manager, in the order in which we try them
+ */
 const programs = {
   redis: {
     names: serverNames,
@@ -45,7 +51,7 @@ const programs = {
     otherwise: 'nginx, behind which the web chat is tested',
     packages: { 'apt-get': ['nginx'], dnf: ['nginx'], apk: ['nginx'], pacman: ['nginx'], brew: ['nginx'] },
   },
-  // Debian's package comes with MODE=none, so installing it starts no server and no driver.
+  // Debian's package defaults to `MODE=none`, so installing it doesn't start a server or driver.
   nut: {
     names: ['dummy-ups'],
     otherwise: "NUT's upsd, upsmon and dummy-ups, against which a power cut is tested",
@@ -70,6 +76,9 @@ const programs = {
   },
 }
 
+/**
+ * Each package manager's arguments. `query` prints a package's details, from which `versionPattern` takes its version.
+ */
 const managers = {
   'apt-get': {
     refresh: 'update -qq',
@@ -84,11 +93,18 @@ const managers = {
 }
 
 export const nutFolders = ['/lib/nut', '/usr/lib/nut', '/usr/libexec/nut']
-const alsoLookIn = ['/usr/bin', '/usr/sbin', '/usr/local/bin', '/opt/homebrew/bin', '/opt/homebrew/sbin', ...nutFolders]
+const extraSearchFolders = [
+  '/usr/bin',
+  '/usr/sbin',
+  '/usr/local/bin',
+  '/opt/homebrew/bin',
+  '/opt/homebrew/sbin',
+  ...nutFolders,
+]
 
-/** The path of the first of these programs that is installed. */
+/** Returns the path of the first of these programs that is installed, or `undefined` if none is. */
 export function findProgram(names, path = process.env.PATH ?? '') {
-  const folders = [...path.split(delimiter).filter(Boolean), ...alsoLookIn]
+  const folders = [...path.split(delimiter).filter(Boolean), ...extraSearchFolders]
   return names.flatMap((name) => folders.map((folder) => join(folder, name))).find(isExecutable)
 }
 
@@ -102,9 +118,10 @@ function isExecutable(path) {
 }
 
 /**
- * The words that go before a call of the package manager. There are none to use if it cannot get the rights that it needs.
+ * Returns the prefix for running the package manager, which is either empty or a `sudo` call. Returns `undefined` if we
+ * can't run it as the user that it needs.
  * @param {keyof typeof managers} manager
- * @param {string} question asked on a terminal before `sudo` is used
+ * @param {string} question asked in a terminal before we use `sudo`
  * @returns {Promise<string[] | undefined>}
  */
 async function findCommandPrefix(manager, question) {
@@ -117,7 +134,7 @@ async function findCommandPrefix(manager, question) {
   return sudo && (await requestSudo(sudo, question)) ? [sudo, '-n'] : undefined
 }
 
-/** Installs a missing program: one of `condaPrograms` with micromamba, any other with the system's package manager. */
+/** Installs a program if it is missing. `condaPrograms` use micromamba, and all others the system's package manager. */
 async function ensureProgram(name) {
   if (name in condaPrograms) return findCondaProgram(name) ?? installCondaProgram(name, findProgram(['micromamba']))
 
@@ -127,7 +144,7 @@ async function ensureProgram(name) {
   if (name === 'redis') refuseOldRedis()
 }
 
-/** One after the other, because a package manager locks its database. */
+/** Installs any missing programs one at a time, because a package manager locks its database. */
 export async function ensurePrograms(names) {
   for (const name of names) await ensureProgram(name)
 }
@@ -138,11 +155,11 @@ export function refuseOldRedis() {
 }
 
 /**
- * Leaves out the packages of Redis that are too old, as that of Ubuntu 22.04 is.
+ * Returns the package names to try. For Redis, it omits those that are too old, such as the one in Ubuntu 22.04.
  * @param {keyof typeof programs} name
  * @param {keyof typeof managers} manager
  * @returns {Promise<string[]>}
- * @throws ToolingFault if the system is known to offer only those
+ * @throws ToolingFault if every version that the system offers is too old
  */
 async function listUsablePackages(name, manager) {
   const candidates = programs[name].packages[manager]
@@ -155,7 +172,7 @@ async function listUsablePackages(name, manager) {
     const version = versionPattern.exec(output)?.[1]
     if (version) offers.push({ candidate, version })
   }
-  // A new container has no lists of packages yet.
+  // A fresh container has no package lists yet, so we can't rule anything out.
   if (offers.length === 0) return candidates
 
   const usable = offers.filter(({ version }) => !isTooOld(version)).map(({ candidate }) => candidate)
@@ -164,34 +181,37 @@ async function listUsablePackages(name, manager) {
 }
 
 /**
+ * Installs a program with the first available package manager, trying its package names in turn until the program
+ * appears.
  * @param {keyof typeof programs} name
  * @returns {Promise<void>}
  */
 async function installProgram(name) {
   const { names, otherwise, packages } = programs[name]
   const manager = Object.keys(managers).find((candidate) => packages[candidate] && findProgram([candidate]))
-  const [usual] = manager ? await listUsablePackages(name, manager) : []
-  const verb = manager && `${manager === 'brew' ? '' : 'sudo '}${manager} ${managers[manager].install.split(' ')[0]}`
-  const hint = manager ? `, for example with "${verb} ${usual}"` : ''
-  const missing = `This machine lacks ${otherwise}: install it${hint}, and run this again.`
-  const question = manager && `This machine lacks ${otherwise}. Run "${verb} ${usual}"?`
+  const [preferredPackage] = manager ? await listUsablePackages(name, manager) : []
+  const installCommand =
+    manager && `${manager === 'brew' ? '' : 'sudo '}${manager} ${managers[manager].install.split(' ')[0]}`
+  const hint = manager ? `, for example with "${installCommand} ${preferredPackage}"` : ''
+  const missingMessage = `This machine lacks ${otherwise}: install it${hint}, and run this again.`
+  const question = manager && `This machine lacks ${otherwise}. Run "${installCommand} ${preferredPackage}"?`
   const prefix = manager && (await findCommandPrefix(manager, question))
-  if (!prefix) throw new ToolingFault(missing)
+  if (!prefix) throw new ToolingFault(missingMessage)
 
-  const start = [...prefix, 'env', 'DEBIAN_FRONTEND=noninteractive', findProgram([manager])]
-  const call = (words) => step(start[0], [...start.slice(1), ...words.split(' ')])
-  let said = ''
-  if (managers[manager].refresh) said = (await call(managers[manager].refresh)).output
+  const baseCommand = [...prefix, 'env', 'DEBIAN_FRONTEND=noninteractive', findProgram([manager])]
+  const runManager = (words) => step(baseCommand[0], [...baseCommand.slice(1), ...words.split(' ')])
+  let lastOutput = ''
+  if (managers[manager].refresh) lastOutput = (await runManager(managers[manager].refresh)).output
   for (const candidate of await listUsablePackages(name, manager)) {
     console.log(`Installing ${candidate} (${manager}) …`)
-    said = (await call(`${managers[manager].install} ${candidate}`)).output || said
+    lastOutput = (await runManager(`${managers[manager].install} ${candidate}`)).output || lastOutput
     if (findProgram(names)) return
   }
-  throw new ToolingFault(`${missing} ${manager} said:\n${lastLines(said, 5)}`)
+  throw new ToolingFault(`${missingMessage} ${manager} said:\n${lastLines(lastOutput, 5)}`)
 }
 
 /**
- * The same for a program that the tests can do without.
+ * Installs a program that the tests can do without. If it can't be installed, this only prints a warning.
  * @param {keyof typeof programs | keyof typeof condaPrograms} name
  * @returns {Promise<void>}
  */

@@ -1,9 +1,10 @@
 /**
- * `npm run release -- VERSION` makes a release in this checkout: a commit, the tag vVERSION and a packed file. It pushes and
- * publishes nothing.
+ * Implements `npm run release -- VERSION`, which creates a release commit, the tag `vVERSION` and a package tarball in
+ * this checkout. It doesn't push or publish anything.
  *
- * Every later version must open what this one stores, and answer as it does. So the release's own bot and worker are recorded
- * first, and the checks then run with those recordings. If a step fails, the checkout is put back as it was.
+ * Every later version must be able to read this version's stored data, and respond to commands in the same way. So we
+ * first record the release's bot and worker as test fixtures, and then run the checks against those recordings. If a
+ * step up to the commit fails, we revert our changes.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,13 +13,13 @@ import { ToolingFault } from './fault.mjs'
 
 const fixtures = 'test/engine/store/releases'
 
-/** The stories of test/engine/store/releases/record.ts that each release records. */
+/** The scenarios from `test/engine/store/releases/record.ts` that we record for each release. */
 const stories = ['office', 'queue', 'proofs']
 
 /**
  * @param {string | undefined} version such as `0.3.0`
  * @returns {Promise<void>}
- * @throws ToolingFault with the step that failed
+ * @throws ToolingFault that says which step failed
  */
 export async function release(version = '') {
   const tag = `v${version}`
@@ -57,7 +58,10 @@ const changedPaths = ['package.json', 'package-lock.json', 'CHANGELOG.md', fixtu
 
 const headingOf = (version) => `## ${version}, unreleased`
 
-/** Returns the changelog. */
+/**
+ * Throws unless the version is valid and new, the working tree is clean, and the changelog has a heading for the
+ * version. Returns the changelog's text.
+ */
 async function requireReadiness(version, tag) {
   if (!/^\d+\.\d+\.\d+$/.test(version)) throw new ToolingFault('Name the version, such as: npm run release -- 1.2.3')
 
@@ -88,7 +92,10 @@ async function run(...words) {
     throw new ToolingFault(`No release was made. This failed: ${words.join(' ')}`)
 }
 
-/** Only what the release writes is put back, because somebody may have edited other files while the checks ran. */
+/**
+ * Reverts only the files that the release writes, because the user may have edited others while the checks were
+ * running.
+ */
 async function undoChanges(version) {
   await step('git', ['restore', '--staged', '--worktree', '--', ...changedPaths])
   await step('git', ['clean', '--force', '--', fixtures])

@@ -1,6 +1,10 @@
 /**
- * `node src/tooling/run.mjs lab|test|bench|proof|acceptance|pictures|release|build [arguments]`: installs and builds what is missing, then runs the command with its
- * arguments and exits with its code. Plain JavaScript without dependencies, since it runs before packages are installed.
+ * The entry point behind the npm scripts, such as `npm test` and `npm run lab`:
+ *
+ *     node src/tooling/run.mjs lab|test|test:long|bench|proof|acceptance|pictures|release|build [arguments]
+ *
+ * It installs any missing packages and programs, builds the project, and then runs the command and exits with its code.
+ * It is plain JavaScript without dependencies, because it runs before the packages are installed.
  */
 
 import { build } from './build.mjs'
@@ -19,6 +23,7 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 /** The real servers that long tests run against. */
 const testServers = ['nginx', 'ntfy', 'nut', 'qemu', 'redis8', 'valkey']
 
+/** Each command's required programs, those that it can do without, and the arguments that we pass to Node to run it. */
 const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
   test: { needs: ['redis'], run: [...vitest, '--project', '!long'] },
@@ -34,12 +39,12 @@ const commands = {
   build: { needs: [], run: undefined },
 }
 
-/** For `npm test -- FILE` with a file of `test:long`. */
+/** Replaces the `test` command for `npm test -- FILE` if the file is one of the long tests. */
 const testAnyFile = { needs: ['redis', 'chromium'], optional: testServers, run: vitest }
 
 async function main([name = '', ...args]) {
   checkPlatform()
-  // Its steps are commands of this file, which install what they need.
+  // A release needs no preparation, because its steps call this script again and install what they need.
   if (name === 'release') return release(args[0])
 
   const command = chooseCommand(name, args)
@@ -49,13 +54,12 @@ async function main([name = '', ...args]) {
 
   const needs = name === 'lab' && env.REDIS_URL ? [] : command.needs
   if (needs.includes('redis')) refuseOldRedis()
-  // npm starts first, so that its line is not printed into the question about sudo.
+  // Start npm first, so that its progress message isn't printed in the middle of the `sudo` prompt.
   const installs = [installPackages(), ensurePrograms(needs)]
-  // Both end before either's error is thrown, so that it is the last thing printed.
+  // Wait for both to finish before throwing either one's error, so that the error is printed last.
   await Promise.allSettled(installs)
   await Promise.all(installs)
-  // This comes second, because programs from conda-forge are kept in node_modules, which installing the packages
-  // empties.
+  // Install these after the packages. Programs from conda-forge are kept in `node_modules`, which `npm ci` empties.
   for (const program of command.optional ?? []) await tryToInstallProgram(program)
 
   await build()

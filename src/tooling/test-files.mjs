@@ -1,9 +1,13 @@
+/**
+ * `npm test` normally skips the long tests (`*.long.test.ts`). This file detects when the user has asked for one by
+ * name, so that `run.mjs` can run it anyway.
+ */
 import { readdirSync } from 'node:fs'
 import { isAbsolute, join, relative } from 'node:path'
 import { root } from './children.mjs'
 
 /**
- * Whether one of vitest's arguments matches only files named `*.long.test.ts`, which `npm test` otherwise leaves out.
+ * Returns whether any of these Vitest arguments is a file filter that matches only long tests.
  * @param {string[]} args
  * @returns {boolean}
  */
@@ -18,7 +22,7 @@ export function namesLongTests(args) {
   })
 }
 
-/** Parts of paths, relative to the project. */
+/** Returns the arguments that filter by file path, relative to the project. Skips options and the value of `-t`. */
 function listFileFilters(args) {
   const isTitle = (index) => ['-t', '--testNamePattern'].includes(args[index - 1])
   return args

@@ -1,13 +1,17 @@
+/** Rebuilds the project on every source change, for `npm run lab -- --watch`. */
 import { watch } from 'node:fs'
 import { join } from 'node:path'
 import { build } from './build.mjs'
 import { root } from './children.mjs'
 import { ToolingFault } from './fault.mjs'
 
-/** Editors write a file in several steps, and some save many files at once. */
+/** The debounce delay. Editors write a file in several steps, and some save many files at once. */
 const settleMs = 100
 
-/** Builds whenever a source changes, while the command runs. Errors are printed; the last good build stays in use. */
+/**
+ * Starts watching the source folders, without keeping the process alive. Build errors are printed, and the last good
+ * build stays in use.
+ */
 export function buildOnChange() {
   let timer
   let isBuilding = false
