@@ -1,3 +1,7 @@
+/**
+ * Shared setup for the tests of `quorum doctor`, which checks an installation and suggests commands that fix its
+ * problems. Call `useCluster` at the top of a test file, and then `examine` to run the doctor.
+ */
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -16,6 +20,7 @@ import { listAllPrivileges, permissionsOf } from '../../../src/syntax/command-pe
 import { Shell } from '../../fixtures/pveum.ts'
 
 export const catalogue = await loadCatalogue()
+/** All privileges that the `act` token needs on Proxmox VE 9 for every command to work. */
 export const everything = listAllPrivileges(catalogue, 'act', 9)
 export const key = randomBytes(32).toString('hex')
 export const secret = '11111111-2222-4333-8444-555555555555'
@@ -26,13 +31,13 @@ export let sim: RunningSim
 export let shell: Shell
 let folder: string
 
-/** Starts Redis and a simulated cluster for the tests of a file, and resets the cluster before each. */
+/** Starts Redis and a simulated cluster for the current test file, and resets the cluster before each test. */
 export function useCluster(): void {
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'quorum-doctor-'))
     ;[redis, sim] = await Promise.all([
       startPrivateRedis({ dir: folder, kind: 'test' }),
-      // The tests create the role Quorum themselves, each with other privileges.
+      // Don't create the `Quorum` role here, because each test creates it with different privileges.
       startSim({ port: 0, seed: 1, grant: 'administrator' }),
     ])
     connection = connect(parseRedisUrl(redis.url)!, 'queue', () => {})
@@ -42,7 +47,7 @@ export function useCluster(): void {
   beforeEach(async () => {
     await shell?.close()
     await sim.reset('cluster')
-    // After a reset, the cluster accepts no earlier ticket.
+    // A reset invalidates all earlier login tickets, so open a new shell.
     shell = new Shell(sim)
   })
 
@@ -55,16 +60,19 @@ export function useCluster(): void {
   })
 }
 
+/** Overrides for the default configuration. */
 interface Settings {
+  /** The API token for making changes. */
   act?: { id: string; secret: string }
   tls?: object
   ups?: object
   endpoints?: string[]
   env?: Record<string, string | undefined>
+  /** Additional top-level keys for the configuration file. */
   more?: object
 }
 
-/** What a shell on the bot's machine would have. */
+/** Writes a configuration file, and returns the environment variables that a shell on the bot's machine would have. */
 export async function environment(settings: Settings = {}): Promise<Record<string, string | undefined>> {
   const file = join(folder, 'quorum.json')
   const act = settings.act ?? sim.token
@@ -89,6 +97,7 @@ export async function environment(settings: Settings = {}): Promise<Record<strin
   }
 }
 
+/** Runs the doctor with these settings and returns its checks. */
 export async function examine(settings: Settings = {}, language: Language = 'en'): Promise<DoctorCheck[]> {
   const doctor = await openToolDoctor(await environment(settings))
   try {
@@ -104,12 +113,13 @@ export const findCheck = (checks: DoctorCheck[], what: string) => {
   return found
 }
 
+/** Returns the checks of individual chat commands that have this verdict. */
 export const commandsThat = (checks: DoctorCheck[], verdict: DoctorCheck['verdict']) =>
   checks.filter((check) => check.area === 'command' && check.verdict === verdict)
 
 export const access = (): ClusterConfig['access'] => sim.cluster.nodes[0]!.config.access
 
-/** A token of a user of its own, whose rights come from one role on `/`. */
+/** Creates the user `ops@pve` with a token whose only permissions come from `role` on `/`. Returns the token. */
 export async function tokenWith(role: string, privsep: 0 | 1): Promise<{ id: string; secret: string }> {
   await shell.run('pveum user add ops@pve')
   await shell.run(`pveum user token add ops@pve act --privsep ${privsep}`)
@@ -119,32 +129,35 @@ export async function tokenWith(role: string, privsep: 0 | 1): Promise<{ id: str
   return { id: 'ops@pve!act', secret }
 }
 
-/** Leaves out the line that starts a root worker, since that gives the token no right. */
-const grants = (next: readonly string[]) => next.filter((line) => line !== 'quorum worker --root')
+/** Filters suggested commands down to those that grant permissions, by dropping the one that starts a root worker. */
+const onlyGrants = (next: readonly string[]) => next.filter((line) => line !== 'quorum worker --root')
 
-/** The doctor names the commands that fail without this privilege, and a line that makes them pass. */
+/**
+ * Asserts that, for a token with every privilege but `missing`, the doctor lists exactly the commands that need it, and
+ * that running the doctor's suggestions makes them pass.
+ */
 export async function expectMissingPrivilegeToBeFound(
   missing: (typeof everything)[number],
   privsep: 0 | 1,
 ): Promise<void> {
-  const rest = everything.filter((privilege) => privilege !== missing)
-  await shell.run(`pveum role add Quorum --privs "${rest.join(',')}"`)
+  const otherPrivileges = everything.filter((privilege) => privilege !== missing)
+  await shell.run(`pveum role add Quorum --privs "${otherPrivileges.join(',')}"`)
   const act = await tokenWith('Quorum', privsep)
   const failed = commandsThat(await examine({ act }), 'fail')
-  const wanting = catalogue.entries.filter(
+  const affectedCommands = catalogue.entries.filter(
     (entry) =>
       entry.path === entry.file &&
       permissionsOf(entry, catalogue).act.some(
         (permission) => 'path' in permission && permission.privileges.includes(missing),
       ),
   )
-  expect(failed.map(({ what }) => what)).toEqual(wanting.map(({ path }) => path))
+  expect(failed.map(({ what }) => what)).toEqual(affectedCommands.map(({ path }) => path))
   for (const { found, next: lines } of failed) {
-    const next = grants(lines)
+    const next = onlyGrants(lines)
     expect(found).toContain(`ops@pve!act lacks ${missing} on /`)
-    // Without Sys.Audit the token does not see the list, and all lines are needed.
+    // Without `Sys.Audit`, the token can't see the list of permissions, so the doctor has to suggest all the commands.
     if (missing !== 'Sys.Audit') expect(next).toEqual([`pveum role modify Quorum --append 1 --privs "${missing}"`])
   }
-  for (const line of new Set(failed.flatMap(({ next }) => grants(next)))) await shell.run(line)
+  for (const line of new Set(failed.flatMap(({ next }) => onlyGrants(next)))) await shell.run(line)
   expect(commandsThat(await examine({ act }), 'fail')).toEqual([])
 }

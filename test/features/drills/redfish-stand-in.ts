@@ -1,3 +1,7 @@
+/**
+ * A fake Redfish server, for tests that switch nodes on and off through their BMC (baseboard management controller). It
+ * serves HTTPS on localhost and implements only what is needed to read and change one machine's power state.
+ */
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { createServer, type Server } from 'node:https'
@@ -5,10 +9,11 @@ import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { makeAuthority, makeNodeCertificate } from '../../../src/simulator/system/pki.ts'
 
-const systems = '/redfish/v1/Systems'
-const system = `${systems}/System.Embedded.1`
-const reset = `${system}/Actions/ComputerSystem.Reset`
+const systemsPath = '/redfish/v1/Systems'
+const systemPath = `${systemsPath}/System.Embedded.1`
+const resetPath = `${systemPath}/Actions/ComputerSystem.Reset`
 
+/** The certificate authority that signed the fake BMC's certificate. */
 export const authority = await makeAuthority('bmc', Date.now())
 const certificate = await makeNodeCertificate(
   authority,
@@ -16,17 +21,20 @@ const certificate = await makeNodeCertificate(
   Date.now(),
 )
 
-/** The BMC of one server. Like an iDRAC, it answers 409 to a reset that would change nothing. */
+/** The BMC of one server. Like Dell's iDRAC, it responds with 409 to a reset that wouldn't change the power state. */
 export class RedfishStandIn {
   readonly login = { user: 'quorum', password: 'bmc:sécret' }
   readonly fingerprint = certificate.fingerprint
-  members = [system]
+  /** The paths of the systems that the BMC lists. */
+  members = [systemPath]
   resetTypes = ['On', 'ForceOff', 'PushPowerButton']
-  /** Like OpenBMC, it lists the reset types in a resource of their own. */
+  /** Whether to list the reset types in a separate resource, as OpenBMC does. */
   usesActionInfo = false
+  /** Whether to redirect requests for the list of systems to the same path with a trailing slash. */
   redirectsToSlash = false
+  /** Whether to reject resets with 403. */
   isReadOnly = false
-  /** Reported instead of `On` or `Off`. */
+  /** If set, this is reported as the power state instead of `On` or `Off`. */
   powerState: string | undefined
   requestCount = 0
   readonly #machine: { isOn: boolean }
@@ -36,8 +44,8 @@ export class RedfishStandIn {
     this.#machine = machine
     this.#server = createServer({ cert: certificate.pem, key: certificate.key }, async (request, response) => {
       this.requestCount += 1
-      if (this.redirectsToSlash && request.url === systems)
-        return response.writeHead(308, { location: `${systems}/` }).end()
+      if (this.redirectsToSlash && request.url === systemsPath)
+        return response.writeHead(308, { location: `${systemsPath}/` }).end()
       const answer = await this.#answer(request)
       return typeof answer === 'number' ? response.writeHead(answer).end() : response.end(JSON.stringify(answer))
     })
@@ -57,24 +65,25 @@ export class RedfishStandIn {
     this.#server.close()
   }
 
+  /** Handles a request. Returns either a JSON body, or a status code for a response without a body. */
   async #answer(request: IncomingMessage) {
     const login = Buffer.from(`${this.login.user}:${this.login.password}`).toString('base64')
     if (request.headers.authorization !== `Basic ${login}`) return 401
     switch (`${request.method} ${request.url?.replace(/\/$/, '')}`) {
-      case `GET ${systems}`:
+      case `GET ${systemsPath}`:
         return { Members: this.members.map((id) => ({ '@odata.id': id })) }
-      case `GET ${system}`: {
+      case `GET ${systemPath}`: {
         const types = this.usesActionInfo
-          ? { '@Redfish.ActionInfo': `${system}/ResetActionInfo` }
+          ? { '@Redfish.ActionInfo': `${systemPath}/ResetActionInfo` }
           : { 'ResetType@Redfish.AllowableValues': this.resetTypes }
         return {
           PowerState: this.powerState ?? (this.#machine.isOn ? 'On' : 'Off'),
-          Actions: { '#ComputerSystem.Reset': { target: reset, ...types } },
+          Actions: { '#ComputerSystem.Reset': { target: resetPath, ...types } },
         }
       }
-      case `GET ${system}/ResetActionInfo`:
+      case `GET ${systemPath}/ResetActionInfo`:
         return { Parameters: [{ Name: 'ResetType', AllowableValues: this.resetTypes }] }
-      case `POST ${reset}`:
+      case `POST ${resetPath}`:
         return this.#reset(request)
       default:
         return 404

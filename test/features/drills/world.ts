@@ -1,3 +1,8 @@
+/**
+ * The test environment for drills. In a drill, Quorum makes a node fail on purpose and measures how long HA takes to
+ * recover its guests. `DrillWorld` sets up a simulated cluster for this, types and approves the chat commands, and
+ * records what really happened, so that tests can compare it with the drill's report.
+ */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { hostname } from 'node:os'
@@ -8,14 +13,22 @@ import type { Chat, Listed } from '../../fixtures/web-chat.ts'
 import { Caller } from '../../simulator/calls.ts'
 
 /**
- * A simulated cluster with VM 100 (Win11) on pve1, managed by HA in the rule grupoHA, its disk on shared storage. pve1 has a
- * power device, pve2 a Wake-on-LAN address, and the lab can power on pve3.
+ * A simulated cluster with VM 100 (Win11) on pve1. The VM has its disk on shared storage and is managed by HA under the
+ * rule `grupoHA`.
+ *
+ * Each node is powered on in a different way: pve1 by a fake power device (a webhook), pve2 by Wake-on-LAN, and pve3
+ * through the simulator's control API.
  */
 export class DrillWorld {
   readonly installation: TestInstallation
+  /** The configuration to start the bot with. */
   readonly more: object
-  /** What the power device was told. `isDeaf`: it powers nothing on. `isBroken`: it obeys, but returns an error. */
+  /**
+   * The state of the fake power device, which logs its requests in `told`. With `isDeaf`, it fails to power anything
+   * on. With `isBroken`, it switches the power but responds with an error.
+   */
   readonly device = { isDeaf: false, isBroken: false, told: [] as string[] }
+  /** The test sets this after starting the bot. */
   chat!: Chat
   readonly #server: Server
 
@@ -25,18 +38,22 @@ export class DrillWorld {
     this.more = more
   }
 
-  /** @param addresses of the nodes; then the configuration names only the first node */
+  /**
+   * Starts the simulator and the power device, but not the bot.
+   * @param options Overrides for the bot's configuration.
+   * @param addresses Separate IP addresses for the nodes. If given, the configuration only lists the first node.
+   */
   static async start(options: object = {}, addresses?: ReturnType<typeof ownAddresses>): Promise<DrillWorld> {
     const installation = await TestInstallation.start({ seed: 7, speed: 0, ...addresses })
     const { clock, nodes } = installation.sim.cluster
-    const made = await new Caller(installation.sim).begin('POST', '/nodes/pve1/qemu', {
+    const createTask = await new Caller(installation.sim).begin('POST', '/nodes/pve1/qemu', {
       vmid: 100,
       name: 'Win11',
       scsi0: 'Storage:8',
       agent: 1,
     })
     await clock.advance(22)
-    expect(made.exitstatus).toBe('OK')
+    expect(createTask.exitstatus).toBe('OK')
     const { ha } = nodes[0]!.config
     ha.resources.set('vm:100', { sid: 'vm:100', type: 'vm', keys: { state: 'started' } })
     const keys = { resources: 'vm:100', nodes: 'pve1:3,pve2:2,pve3:1' }
@@ -54,12 +71,13 @@ export class DrillWorld {
     const more = {
       clusters: [{ name: 'main', endpoints, tokens, tls, poll: '250ms' }],
       power: { pve1: { webhook: `${device}/pve1` }, pve2: { mac: wakeonlan } },
-      // A probe that never answers. It names this machine, so that no other host is contacted.
+      // A probe that never gets a response. It points at this machine, so that no other host is contacted.
       probes: { 'vm:106': { tcp: `${hostname()}:9` } },
       channels: [{ cluster: 'main', post: ['web:ops'] }],
       ...options,
     }
     const world = new DrillWorld(installation, server, more)
+    // The power device forwards each request to the simulator's control API.
     server.on('request', (request, response) => {
       const name = request.url!.slice(1)
       let body = ''
@@ -85,55 +103,61 @@ export class DrillWorld {
   }
 
   node(name: string) {
-    return this.installation.sim.cluster.nodes.find((one) => one.name === name)!
+    return this.installation.sim.cluster.nodes.find((node) => node.name === name)!
   }
 
-  /** Types a line, confirms it and has another person approve it. Returns its card. */
+  /** Types a command, confirms it and has a second user approve it. Returns the ID of its chat message (card). */
   async orderDrill(line: string, language?: string): Promise<string> {
-    const card = await this.#ask(line, language)
+    const card = await this.#submit(line, language)
     await this.agree(card)
     return card
   }
 
-  /** Types a line and confirms it. Returns its card, which then waits for an approval. */
+  /** Types a command and confirms it. Returns the ID of its card, which is then waiting for approval. */
   async confirmDrill(line: string): Promise<string> {
-    const card = await this.#ask(line)
+    const card = await this.#submit(line)
     await this.agree(card, (message) => hasAction(message, 'approve'))
     return card
   }
 
-  async #ask(line: string, language?: string): Promise<string> {
-    const typed = await this.chat.say('operator', line, 'ops', language)
-    // The newest waiting card may be another one, such as a late request to approve the previous drill.
-    const cardId = `c-${this.installation.recordCrypto.name(typed)}`
-    const asked = await this.chat.card(
+  /** Types a command, asserts that the bot accepts it, and returns the ID of the card that asks for confirmation. */
+  async #submit(line: string, language?: string): Promise<string> {
+    const typedMessageId = await this.chat.say('operator', line, 'ops', language)
+    // Derive the card's ID from the typed message. The newest waiting card may be a different one, such as a late
+    // request to approve the previous drill.
+    const cardId = `c-${this.installation.recordCrypto.name(typedMessageId)}`
+    const prompt = await this.chat.card(
       ({ state }, { id }) => id === cardId && (state === 'waiting' || state === 'refused'),
       line,
       'ops',
     )
-    expect(asked.message.error).toBeUndefined()
-    return asked.id
+    expect(prompt.message.error).toBeUndefined()
+    return prompt.id
   }
 
-  /** Confirms and approves what a card asks, by default until its job has begun. */
+  /** Clicks "Confirm" and "Approve" on a card until `isReached` is true, by default until its job has started. */
   async agree(card: string, isReached = hasBegun): Promise<void> {
-    let clicked = 0
+    let lastClickedRevision = 0
     await until(async () => {
       const { message, revision } = (await this.chat.messages('ops')).find(({ id }) => id === card)!
       if (isReached(message)) return true
-      // An incident that opens meanwhile, even after the approval, changes the plan: people are asked again.
-      const open = [['confirm', 'operator'] as const, ['approve', 'admin'] as const].find(([one]) =>
-        hasAction(message, one),
+      // We may have to click more than once. If an incident opens in the meantime, even after the approval, the plan
+      // changes and the users are asked again.
+      const pendingClick = [['confirm', 'operator'] as const, ['approve', 'admin'] as const].find(([action]) =>
+        hasAction(message, action),
       )
-      if (open && revision > clicked) {
-        clicked = revision
-        await this.chat.click(open[1], card, open[0])
+      if (pendingClick && revision > lastClickedRevision) {
+        lastClickedRevision = revision
+        await this.chat.click(pendingClick[1], card, pendingClick[0])
       }
       return false
     }, 'the decisions on the drill')
   }
 
-  /** Jumps ahead on the cluster's clock until something has happened. A running clock would make HA's rounds late on a busy machine. */
+  /**
+   * Advances the cluster's clock in steps until `hasHappened` is true, and fails after 20 simulated minutes. The clock
+   * is paused in between, because a running clock would delay HA's rounds on a busy machine.
+   */
   async advanceUntil(hasHappened: () => boolean, what: string): Promise<void> {
     const { clock } = this.installation.sim.cluster
     const { speed } = clock
@@ -143,7 +167,7 @@ export class DrillWorld {
     clock.setSpeed(speed)
   }
 
-  /** Starts a VM on pve1 that HA does not manage, with a local disk. */
+  /** Creates and starts a VM on pve1 that has a local disk and isn't managed by HA. */
   async startGuestWithoutHa(vmid: number, name: string): Promise<void> {
     const { config, processes } = this.node('pve1')
     const { clock } = this.installation.sim.cluster
@@ -159,7 +183,10 @@ export class DrillWorld {
     expect(processes.has(vmid)).toBe(true)
   }
 
-  /** Stops and deletes a VM of pve1, if it exists. One that vanished without a task would keep its incident open. */
+  /**
+   * Stops and deletes a VM on pve1, if it exists. This goes through the API, because a VM that vanished without a task
+   * would keep its incident open.
+   */
   async removeGuest(vmid: number): Promise<void> {
     if (!this.node('pve1').config.guests.has(vmid)) return
 
@@ -173,7 +200,7 @@ export class DrillWorld {
     expect(task.exitstatus).toBe('OK')
   }
 
-  /** Types a line that is answered without a job. */
+  /** Types a command that doesn't start a job, and waits until its reply satisfies `fits`. */
   async answerTo(
     line: string,
     fits: (message: Message) => boolean,
@@ -184,32 +211,38 @@ export class DrillWorld {
     return (await this.chat.card((message, { id }) => id === answerId && fits(message), line, 'ops')).message
   }
 
-  /** Waits for the end of the job on a card. */
+  /** Waits for the job on a card to finish, and returns the card. */
   async endOf(card: string): Promise<Listed> {
     const isEnd = ({ state, job }: Message, { id }: Listed) =>
       id === card && job !== undefined && /^(ok|warning|failed)$/.test(state)
     return this.chat.card(isEnd, 'the end', 'ops', 100_000)
   }
 
-  /** The lines in the thread of a card. */
+  /** Returns the messages in a card's thread. */
   async thread(card: string): Promise<Message[]> {
     return (await this.chat.messages('ops')).filter(({ threadId }) => threadId === card).map(({ message }) => message)
   }
 
-  /** Records from now on where VM 100 runs, according to the simulator. Times are seconds on its clock. */
+  /**
+   * Starts recording which node really runs VM 100. The returned array gets an entry for each change, with the time in
+   * seconds on the simulator's clock. `node` is `undefined` while the VM isn't running.
+   */
   trackGuest() {
     const { clock, nodes } = this.installation.sim.cluster
     const moments: { at: number; node: string | undefined }[] = []
-    const look = () => {
+    const sample = () => {
       const node = nodes.find(({ processes }) => processes.has(100))?.name
       if (moments.at(-1)?.node !== node || moments.length === 0) moments.push({ at: clock.now(), node })
-      clock.after(0.5, look)
+      clock.after(0.5, sample)
     }
-    look()
+    sample()
     return moments
   }
 
-  /** Until every node has booted, VM 100 is back, and the HA service of pve1 works: after a boot that takes two minutes. */
+  /**
+   * Waits until every node has booted, VM 100 is back on pve1, and HA is active there. After a boot, HA takes two
+   * minutes to become active.
+   */
   async waitUntilHealthy(): Promise<void> {
     const { nodes } = this.installation.sim.cluster
     const { ha } = nodes[1]!.config
@@ -228,20 +261,24 @@ const hasBegun = ({ job, state }: Message) => job !== undefined && state !== 'qu
 
 export const hasAction = (message: Message, action: string) => message.actions?.some(({ id }) => id === action) === true
 
-/** Seconds from when the VM stopped until it ran on another node. */
+/** Returns the seconds from when the VM stopped until it was running on another node. */
 export function actualDowntime(moments: ReturnType<DrillWorld['trackGuest']>): number {
   const down = moments.findIndex(({ node }) => node === undefined)
   return moments[down + 1]!.at - moments[down]!.at
 }
 
-const secondsIn = (text: string) =>
+/** Adds up the minutes and seconds in a text such as `1 min 19 s`. */
+const parseSeconds = (text: string) =>
   [...text.matchAll(/(\d+) (min|s)/g)].reduce((all, [, n, unit]) => all + Number(n) * (unit === 's' ? 1 : 60), 0)
 
-/** `1 min 19 s ± 2 s` → 79. */
-export const secondsOf = (text: string) => secondsIn(text.split('±')[0]!)
+/** Parses a reported duration and ignores its uncertainty. For example, `1 min 19 s ± 2 s` gives 79. */
+export const secondsOf = (text: string) => parseSeconds(text.split('±')[0]!)
 
-/** By how many seconds a reported downtime (`1 min 19 s ± 2 s`) is wrong beyond its own uncertainty; 2 s are for rounding. */
+/**
+ * Returns by how many seconds a reported downtime, such as `1 min 19 s ± 2 s`, is wrong beyond its stated uncertainty.
+ * Allows another 2 seconds for rounding.
+ */
 export function errorBeyondUncertainty(text: string, moments: ReturnType<DrillWorld['trackGuest']>): number {
-  const [measured, uncertainty] = text.split('±').map(secondsIn)
+  const [measured, uncertainty] = text.split('±').map(parseSeconds)
   return Math.max(0, Math.abs(measured! - actualDowntime(moments)) - uncertainty! - 2)
 }

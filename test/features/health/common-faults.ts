@@ -1,29 +1,33 @@
+/** Adds misconfigurations to a simulated cluster, for tests that expect the health check to find them. */
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { addSoundVm, configOf, makeHealthy, nasOf } from './healthy-cluster.ts'
 
+/** Returns the configuration of a VM whose EFI disk has the old Secure Boot certificates. */
 export const oldEfiDisk = (vmid: number) => ({
   bios: 'ovmf',
   efidisk0: `Storage:vm-${vmid}-disk-1,efitype=4m,pre-enrolled-keys=1,size=4M`,
 })
 
-/** A VM with a fresh backup, which the nightly job leaves out. */
+/** Adds a VM that has a recent backup but is excluded from the nightly backup job. */
 export function addVmWithoutJob(sim: SimCluster, vmid: number): void {
   addSoundVm(sim, vmid)
   const nightly = configOf(sim).backupJobs.get('nightly')!
   nightly.exclude = [nightly.exclude ?? [], vmid].flat().join(',')
 }
 
-/** A VM on pve1 whose only job and only backup use the storage `local`. */
+/** Adds a VM on pve1 whose only backup job and only backup use the storage `local`. */
 export function addVmWithLocalBackup(sim: SimCluster, vmid: number): void {
   addVmWithoutJob(sim, vmid)
   configOf(sim).backupJobs.set(`local-${vmid}`, { vmid: String(vmid), enabled: 1, schedule: '03:00', storage: 'local' })
+  // Move the VM's backup from the NAS to the local storage.
   sim.nodes[0]!.local.get('local')!.volumes.push(nasOf(sim).volumes.pop()!)
 }
 
 /**
- * Plants faults that an auditor can see in the scenario `cluster` of any version, which is otherwise made healthy.
- * Returns the findings that this must give, by their kind and their English text. The QDevice is not connected, so the
- * failure of any node costs quorum.
+ * Makes the simulator's `cluster` scenario healthy, and then adds faults that are visible with read-only access. Works
+ * with any Proxmox version. Returns the expected findings, each with its kind and a pattern for its English text.
+ *
+ * One fault is a disconnected QDevice, so the cluster loses quorum if any node fails afterwards.
  */
 export function plantCommonFaults(sim: SimCluster): { kind: string; says: RegExp }[] {
   const { version } = sim.pve

@@ -1,3 +1,7 @@
+/**
+ * A table of faults for the health check's tests. Each entry plants one fault in a healthy simulated cluster, and
+ * describes the finding that the health check should then report and the command that should fix it.
+ */
 import type { RestoreTest } from '../../../src/features/restore-tests/restore-tests.ts'
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
 import { Reply } from '../../../src/simulator/base/reply.ts'
@@ -21,22 +25,26 @@ import {
 } from './healthy-cluster.ts'
 
 interface Fault {
+  /** The ID of the expected kind of finding. */
   kind: string
+  /** A pattern for the finding's English text. */
   says: RegExp
-  /** The command of its button. */
+  /** The command behind the finding's button, if it has one. */
   fix?: string
-  /** The button does only a part of the work, so the finding stays. */
+  /** Set if the button does only part of the work, so the finding remains afterwards. */
   needsWorkInside?: true
+  /** Creates the fault. */
   plant(sim: SimCluster, proxmox: ProxmoxWriter): unknown
 }
 
-function replicate(sim: SimCluster, guest: number, state: object) {
+/** Adds a VM with a replication job to pve2 that is in the given state. */
+function addReplicatedVm(sim: SimCluster, guest: number, state: object) {
   addSoundVm(sim, guest)
   configOf(sim).replication = new Map([[`${guest}-0`, { guest, target: 'pve2', ...state }]])
 }
 
-/** The NAS is half full and has grown steadily for a week. */
-function fillIn(sim: SimCluster, days: number) {
+/** Makes the NAS half full, with a history of steady growth at which it will be full in `days` days. */
+function fillNasIn(sim: SimCluster, days: number) {
   const { total } = nasOf(sim)
   nasOf(sim).baseUsed = total / 2
   const history = [7, 6, 5, 4, 3, 2, 1, 0].map((ago) => ({
@@ -47,7 +55,7 @@ function fillIn(sim: SimCluster, days: number) {
   answerWith(sim, /NASAccess\/rrddata/, history)
 }
 
-/** A ZFS mirror on pve3 whose disks are all online. */
+/** Adds a ZFS mirror to pve3 whose disks are all online. */
 export function addOnlinePool(sim: SimCluster, details: Partial<DiskPool>) {
   const vdevs = [{ name: 'mirror-0', state: 'ONLINE', disks: ['/dev/sdc', '/dev/sdd'] }]
   sim.nodes[2]!.pools = [{ kind: 'zfspool', name: 'tank', total: 1e12, vdevs, ...details }]
@@ -67,13 +75,14 @@ function fillContainer(sim: SimCluster, vmid: number, usedShare: number) {
   fillFileSystem(sim, vmid, usedShare)
 }
 
-const acme = (sim: SimCluster, days: number) => ({
+/** Returns the node properties for an ACME certificate that expires in `days` days (negative if it has expired). */
+const acmeCertificate = (sim: SimCluster, days: number) => ({
   proxyCertificate: { notAfter: nowOf(sim) + days * day, acmeDomain: 'pve2.lab.test' },
 })
 
 type TestResult = Pick<RestoreTest, 'level' | 'reason'>
 
-/** Stores the results of a guest's restore tests, oldest first. */
+/** Returns a `plant` function that adds VM 100 and stores these restore test results for it, oldest first. */
 const plantTests =
   (...results: TestResult[]): RestoreTestFault['plant'] =>
   async (sim, _proxmox, { store }) => {
@@ -95,9 +104,10 @@ interface RestoreTestFault extends Omit<Fault, 'plant'> {
   plant(sim: SimCluster, proxmox: ProxmoxWriter, restoreTests: MemoryRestoreTests): unknown
 }
 
-const silent: TestResult = { level: 'started', reason: 'agent-silent' }
+/** The result of a restore test in which the copy started, but its guest agent never responded. */
+const agentSilent: TestResult = { level: 'started', reason: 'agent-silent' }
 
-/** These lie in Quorum's own records. */
+/** Faults that are found in Quorum's own records of restore tests. */
 export const restoreTestFaults: RestoreTestFault[] = [
   {
     kind: 'restore-test-failed',
@@ -109,19 +119,19 @@ export const restoreTestFaults: RestoreTestFault[] = [
     kind: 'restore-test-no-boot',
     says: /showed no boot/,
     fix: 'backup verify 100',
-    plant: plantTests({ level: 'booted' }, silent, silent),
+    plant: plantTests({ level: 'booted' }, agentSilent, agentSilent),
   },
   {
     kind: 'restore-test-no-start',
     says: /did not start the copy/,
     fix: 'backup verify 100',
-    plant: plantTests(silent, { level: 'restored', reason: 'shared-devices' }),
+    plant: plantTests(agentSilent, { level: 'restored', reason: 'shared-devices' }),
   },
   {
     kind: 'restore-test-unproved',
     says: /No backup of VM 100 .* is proved/,
     fix: 'backup verify 100',
-    plant: plantTests(silent),
+    plant: plantTests(agentSilent),
   },
   {
     kind: 'restore-test-overdue',
@@ -146,7 +156,7 @@ export const restoreTestFaults: RestoreTestFault[] = [
   },
 ]
 
-/** One fault of each kind but those of Ceph, for a cluster that is otherwise healthy. */
+/** One fault for each kind of finding, except those about Ceph and restore tests. Each expects a healthy cluster. */
 export const faults: Fault[] = [
   {
     kind: 'backup-missing',
@@ -192,9 +202,9 @@ export const faults: Fault[] = [
   {
     kind: 'storage-filling',
     says: /NASAccess is at 50 % and will be full around \d+ \w+ \d{4}/,
-    plant: (sim) => fillIn(sim, 14),
+    plant: (sim) => fillNasIn(sim, 14),
   },
-  { kind: 'storage-full-soon', says: /will be full around/, plant: (sim) => fillIn(sim, 2.5) },
+  { kind: 'storage-full-soon', says: /will be full around/, plant: (sim) => fillNasIn(sim, 2.5) },
   {
     kind: 'storage-nearly-full',
     says: /NASAccess is 90 % full/,
@@ -295,19 +305,19 @@ export const faults: Fault[] = [
     kind: 'replication-failed',
     says: /to pve2 fails: got timeout/,
     fix: 'vm replicate 106 pve2',
-    plant: (sim) => replicate(sim, 106, { error: 'got timeout' }),
+    plant: (sim) => addReplicatedVm(sim, 106, { error: 'got timeout' }),
   },
   {
     kind: 'replication-late',
     says: /app107\) to pve2 is late/,
     fix: 'vm replicate 107 pve2',
-    plant: (sim) => replicate(sim, 107, { stalledAt: nowOf(sim) - day }),
+    plant: (sim) => addReplicatedVm(sim, 107, { stalledAt: nowOf(sim) - day }),
   },
   {
     kind: 'replication-disabled',
     says: /to pve2 is disabled/,
     fix: 'vm replicate 108 pve2 enable:true',
-    plant: (sim) => replicate(sim, 108, { isDisabled: true }),
+    plant: (sim) => addReplicatedVm(sim, 108, { isDisabled: true }),
   },
   {
     kind: 'snapshot-old',
@@ -334,13 +344,13 @@ export const faults: Fault[] = [
     kind: 'certificate-expiring',
     says: /of pve2 expires on/,
     fix: 'node renew-certificate pve2',
-    plant: (sim) => Object.assign(sim.nodes[1]!, acme(sim, 5)),
+    plant: (sim) => Object.assign(sim.nodes[1]!, acmeCertificate(sim, 5)),
   },
   {
     kind: 'certificate-expired',
     says: /of pve2 expired on/,
     fix: 'node renew-certificate pve2',
-    plant: (sim) => Object.assign(sim.nodes[1]!, acme(sim, -1)),
+    plant: (sim) => Object.assign(sim.nodes[1]!, acmeCertificate(sim, -1)),
   },
   {
     kind: 'token-expiring',
@@ -541,6 +551,7 @@ export const faults: Fault[] = [
   },
 ]
 
+/** Stops a service on pve3. Also adds an HA guest, so that the cluster is using HA. */
 function stopWithHa(sim: SimCluster, service: string): void {
   addSoundVm(sim, 124, { state: 'ha' })
   sim.nodes[2]!.services.set(service, 'stopped')
@@ -548,7 +559,10 @@ function stopWithHa(sim: SimCluster, service: string): void {
 
 const deadService = { status: 'pve1 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)' }
 
-/** Answers with the status of a working HA with one guest, except for these changes to its entries. */
+/**
+ * Fakes the HA status. The response describes a working HA with one guest, with `changes` applied to its entries by
+ * type. For example, `{ service: { state: 'error' } }` puts the guest in the error state.
+ */
 function reportHa(sim: SimCluster, changes: Record<string, Record<string, string>>): void {
   const active = { status: 'pve1 (active, Sun Nov 22 21:18:12 2026)' }
   const working = { master: active, lrm: active, fencing: {}, service: { sid: 'vm:100', state: 'started' } }

@@ -1,7 +1,8 @@
+/** An in-memory `HealthStore` for tests that run without Redis. */
 import type { Announced, Brief, HealthStore, TokenState } from '../../../src/features/health/health-store.ts'
 import type { Report, Snoozes } from '../../../src/features/health/report.ts'
 
-/** The health records of one cluster, for tests that run without Redis. */
+/** Holds the health records of a single cluster, so the methods ignore the cluster name. */
 export class MemoryHealth implements HealthStore {
   readonly now: () => number
   #report: Report | undefined

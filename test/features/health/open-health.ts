@@ -1,3 +1,4 @@
+/** Shared setup for tests that run the health check against a simulated cluster. */
 import { onTestFinished } from 'vitest'
 import { checkInBackground } from '../../../src/features/health/background.ts'
 import { listFindings } from '../../../src/features/health/report.ts'
@@ -5,12 +6,13 @@ import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { makeHealthy } from './healthy-cluster.ts'
 
-/** A healthy cluster, and the ways to check it. It is closed with the test. */
+/** Opens a healthy simulated cluster, and returns helpers for checking it. It is closed when the test finishes. */
 export async function open(options: SimOptions = {}) {
   const harness = await CommandHarness.open({ speed: 0, ...options })
   onTestFinished(() => harness.close())
   const { services } = harness
   const sim = harness.sim.cluster
+  // The clock is stopped, so skip the delays that would otherwise be waited out in real time.
   sim.clock.pause = async () => {}
   makeHealthy(sim)
   const report = async () => (await services.health.report('main'))!
@@ -18,13 +20,13 @@ export async function open(options: SimOptions = {}) {
     await sim.clock.advance(40)
     return harness.say(line)
   }
-  /** Runs the background checks once and returns the cards that they have added. */
+  /** Runs the background checks once, and returns the health messages (keys `h-…`) that they posted. */
   const round = async (wait = async () => {}) => {
     await sim.clock.advance(40)
-    const before = new Set(harness.outbox.cards.keys())
+    const existingKeys = new Set(harness.outbox.cards.keys())
     const channels = [{ target: 'web:general', language: 'en', tz: 'UTC' } as const]
     await checkInBackground(services, { cluster: 'main', channels, signal: new AbortController().signal, wait })
-    return [...harness.outbox.cards.values()].filter(({ key }) => key.startsWith('h-') && !before.has(key))
+    return [...harness.outbox.cards.values()].filter(({ key }) => key.startsWith('h-') && !existingKeys.has(key))
   }
   const kinds = async () => listFindings(await report()).map(({ kind }) => kind.id)
   return { harness, services, sim, health, round, report, kinds }

@@ -1,10 +1,17 @@
+/**
+ * Helpers for testing incidents while a node boots after a power cut. Its guests come back one after another, which
+ * must not alert the on-call user again.
+ */
 import { expect } from 'vitest'
 import { createRandom } from '../../../src/simulator/base/random.ts'
 import { visibleText } from '../../card-text.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
 import { OutageLab } from './outage-lab.ts'
 
-/** On one node: web1 under HA, which prefers that node, lin1 and lin2 with `onboot`, and off1, which is stopped. */
+/**
+ * Opens a three-node cluster with four VMs on `node`: web1, which is under HA and prefers that node, lin1 and lin2,
+ * which have `onboot`, and off1, which is stopped.
+ */
 export async function openSite(node: string, pollSeconds = 5): Promise<OutageLab> {
   const lab = await OutageLab.start({
     nodeCount: 3,
@@ -27,10 +34,14 @@ export async function cutAndAcknowledge(lab: OutageLab, ...nodes: string[]): Pro
   lab.acknowledge(lab.incidents[0]!)
 }
 
+/** Summarizes each incident with its state and number of alerts, such as `node pve1: resolved, 1`. */
 export const listAlerts = ({ incidents }: OutageLab): string[] =>
   incidents.map(({ subject, state, alerts }) => `${subject}: ${state}, ${alerts}`)
 
-/** The seed decides the node, which may be HA's manager, its time without power, and every delay of its boot. */
+/**
+ * Cuts a node's power, restores it, and asserts that this causes only one incident with one alert. The seed determines
+ * the node (which may be the HA manager), how long it stays off, and every delay in its boot.
+ */
 export async function expectPowerCutToPageOnce(seed: number): Promise<void> {
   const random = createRandom(seed + 1000)
   const name = `pve${(seed % 3) + 1}`
@@ -41,6 +52,7 @@ export async function expectPowerCutToPageOnce(seed: number): Promise<void> {
   lab.configOf(101).keys.startup = `order=1,up=${random.int(301)}`
 
   await cutAndAcknowledge(lab, name)
+  // While the node is down or booting, the incident's message must not claim that the guests need manual help.
   lab.afterPoll = () => {
     expect(visibleText(lab.card())).not.toMatch(/[Nn]othing starts|Start lin|does not work/)
     if (node.bootAwaits) expect(lab.incidents[0]!.state).toBe('acknowledged')

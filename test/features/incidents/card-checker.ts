@@ -1,27 +1,38 @@
+/**
+ * Checks that the chat messages (cards) about incidents tell the truth during a simulated outage. For example, if a
+ * card says that web1 runs on pve2 but the simulator didn't recently run it there, that is recorded as a failure.
+ *
+ * An open incident's card may lag behind reality a little. A resolved card is checked when it turns resolved: the
+ * guests must be running by then, and the downtimes must be plausible.
+ */
 import type { Message } from '../../../src/core/message.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { isQuorate, isRunning, nodeByName } from '../../../src/simulator/model/model.ts'
 import type { LabGuest, OutageLab } from './outage-lab.ts'
 
-/** An open card may lag by this much: corosync notices a loss after 7 s, then come a poll and a reading of the guests. */
+/**
+ * How far an open card may lag behind reality. Corosync notices a lost node after 7 seconds, and then we still need a
+ * poll and a read of the guests.
+ */
 const lagMs = 24_000
 
-/** The simulator's truth after one poll. */
-interface TimestampPart {
+/** The real state of the guests after one poll, according to the simulator. */
+interface GuestSnapshot {
   at: number
-  /** The node of each running guest, by name. */
+  /** Maps the name of each running guest to its node. */
   running: Map<string, string>
-  /** The guests that are stopped, or run on a node without a network. */
+  /** The guests that are stopped or are running on a node without a network. */
   unavailable: Set<string>
 }
 
-/** Compares what the English cards say with what the simulator does, after every poll. */
+/** Compares the English cards with the simulator's state. Call `check` after every poll, and then read `failures`. */
 export class CardChecker {
   readonly failures: string[] = []
   readonly #lab: OutageLab
   readonly #guests: readonly LabGuest[]
-  readonly #history: TimestampPart[] = []
-  readonly #shown = new Map<string, { version: number; card: Message }>()
+  readonly #history: GuestSnapshot[] = []
+  /** The last rendered card of each incident, by incident ID. */
+  readonly #lastCards = new Map<string, { version: number; card: Message }>()
 
   constructor(lab: OutageLab, guests: readonly LabGuest[]) {
     this.#lab = lab
@@ -32,18 +43,18 @@ export class CardChecker {
   check() {
     this.#history.push(this.#readTruth())
     for (const incident of this.#lab.incidents) {
-      const before = this.#shown.get(incident.id)
-      const card = before?.version === incident.version ? before.card : this.#lab.card(incident)
-      this.#shown.set(incident.id, { version: incident.version, card })
-      if (card.state === 'ok' && before?.card.state === 'ok') continue
+      const previous = this.#lastCards.get(incident.id)
+      const card = previous?.version === incident.version ? previous.card : this.#lab.card(incident)
+      this.#lastCards.set(incident.id, { version: incident.version, card })
+      if (card.state === 'ok' && previous?.card.state === 'ok') continue
       const faults = card.state === 'ok' ? this.#checkResolved(incident, card) : this.#checkOpen(card)
       const time = new Date(this.#lab.now()).toISOString().slice(11, 19)
       for (const fault of faults) this.failures.push(`${time} ${fault}, but a card says "${card.title}: ${card.text}"`)
     }
   }
 
-  #readTruth(): TimestampPart {
-    const moment: TimestampPart = { at: this.#lab.now(), running: new Map(), unavailable: new Set() }
+  #readTruth(): GuestSnapshot {
+    const moment: GuestSnapshot = { at: this.#lab.now(), running: new Map(), unavailable: new Set() }
     for (const { vmid, name } of this.#guests) {
       const node = this.#lab.runningOn(vmid)
       if (node) moment.running.set(name, node.name)
@@ -52,19 +63,20 @@ export class CardChecker {
     return moment
   }
 
-  #since(at: number) {
+  #snapshotsSince(at: number) {
     return this.#history.filter((moment) => moment.at >= at)
   }
 
-  #namedIn(text: string) {
+  #guestsMentionedIn(text: string) {
     return this.#guests.filter(({ name }) => text.includes(name))
   }
 
+  /** Yields each fact that contradicts a sentence on an open card. */
   *#checkOpen({ text = '' }: Message) {
-    const recent = this.#since(this.#lab.now() - lagMs)
+    const recent = this.#snapshotsSince(this.#lab.now() - lagMs)
     for (const sentence of text.split('. ')) {
       const node = / (?:runs?|started) on (pve\d)/.exec(sentence)?.[1]
-      for (const { name, start } of this.#namedIn(sentence)) {
+      for (const { name, start } of this.#guestsMentionedIn(sentence)) {
         const places = recent.map(({ running }) => running.get(name))
         if (start === 'never') yield `${name} never ran`
         if (node && !places.includes(node)) yield `${name} does not run on ${node}`
@@ -73,34 +85,43 @@ export class CardChecker {
     }
   }
 
-  /** No lag is allowed here: what ran on the failed node, or in the failed cluster, runs at the moment of the all-clear. */
+  /**
+   * Yields each fact that contradicts a resolved card. No lag is allowed here: every guest that ran on the failed node,
+   * or in the failed cluster, must be running when the incident is resolved.
+   */
   *#checkResolved(incident: Incident, { text = '' }: Message) {
     const { sim } = this.#lab
     if (incident.kind === 'guest.restarted') yield 'no guest has crashed'
+    // The remaining checks only apply to incidents about a node, quorum or the whole cluster.
     if (!/^(node\.|quorum\.lost|cluster\.)/.test(incident.kind)) return
     if (!sim.nodes.some((node) => isRunning(node) && isQuorate(sim, node))) yield 'no node has quorum'
     if (incident.node && !nodeByName(sim, incident.node)!.member) yield `${incident.node} is offline`
     const beganAt = Date.parse(incident.timeline[0]!.event!.since ?? incident.openedAt)
-    const [before] = this.#since(beganAt - lagMs)
+    const [before] = this.#snapshotsSince(beganAt - lagMs)
+    // If the incident has no node, it covers the guests of all nodes.
     const ranBefore = [...before!.running].filter(([, node]) => node === (incident.node ?? node)).map(([name]) => name)
-    for (const name of [...ranBefore, ...this.#namedIn(text).map((guest) => guest.name)]) {
+    for (const name of [...ranBefore, ...this.#guestsMentionedIn(text).map((guest) => guest.name)]) {
       if (!this.#history.at(-1)!.running.has(name)) yield `${name} is stopped`
     }
     for (const { name = '', downSeconds = 0 } of incident.affected) {
-      // A guest that came to the node later had its earlier downtime in the incident of another node.
-      const isOnNode = ({ running }: TimestampPart) => running.get(name) === incident.node
+      // If the guest only moved to this node later, its earlier downtime belongs to another node's incident.
+      const isOnNode = ({ running }: GuestSnapshot) => running.get(name) === incident.node
       const cameLater = incident.node !== undefined && before!.running.has(name) && !isOnNode(before!)
-      const cameAt = cameLater ? this.#since(beganAt).find(isOnNode)?.at : undefined
-      const stopped = measure(this.#since(cameAt ?? beganAt), ({ running }) => !running.has(name))
-      const unavailable = measure(this.#history, (moment) => moment.unavailable.has(name))
+      const cameAt = cameLater ? this.#snapshotsSince(beganAt).find(isOnNode)?.at : undefined
+      // The reported downtime must lie between the time spent stopped and the time spent unavailable.
+      const stopped = measureDuration(this.#snapshotsSince(cameAt ?? beganAt), ({ running }) => !running.has(name))
+      const unavailable = measureDuration(this.#history, (moment) => moment.unavailable.has(name))
       if (downSeconds < stopped.leastSeconds) yield `${name} was stopped for more than ${stopped.leastSeconds} s`
       if (downSeconds > unavailable.mostSeconds) yield `${name} was down for less than ${unavailable.mostSeconds} s`
     }
   }
 }
 
-/** For how long something held, with the lag of cards as the tolerance for each time that it began. */
-function measure(moments: readonly TimestampPart[], holds: (moment: TimestampPart) => boolean) {
+/**
+ * Returns a lower and an upper bound for how long `holds` was true in total. Each separate period adds `lagMs` of
+ * tolerance.
+ */
+function measureDuration(moments: readonly GuestSnapshot[], holds: (moment: GuestSnapshot) => boolean) {
   let totalMs = 0
   let toleranceMs = 0
   for (const [i, moment] of moments.entries()) {

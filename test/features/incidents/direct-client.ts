@@ -1,3 +1,7 @@
+/**
+ * Connects tests to the simulator through function calls instead of HTTPS, which would take up most of the running time
+ * of a long scenario.
+ */
 import { proxmoxApi } from 'proxmox-api'
 import { accessReads } from '../../../src/proxmox/calls/access.ts'
 import type { Api, Client } from '../../../src/proxmox/calls/api.ts'
@@ -25,31 +29,34 @@ import { loadSchema } from '../../../src/simulator/schema/load.ts'
 const schema = loadSchema('9.2')
 const routes = allRoutes()
 
-/** Calls the simulator's API as root, without HTTPS. */
+/** Calls the simulator's API as root, as if the request had arrived at the node `entry`. */
 export async function callNode(sim: SimCluster, entry: SimNode, method: Method, path: string, params: object = {}) {
   const target = nodeByName(sim, /^\/nodes\/([^/]+)/.exec(path)?.[1] ?? entry.name)!
-  // The simulator would wait three seconds for this answer, on a clock that stands still.
+  // Fail immediately. The simulator would first wait three seconds, but its clock is stopped.
   if (!canReach(entry, target)) throw new Error('595 No route to host')
-  const texts = Object.entries(params).map(([name, value]) => [name, String(value)])
-  const sent = { params: Object.fromEntries(texts), encoding: 'form' } as const
+  const stringParams = Object.entries(params).map(([name, value]) => [name, String(value)])
+  const sent = { params: Object.fromEntries(stringParams), encoding: 'form' } as const
   return dispatch({ sim, schema, routes }, entry, { method, path, credentials: {} }, { userid: 'root@pam' }, sent)
 }
 
-/** The real calls, parsers and choice of endpoints, without HTTPS, which would take most of the time of a sequence. */
-export function directClient(sim: SimCluster, answers: (node: SimNode) => boolean): Proxmox {
+/**
+ * Builds a read-only Proxmox client that uses the real calls, parsers and endpoint selection, but no HTTPS. Nodes for
+ * which `isReachable` returns false are treated as failed endpoints.
+ */
+export function directClient(sim: SimCluster, isReachable: (node: SimNode) => boolean): Proxmox {
   const names = sim.nodes.map(({ name }) => name)
   const endpoints = new Endpoints(names, () => sim.clock.now() * 1000)
-  const nodeAt = new Map(endpoints.origins.map((origin, i) => [origin, sim.nodes[i]!]))
+  const nodeByOrigin = new Map(endpoints.origins.map((origin, i) => [origin, sim.nodes[i]!]))
   async function request(url: string, params: object | undefined, preference: Preference | undefined) {
     const path = decodeURIComponent(url.replace('/api2/json', ''))
     for (const endpoint of endpoints.order(preference)) {
-      if (!answers(nodeAt.get(endpoint)!)) {
+      if (!isReachable(nodeByOrigin.get(endpoint)!)) {
         endpoints.recordFailure(endpoint)
         continue
       }
       if (preference?.only === undefined) endpoints.recordAnswer(endpoint)
       else endpoints.recordReachable(endpoint)
-      const { data, extra } = await callNode(sim, nodeAt.get(endpoint)!, 'GET', path, params).catch((error) => {
+      const { data, extra } = await callNode(sim, nodeByOrigin.get(endpoint)!, 'GET', path, params).catch((error) => {
         if (!(error instanceof PveFault)) throw error
         const { status, message } = error
         throw new PveError({ method: 'GET', path }, { endpoint, status, reason: message, text: message, fields: {} })

@@ -1,14 +1,15 @@
+/** Builds the record of a past node failure, for tests of moving guests back to their original node (failback). */
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 
 interface NodeFailure {
   id: string
   node: string
   atSeconds: number
-  /** The node on which HA has recovered each guest, by its HA id. */
+  /** Maps each guest's HA ID, such as `vm:100`, to the node on which HA recovered it. */
   recovered: Record<string, string>
 }
 
-/** The incident of a node that has failed and is back, for tests that have no watcher. */
+/** Returns the incident of a node that failed and has come back. For tests that don't run the cluster watcher. */
 export function makeResolvedIncident({ id, node, atSeconds, recovered }: NodeFailure): Incident {
   const at = new Date(atSeconds * 1000).toISOString()
   const subject = `node ${node}`

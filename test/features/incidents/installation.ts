@@ -1,3 +1,4 @@
+/** Helpers for testing that incidents stay consistent when several processes share one Redis and some of them crash. */
 import type { AuditEntry } from '../../../src/core/audit.ts'
 import type { Outbox } from '../../../src/core/cards/outbox.ts'
 import type { Access } from '../../../src/core/roles.ts'
@@ -8,7 +9,7 @@ import { IncidentService } from '../../../src/features/incidents/incident-servic
 import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import type { TestRedis } from '../../fixtures/test-redis.ts'
 
-/** One installation, with as many processes as a test wants. Its clock moves only when the test lets it. */
+/** One Quorum installation with any number of simulated processes. Its clock only moves when a test changes `now`. */
 export class Installation {
   readonly keyspace: ReturnType<TestRedis['newKeyspace']>
   readonly cards: CardStore
@@ -25,7 +26,7 @@ export class Installation {
     this.#posts = posts
   }
 
-  /** What one process has, with its own connection to Redis. */
+  /** Returns the stores and services of one process. Pass `redis` to give the process its own connection. */
   openProcess(redis = this.keyspace.redis) {
     const { prefix, recordCrypto } = this.keyspace
     const now = () => this.now
@@ -41,23 +42,27 @@ export class Installation {
   }
 
   async cardKeys(): Promise<string[]> {
-    const start = `${this.keyspace.prefix}:card:`
-    return (await this.keyspace.redis.keys(`${start}*`)).map((key) => key.slice(start.length)).sort()
+    const keyPrefix = `${this.keyspace.prefix}:card:`
+    return (await this.keyspace.redis.keys(`${keyPrefix}*`)).map((key) => key.slice(keyPrefix.length)).sort()
   }
 }
 
-/** The connection of a process that is killed at its command number `at`, before or after Redis has executed it. */
+/**
+ * Wraps a Redis connection to simulate a process that is killed at its `at`-th command (counting from 1), either before
+ * or after Redis executes it. That command and all later ones fail with the error `killed`.
+ */
 export function killedRedis(redis: Redis, at: number, when: 'before' | 'after' = 'after'): Redis {
   let count = 0
   return new Proxy(redis, {
     get(target, name) {
       const value = Reflect.get(target, name, target) as unknown
+      // Only intercept Redis commands, which we recognize by their all-lowercase names.
       if (typeof value !== 'function' || !/^[a-z]+$/.test(String(name)) || name === 'on') return value
-      return (...given: unknown[]) => {
-        const number = ++count
-        if (number > at || (number === at && when === 'before')) throw new Error('killed')
-        const result: unknown = (value as (...all: unknown[]) => unknown).apply(target, given)
-        if (number < at || !(result instanceof Promise)) return result
+      return (...args: unknown[]) => {
+        const commandNumber = ++count
+        if (commandNumber > at || (commandNumber === at && when === 'before')) throw new Error('killed')
+        const result: unknown = (value as (...all: unknown[]) => unknown).apply(target, args)
+        if (commandNumber < at || !(result instanceof Promise)) return result
         return result.then(() => Promise.reject(new Error('killed')))
       }
     },

@@ -1,35 +1,49 @@
-/** A student who never reads, and presses all that the cards offer. */
+/**
+ * Simulates a student who takes the course's exam without reading anything. The student presses the buttons and runs
+ * the suggested commands ("chips") of every chat message, and then hands in. buttons.long.test.ts uses this to check
+ * that such a student fails.
+ *
+ * The student types in Spanish: for example, `aprender examen` is `learn exam`.
+ */
 import type { ListedMessage } from '../../../../src/core/message.ts'
 import { until } from '../../../until.ts'
 import { handIn } from './card-reader.ts'
 import { type Examinee, textOf } from './examinee.ts'
 
-/** These would end the exam or undo the repairs, so leaving them out can only raise the grade. */
-const endsTheNight = /^(?:aprender|learn) (?:examen entregar|exam finish|reiniciar|reset)$/
+/** Commands that would end the exam or undo the repairs. We skip them, which can only raise the grade. */
+const examEndingCommands = /^(?:aprender|learn) (?:examen entregar|exam finish|reiniciar|reset)$/
 
-/** A slower clock would only make the run longer. */
-const setsTheSpeed = /^(?:aprender velocidad|learn speed)/
+/** Commands that set the simulation speed. We skip them, because a slower clock would only make the test longer. */
+const speedCommands = /^(?:aprender velocidad|learn speed)/
 
-/** Its answer is never edited, so that for a running job would look busy forever. It cannot change the grade. */
-const showsAJob = /^(?:trabajo ver|job show) /
+/**
+ * Commands that show a job. Their reply is never updated, so the reply for a running job would look busy forever.
+ * Skipping them can't change the grade.
+ */
+const showJobCommands = /^(?:trabajo ver|job show) /
 
-/** The places where a person would look first. With a `porqué` for each VM that does not run, they lead to most repairs. */
-const firstLines = ['aprender examen', 'aprender velocidad 50', 'estado', 'ha estado', 'almacenamiento listar']
+/**
+ * The commands that a user would try first. Together with `porqué` ("why") for each VM that isn't running, their
+ * replies offer most of the repairs.
+ */
+const openingCommands = ['aprender examen', 'aprender velocidad 50', 'estado', 'ha estado', 'almacenamiento listar']
 
-/** The class refuses a student who has 15 lines waiting. */
-const pressesAtOnce = 10
+/** The number of presses per batch. The classroom rejects input from a student who has 15 messages waiting. */
+const pressesPerBatch = 10
 
+/** Returns the commands that a message suggests, either as `/pve …` in its text or along with its error. */
 const listChips = (card: ListedMessage): string[] => [
   ...[...textOf(card).matchAll(/`\/pve ([^`\n]+)`/g)].map(([, line]) => line!),
   ...(card.message.error?.commands ?? []),
 ]
 
-/** Presses each button and chip once, on all cards of the chat. It also reconnects all nodes, and then hands in. */
+/** Reconnects all nodes, presses each button and chip in the chat once, and then hands in the exam. */
 export async function pressEverything(
   student: Examinee,
 ): Promise<{ pressCount: number; grade: number; repairCount: number }> {
-  for (const line of firstLines) await student.say(line)
+  for (const line of openingCommands) await student.say(line)
 
+  // Find the rows of the VM table whose state is "stopped" or "frozen", and capture their VMIDs.
   const idleGuests = (await student.say('vm listar')).matchAll(/^(\d+)\t.+\t(?:detenida|congelada)/gm)
   for (const [, vmid] of idleGuests) await student.say(`porqué ${vmid}`)
   await student.say('aprender reconectar')
@@ -42,8 +56,12 @@ export async function pressEverything(
   return { pressCount: pressed.size, grade: grade!, repairCount: repairs!.length }
 }
 
+/** A button or chip that the student can press. */
 interface Offer {
-  /** The command of a button or chip. Other buttons count once for each title, or a retry that fails would never end. */
+  /**
+   * Identifies the offer, so that we press it only once. It is the command, if there is one. Other buttons are
+   * identified by their ID and the message's title, or we would press a failing "Retry" forever.
+   */
   key: string
   press(): Promise<unknown>
 }
@@ -59,21 +77,23 @@ function listOffers(card: ListedMessage, web: Examinee['web']): Offer[] {
   const chips = listChips(card).map((line) => ({ key: line, press: () => web.type(line) }))
 
   return [...buttons, ...chips].filter(
-    ({ key }) => ![endsTheNight, setsTheSpeed, showsAJob].some((skip) => skip.test(key)),
+    ({ key }) => ![examEndingCommands, speedCommands, showJobCommands].some((skip) => skip.test(key)),
   )
 }
 
+/** Presses the next batch of new offers. Returns `nothing-left` if there were none and no job is queued or running. */
 async function pressNewOffers({ web }: Examinee, pressed: Set<string>): Promise<'nothing-left' | 'more-to-come'> {
   const cards = await web.cards()
   const offersByKey = new Map(cards.flatMap((card) => listOffers(card, web)).map((offer) => [offer.key, offer]))
   const newOffers = [...offersByKey.values()].filter(({ key }) => !pressed.has(key))
 
-  for (const { key, press } of newOffers.slice(0, pressesAtOnce)) {
+  for (const { key, press } of newOffers.slice(0, pressesPerBatch)) {
     pressed.add(key)
     await press()
   }
 
-  // A student's lines and clicks are handled in order, so the answer to this line comes after those to all presses.
+  // Wait for the presses to be handled. A student's messages and clicks are processed in order, so the reply to this
+  // harmless command arrives after all the others.
   if (newOffers.length > 0) await web.say('aprender velocidad')
 
   const isBusy = cards.some(({ message }) => message.state === 'queued' || message.state === 'running')

@@ -1,3 +1,7 @@
+/**
+ * Helpers for the exam tests, which enroll a student in the course, start an exam and chat on the student's behalf. A
+ * seed determines an exam's scenario and faults.
+ */
 import type { ListedMessage } from '../../../../src/core/message.ts'
 import type { Student } from '../../../../src/features/course/classroom/student.ts'
 import { startExam } from '../../../../src/features/course/exam/plans.ts'
@@ -7,26 +11,31 @@ import { isWholeRun } from '../../../sample.ts'
 import type { CourseBot } from '../classroom/course-bot.ts'
 import type { ExamChat } from './card-reader.ts'
 
-/** All that a person reads on a card, without its buttons. */
+/** Returns the text that a user sees in a chat message, without its buttons. */
 export const textOf = ({ message }: ListedMessage): string => bodyText(message)
 
+/** Together, the exams for these seeds contain every kind of fault. */
 const seedsWithEveryFault = [1, 2, 3, 5, 9, 10]
+/** The seeds to test: 1 to 20 if `PROOF_SEED` is set, and otherwise a smaller sample. */
 export const examSeeds = isWholeRun ? Array.from({ length: 20 }, (_, index) => index + 1) : seedsWithEveryFault
 
-const studentsAtOnce = 3
+const concurrentStudents = 3
 
-/** Takes the exam of each seed, a few at a time. */
+/** Calls `takeExam` for each of `examSeeds`, a few at a time. Returns the outcomes in the order of completion. */
 export async function takeExams<Outcome>(takeExam: (seed: number) => Promise<Outcome>): Promise<Outcome[]> {
   const seeds = [...examSeeds]
   const outcomes: Outcome[] = []
-  const takeTurns = async (): Promise<void> => {
+  const takeRemainingExams = async (): Promise<void> => {
     for (let seed = seeds.shift(); seed !== undefined; seed = seeds.shift()) outcomes.push(await takeExam(seed))
   }
-  await Promise.all(Array.from({ length: studentsAtOnce }, takeTurns))
+  await Promise.all(Array.from({ length: concurrentStudents }, takeRemainingExams))
   return outcomes
 }
 
-/** Enrolls a student. With a seed, they are in the exam that it draws. */
+/**
+ * Enrolls a student and returns the functions to act as that student. If `seed` is given, also starts the exam for that
+ * seed, optionally with specific `faults`.
+ */
 export async function seatExaminee(
   course: CourseBot,
   user: string,
@@ -36,6 +45,7 @@ export async function seatExaminee(
 ) {
   const web = course.student(user, language)
   const seat = () => course.bot().registry!.seatOf(`web:${user}`)!
+  // The student's first message enrolls them, so send a harmless one.
   await web.say(language === 'es' ? 'aprender velocidad' : 'learn speed')
   if (seed !== undefined) await seat().use(({ student }) => startExam(student, seed, faults))
 
@@ -48,11 +58,11 @@ export async function seatExaminee(
     async confirm() {
       const { id } = lastCard
       await web.click(lastCard, 'confirm')
-      return textOf(await web.card((card) => card.id === id && isOver(card)))
+      return textOf(await web.card((card) => card.id === id && isFinished(card)))
     },
   }
 
-  /** Types a line, and confirms it if its card asks for that. */
+  /** Runs a command and confirms it if the bot asks. Returns the text of the final reply. */
   async function order(line: string): Promise<string> {
     const card = await chat.say(line)
     return lastCard.message.actions?.some(({ id }) => id === 'confirm') ? chat.confirm() : card
@@ -60,11 +70,11 @@ export async function seatExaminee(
 
   const progress = (): Promise<ReturnType<Student['progress']>> => seat().use(({ student }) => student.progress())
 
-  /** Stops the student's cluster, so that it takes no time from the tests that follow. */
+  /** Stops the student's simulated cluster, so that it doesn't slow down later tests. */
   const leave = (): Promise<void> => seat().close()
   return { ...chat, order, web, seat, progress, leave }
 }
 
-const isOver = ({ message }: ListedMessage): boolean => !['waiting', 'queued', 'running'].includes(message.state)
+const isFinished = ({ message }: ListedMessage): boolean => !['waiting', 'queued', 'running'].includes(message.state)
 
 export type Examinee = Awaited<ReturnType<typeof seatExaminee>>
