@@ -1,3 +1,9 @@
+/**
+ * A fake backend for browser tests of the web chat's page, plus sample data to show in it.
+ *
+ * It serves the real page, but there is no bot behind it. The test adds messages with `say` and `edit`, which reach the
+ * page as server-sent events, and checks what the page sent in `posted`.
+ */
 import type { AddressInfo } from 'node:net'
 import { type ServerType, serve } from '@hono/node-server'
 import { type Context, Hono } from 'hono'
@@ -8,25 +14,24 @@ import { withPlainTimes } from '../../../src/chat/web/plain-times.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { tableOf } from '../../../src/core/table.ts'
 
-/** A POST that the page made. */
+/** A POST request that the page has made. */
 interface Posted {
   path: string
   body: unknown
   language: string | undefined
 }
 
-/** The page's server, played by the test: it says what it is told to, and keeps what the page sent. */
 export class PageFixture {
   url = ''
   readonly posted: Posted[] = []
-  /** `Last-Event-ID` of each stream that was opened; undefined for a fresh one. */
+  /** The `Last-Event-ID` header of each event stream that the page opened, or `undefined` if it had none. */
   readonly resumedFrom: (string | undefined)[] = []
-  /** undefined: this server has no lab. */
+  /** The state of the simulated cluster that `/api/lab` returns. If `undefined`, that route responds with 404. */
   lab: Lab | undefined = demoLab()
   completions: Completion[] = []
-  /** How often the lab was looked at. */
+  /** How many times the page has requested `/api/lab`. */
   labLooks = 0
-  /** Answer to the next POST instead of 202. */
+  /** Set this to make the next POST fail with this error instead of returning 202. */
   refusal: { status: 400 | 401 | 403; error: ApiError } | undefined
 
   private readonly server: ServerType
@@ -34,6 +39,7 @@ export class PageFixture {
   private readonly streams = new Set<{ channel: string; stream: SSEStreamingApi }>()
   private seq = 0
   private messageCount = 0
+  /** New event streams wait for this promise, which is pending between `pause` and `resume`. */
   private gate = Promise.resolve()
   private openGate = () => {}
   private streamStatus: 200 | 503 = 200
@@ -45,7 +51,7 @@ export class PageFixture {
   static async start(options: Parameters<typeof pageAssets>[0] = {}): Promise<PageFixture> {
     const app = new Hono()
     const fixture = await new Promise<PageFixture>((resolve) => {
-      const made: PageFixture = new PageFixture(app, () => resolve(made))
+      const instance: PageFixture = new PageFixture(app, () => resolve(instance))
     })
     fixture.mountPage(app, options)
     fixture.mountApi(app)
@@ -66,7 +72,7 @@ export class PageFixture {
     return this.streams.size
   }
 
-  /** Adds a message and answers its id. */
+  /** Adds a message and returns its ID. */
   say(message: Message, from: { author?: string; channel?: string; id?: string } = {}): string {
     const id = from.id ?? `m${++this.messageCount}`
     this.list({
@@ -82,14 +88,14 @@ export class PageFixture {
     return id
   }
 
-  /** The message's next revision. */
+  /** Replaces a message's content, as its next revision. */
   edit(id: string, message: Message): void {
-    const known = this.messages.get(id)
-    if (!known) throw new Error(`no message ${id}`)
-    this.list({ ...known, message })
+    const existing = this.messages.get(id)
+    if (!existing) throw new Error(`no message ${id}`)
+    this.list({ ...existing, message })
   }
 
-  /** Cuts every stream; new ones wait until `resume`. */
+  /** Disconnects all event streams, and makes new ones wait until `resume` is called. */
   async pause(): Promise<void> {
     this.gate = new Promise((open) => {
       this.openGate = open
@@ -102,13 +108,13 @@ export class PageFixture {
     this.gate = Promise.resolve()
   }
 
-  /** Forgets every message and numbers new ones from 1 again, as a lab does that is started again. */
+  /** Forgets all messages and restarts the sequence numbers at 1, like a lab that has been restarted. */
   forgetMessages(): void {
     this.messages.clear()
     this.seq = 0
   }
 
-  /** Cuts every stream and answers new ones with this status. */
+  /** With 503, disconnects all event streams and rejects new ones. With 200, accepts them again. */
   async refuseStreams(status: 200 | 503): Promise<void> {
     this.streamStatus = status
     if (status !== 200) await this.dropStreams()
@@ -120,6 +126,7 @@ export class PageFixture {
     await Promise.all(dropped.map(({ stream }) => stream.close()))
   }
 
+  /** Stores a message with the next sequence number and revision, and sends it to its channel's streams. */
   private list(entry: ChatMessage): void {
     const listed = withPlainTimes({ ...entry, seq: ++this.seq, revision: entry.revision + 1 })
     this.messages.set(listed.id, listed)
@@ -142,8 +149,8 @@ export class PageFixture {
   private mountApi(app: Hono): void {
     app.get('/api/messages', (c) => {
       const after = Number(c.req.query('after'))
-      const mine = [...this.messages.values()].filter((entry) => entry.channel === c.req.query('channel'))
-      return c.json({ messages: mine.filter((entry) => entry.seq > after) })
+      const inChannel = [...this.messages.values()].filter((entry) => entry.channel === c.req.query('channel'))
+      return c.json({ messages: inChannel.filter((entry) => entry.seq > after) })
     })
     app.get('/api/channels', (c) => c.json({ channels: this.channels() }))
     app.get('/api/stream', (c) => this.stream(c))
@@ -161,6 +168,7 @@ export class PageFixture {
     app.post('/api/lab/*', (c) => this.take(c))
   }
 
+  /** Records a POST. If it is a chat message, also adds it to the channel, as the real server would. */
   private async take(c: Context): Promise<Response> {
     const refusal = this.refusal
     this.refusal = undefined
@@ -183,6 +191,7 @@ export class PageFixture {
       const open = { channel, stream }
       this.streams.add(open)
       await stream.write('retry: 100\n\n')
+      // Keep the response open until the browser disconnects or we close the stream.
       await new Promise<void>((ended) => {
         stream.onAbort(ended)
         const close = stream.close.bind(stream)
@@ -204,6 +213,7 @@ function refused(code: string): ApiError {
   return { code, says: 'Not here.', hint: '' }
 }
 
+/** HTML that would run a script if the page failed to escape it. */
 export const hostile = '<img src=x onerror=alert(1)>'
 
 export function demoLab(): Lab {
@@ -245,7 +255,7 @@ export function demoLab(): Lab {
   }
 }
 
-/** One of everything that a message can be. */
+/** A sample of every kind of message that the page can show. */
 export const samples = {
   queued: { title: 'Create vm web1', state: 'queued', text: 'Position 2 of 3', job: '42' },
   running: {

@@ -1,3 +1,9 @@
+/**
+ * Helpers for end-to-end tests that send commands through the web chat and then inspect the simulated cluster.
+ *
+ * The bot replies to a command with a card, which is a message that it keeps editing until the command has finished.
+ * `Channel` sends a command, presses Confirm and Approve when needed, and returns the final card.
+ */
 import { expect } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { type TestInstallation, until } from '../../fixtures/test-installation.ts'
@@ -7,7 +13,7 @@ export const sshKey = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKl3tUSFZv+/Z7ePgf31T
 
 export const fieldOf = ({ fields = [] }: Message, name: string) => fields.find((field) => field.name === name)?.value
 
-/** The guests of the simulated cluster as they really are. */
+/** Returns the guests straight from the simulator's state. A guest's `process` is undefined unless it is running. */
 export function guestsOf({ sim: { cluster } }: TestInstallation) {
   return [...cluster.nodes[0]!.config.guests.values()].map((config) => ({
     ...config,
@@ -20,15 +26,15 @@ export function guestsOf({ sim: { cluster } }: TestInstallation) {
 export const tasksOf = ({ sim }: TestInstallation, type: string) =>
   sim.cluster.nodes.flatMap(({ tasks }) => tasks.filter((task) => task.type === type))
 
-/** A card that has ended. `decisions`: what it has asked for on the way. */
+/** A finished card. `decisions` lists the `confirm` and `approve` buttons that we had to press on the way. */
 export type EndedCard = Message & { id: string; decisions: string[] }
 
-let channels = 0
+let channelCount = 0
 
-/** A channel of the web chat of its own, in which one person orders and confirms, and another one approves. */
+/** A new web chat channel in which `user` sends and confirms commands, and the user `operator` approves them. */
 export class Channel {
-  readonly name = `daily-${++channels}`
-  /** What the cards have said while they were followed. */
+  readonly name = `daily-${++channelCount}`
+  /** Every version of the cards that we saw while waiting for them to finish. */
   readonly seenRevisions = new Set<Message>()
   readonly #chat: Chat
   readonly #user: string
@@ -43,20 +49,20 @@ export class Channel {
   cards = async (): Promise<Listed[]> =>
     (await this.#chat.messages(this.name)).filter(({ author }) => author === 'quorum')
 
-  card = (fits: (message: Message) => boolean): Promise<Listed> =>
-    this.#chat.card(fits, String(fits), this.name, 40_000)
+  card = (predicate: (message: Message) => boolean): Promise<Listed> =>
+    this.#chat.card(predicate, String(predicate), this.name, 40_000)
 
-  /** Types a line and resolves with the end of its card. */
+  /** Sends a command and returns its card once it has finished or shows a form. */
   type = async (line: string): Promise<EndedCard> => this.#follow(await this.#chat.ask(this.#user, line, this.name))
 
-  /** The same for a line that must succeed. */
+  /** Like `type`, but also asserts that the command succeeded. */
   async done(line: string): Promise<EndedCard> {
     const card = await this.type(line)
     expect(card.state, `${line}: ${JSON.stringify(card)}`).toBe('ok')
     return card
   }
 
-  /** Presses the button with this label and resolves with the end of the card that answers it. */
+  /** Presses the button with this label, and returns the card that responds to it once that has finished. */
   async press(card: Pick<EndedCard, 'id' | 'actions'>, label: string, user = this.#user): Promise<EndedCard> {
     const button = card.actions?.find((action) => action.label === label)
     if (!button) throw new Error(`no button ${label}: ${JSON.stringify(card)}`)
@@ -66,17 +72,17 @@ export class Channel {
 
   async #follow(id: string): Promise<EndedCard> {
     const decisions = new Map<string, string>()
-    const findEnd = async () => {
+    const pollCard = async () => {
       const { message } = (await this.cards()).find((card) => card.id === id)!
       this.seenRevisions.add(message)
-      const asked = message.actions?.find((action) => action.id === 'confirm' || action.id === 'approve')
-      if (asked && !decisions.has(`${asked.id} ${asked.plan}`)) {
-        decisions.set(`${asked.id} ${asked.plan}`, asked.id)
-        await this.#chat.click(asked.id === 'confirm' ? this.#user : 'operator', id, asked.id)
+      const button = message.actions?.find((action) => action.id === 'confirm' || action.id === 'approve')
+      if (button && !decisions.has(`${button.id} ${button.plan}`)) {
+        decisions.set(`${button.id} ${button.plan}`, button.id)
+        await this.#chat.click(button.id === 'confirm' ? this.#user : 'operator', id, button.id)
       }
       return (message.form || !['queued', 'running', 'waiting'].includes(message.state)) && message
     }
-    const message = await until(findEnd, 'the end of the card', this.#endTimeoutMs)
+    const message = await until(pollCard, 'the end of the card', this.#endTimeoutMs)
     expect(JSON.stringify(message), 'a placeholder that was not filled').not.toMatch(/\{[a-z]\w*\}/i)
     return { ...message, id, decisions: [...decisions.values()] }
   }

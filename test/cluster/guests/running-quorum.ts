@@ -1,3 +1,4 @@
+/** Starts a complete Quorum on a simulated cluster, for the end-to-end tests of creating guests. */
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
@@ -5,7 +6,10 @@ import { Channel, guestsOf } from './installation.ts'
 
 export type RunningQuorum = Awaited<ReturnType<typeof startQuorum>>
 
-/** A simulated cluster with a bot and a root worker in this process. `student` is an operator of the pool `class` only. */
+/**
+ * Starts the simulator, a bot and a worker with root access, all in this process. The users `admin` and `operator` are
+ * admins, and `student` is an operator for the pool `class` only.
+ */
 export async function startQuorum(options: SimOptions) {
   const installation = await TestInstallation.start({ speed: 50, ...options })
   const { endpoints, token, readToken, ca, root, cluster, control } = installation.sim
@@ -41,7 +45,7 @@ export async function startQuorum(options: SimOptions) {
     cluster,
     proxmox,
     channel: (user?: string) => new Channel(chat, user),
-    guest: (name: string) => guestsOf(installation).find((one) => one.name === name)!,
+    guest: (name: string) => guestsOf(installation).find((guest) => guest.name === name)!,
     async close() {
       await proxmox.close()
       await installation.close()

@@ -1,4 +1,7 @@
-/** Cuts the power of a simulated node, and collects what each card claims of its HA guests and what then happens. */
+/**
+ * Helpers for testing that Quorum's predictions about a node failure come true. They cut the power of a simulated node
+ * and extract what the alert and commands such as `why` and `impact` say will happen to each guest.
+ */
 import { expect, onTestFinished, vi } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { visibleText } from '../../card-text.ts'
@@ -11,13 +14,13 @@ export interface TestGuest {
   vmid: number
   name: string
   node: string
-  /** Its HA settings. It is outside HA without them. */
+  /** The guest's HA settings. If omitted, the guest isn't managed by HA. */
   ha?: Record<string, string | number>
-  /** The nodes that have the bridge of its network device. Default: all. */
+  /** The nodes that have the bridge that the guest's network device uses. Defaults to all nodes. */
   bridgeOn?: readonly string[]
 }
 
-/** Starts three nodes with these guests. */
+/** Starts a simulated three-node cluster with these guests. */
 export async function openCluster(pve: '8.4' | '9.2', guests: readonly TestGuest[]): Promise<CommandHarness> {
   const harness = await CommandHarness.open({ pve, speed: 0 })
   onTestFinished(() => harness.close())
@@ -41,7 +44,7 @@ export async function openCluster(pve: '8.4' | '9.2', guests: readonly TestGuest
   return harness
 }
 
-/** Lets HA settle, then watches the cluster as a worker does. The harness's commands see the watcher's incidents. */
+/** Lets HA settle, then starts monitoring the cluster as a worker would. Commands will see the resulting incidents. */
 export async function watch(harness: CommandHarness): Promise<OutageLab> {
   await harness.sim.cluster.clock.advance(300)
   const lab = await OutageLab.watch(harness.sim.cluster)
@@ -49,7 +52,7 @@ export async function watch(harness: CommandHarness): Promise<OutageLab> {
   return lab
 }
 
-/** Cuts a node's power, and returns at the first alert. */
+/** Cuts a node's power, and advances the clock until Quorum has opened an incident for it. */
 export async function failNode(lab: OutageLab, node: string): Promise<void> {
   lab.apply('cutPower', node)
   for (let polls = 0; polls < 30 && !findIncident(lab, node); polls += 1) await lab.pass(2)
@@ -59,6 +62,7 @@ export async function failNode(lab: OutageLab, node: string): Promise<void> {
 const findIncident = ({ incidents }: OutageLab, node: string) =>
   incidents.find((incident) => incident.kind === 'node.lost' && incident.node === node)
 
+/** The phrases that make each claim, in order of precedence. The capture group contains the guests' names. */
 const claimPatterns: [Claim, RegExp][] = [
   ['unknown', /(?:HA tries to restart|What HA does for) (.*?) (?:on another|in \d|is unknown)/g],
   ['stays down', /([^.\n]*) stays? down:/g],
@@ -67,14 +71,14 @@ const claimPatterns: [Claim, RegExp][] = [
   ['restarts', /Guests managed by HA that are still on \w+: ([^.]*)/g],
 ]
 
-/** Reads from a card about a failure what it says will become of a guest. */
+/** Returns what a chat message about a failure says will happen to the named guest. */
 export function readClaim(card: Message, name: string): Claim {
   const text = visibleText(card)
-  const namesGuest = ([, names]: RegExpMatchArray) => names!.split(/\W+/).includes(name)
-  return claimPatterns.find(([, pattern]) => [...text.matchAll(pattern)].some(namesGuest))?.[0] ?? 'nothing'
+  const mentionsGuest = ([, names]: RegExpMatchArray) => names!.split(/\W+/).includes(name)
+  return claimPatterns.find(([, pattern]) => [...text.matchAll(pattern)].some(mentionsGuest))?.[0] ?? 'nothing'
 }
 
-/** The claims of the incident's card and of the commands, for a guest of a failed node. */
+/** Returns what the alert and each command say about the guests of a failed node, by guest name and then by source. */
 export async function readClaims(harness: CommandHarness, lab: OutageLab, node: string, names: readonly string[]) {
   const shared = {
     alert: lab.card(findIncident(lab, node)),
@@ -91,7 +95,7 @@ export async function readClaims(harness: CommandHarness, lab: OutageLab, node: 
   return claims
 }
 
-/** What `impact` predicts for each guest, by name: `restarts on pve2`, `stays down`, … */
+/** Returns what the `impact` command predicts for each guest by name, such as `restarts on pve2` or `stays down`. */
 export async function readImpact(harness: CommandHarness, node: string): Promise<Record<string, string>> {
   const rows = (await harness.say(`impact ${node}`)).table?.rows ?? []
   return Object.fromEntries(rows.map(([guest, predicted]) => [guest!.split(' ')[0], predicted!.split(';')[0]]))

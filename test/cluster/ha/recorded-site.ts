@@ -1,4 +1,10 @@
-/** The site on which the recordings were made: three small hosts pve1-3 on 10.99.0.0/24, a directory storage shared by all. */
+/**
+ * Recreates in the simulator the real Proxmox cluster from which we recorded API responses, so that tests can compare
+ * the two. It has three small hosts, pve1 to pve3 on 10.99.0.0/24, and a shared directory storage.
+ *
+ * `startRecordedSim` starts the bare hosts. The `add…` and `apply…` functions then bring them into the state that a
+ * particular recording shows.
+ */
 
 import type { GuestConfig } from '../../../src/simulator/model/guests.ts'
 import type { ClusterConfig, SimCluster, SimNode } from '../../../src/simulator/model/model.ts'
@@ -18,7 +24,7 @@ const FLAGS =
 export const ROOT_PASSWORD = 'pvetest123'
 export const SECRET = '00000000-1111-2222-3333-444444444444'
 
-/** How much of the site's history has happened: lone hosts, one in a cluster alone, two, or all three in it. */
+/** How many of the three hosts have joined the cluster so far. 0 means that there is no cluster yet. */
 export type Members = 0 | 1 | 2 | 3
 
 const site = (members: Members): ScenarioSetup => ({
@@ -71,7 +77,7 @@ function recordedHost(sim: SimCluster, name: string, ip: string, identity: HostI
   return node
 }
 
-/** Runs sixty times faster than real, so that Proxmox's three seconds before a 401 cost a test nothing. */
+/** Starts the simulator. It defaults to 60 times real speed, so Proxmox's 3-second delay before a 401 is negligible. */
 export async function startRecordedSim(
   members: Members,
   { ha = 'stopped', speed = 60, pve = '9.2' }: { ha?: 'stopped' | 'running'; speed?: number; pve?: SchemaVersion } = {},
@@ -81,7 +87,7 @@ export async function startRecordedSim(
   return startSim({ scenario, port: 0, seed: 7, speed, pve })
 }
 
-/** The storage made in the recordings' first minutes. */
+/** Adds the storage `shared`, which was created in the first minutes of the recordings. */
 export function addSharedStorage(sim: SimCluster, config: ClusterConfig) {
   const content = ['snippets', 'iso', 'backup', 'images', 'vztmpl']
   const local = config.storages.get('local')
@@ -97,7 +103,7 @@ export function addSharedStorage(sim: SimCluster, config: ClusterConfig) {
   sim.shared.set('dir:/mnt/shared', { total: DISK, baseUsed: 30 * GIB, volumes: [] })
 }
 
-/** ops@pve with its role and tokens, as seq 0164-0176 made them. */
+/** Adds the user `ops@pve` with its role and tokens, as created by the recorded requests 0164 to 0176. */
 export function addOps({ access }: ClusterConfig) {
   const token = (tokenid: string, privsep: boolean, comment?: string, expire = 0) =>
     [tokenid, { tokenid, secret: SECRET, privsep, expire, ...(comment === undefined ? {} : { comment }) }] as const
@@ -128,7 +134,7 @@ export interface RecordedGuest {
 }
 
 export function addGuest(sim: SimCluster, config: ClusterConfig, guest: RecordedGuest): GuestConfig {
-  const made: GuestConfig = {
+  const guestConfig: GuestConfig = {
     vmid: guest.vmid,
     type: 'qemu',
     node: guest.node,
@@ -144,17 +150,17 @@ export function addGuest(sim: SimCluster, config: ClusterConfig, guest: Recorded
       ...(guest.tags === undefined ? {} : { tags: guest.tags }),
     },
   }
-  config.guests.set(guest.vmid, made)
+  config.guests.set(guest.vmid, guestConfig)
   const startedAt = sim.clock.now() - 175
   if (guest.running) {
-    const { vmid, type, keys } = made
+    const { vmid, type, keys } = guestConfig
     const home = sim.nodes.find(({ name }) => name === guest.node)
     home?.processes.set(vmid, { vmid, type, keys, pid: 179, startedAt, qmpstatus: 'running' })
   }
-  return made
+  return guestConfig
 }
 
-/** Every task that the recordings show the end of, with its log where that was recorded. */
+/** What the recordings show of a task: its result and end time, and its log if that was recorded. */
 export interface RecordedTask {
   upid: string
   exitstatus?: string
@@ -162,19 +168,20 @@ export interface RecordedTask {
   lines?: string[]
 }
 
+/** Collects the tasks by UPID, merging what the recorded task lists, status responses and logs say about each. */
 export function recordedTasks(recordings: Recording[]): Map<string, RecordedTask> {
   const tasks = new Map<string, RecordedTask>()
-  const learn = (upid: string, facts: Omit<RecordedTask, 'upid'>) =>
+  const mergeTask = (upid: string, facts: Omit<RecordedTask, 'upid'>) =>
     void tasks.set(upid, { ...tasks.get(upid), upid, ...facts })
   for (const { path, method, status, body } of recordings) {
     if (method !== 'GET' || status !== 200) continue
     const data = (body as { data?: unknown } | null)?.data
-    if (/^\/(nodes\/\w+|cluster)\/tasks$/.test(path)) learnList(data as ListedTask[], learn)
+    if (/^\/(nodes\/\w+|cluster)\/tasks$/.test(path)) mergeTaskList(data as ListedTask[], mergeTask)
     const [, encoded, part] = /\/tasks\/(UPID[^/]+)\/(status|log)$/.exec(path) ?? []
     if (encoded === undefined) continue
     const upid = decodeURIComponent(encoded)
-    if (part === 'status') learn(upid, definedOnly({ exitstatus: (data as { exitstatus?: string }).exitstatus }))
-    else if (Array.isArray(data)) learnLog(upid, data as { n: number; t: string }[], tasks, learn)
+    if (part === 'status') mergeTask(upid, definedOnly({ exitstatus: (data as { exitstatus?: string }).exitstatus }))
+    else if (Array.isArray(data)) mergeTaskLog(upid, data as { n: number; t: string }[], tasks, mergeTask)
   }
   return tasks
 }
@@ -185,24 +192,24 @@ interface ListedTask {
   endtime?: number
 }
 
-function learnList(list: ListedTask[], learn: (upid: string, facts: Omit<RecordedTask, 'upid'>) => void) {
+function mergeTaskList(list: ListedTask[], mergeTask: (upid: string, facts: Omit<RecordedTask, 'upid'>) => void) {
   for (const { upid, status, endtime } of list) {
-    if (endtime !== undefined) learn(upid, definedOnly({ exitstatus: status, endtime }))
+    if (endtime !== undefined) mergeTask(upid, definedOnly({ exitstatus: status, endtime }))
   }
 }
 
-/** The longest log seen from its beginning. */
-function learnLog(
+/** Stores a task's log if it starts at line 1 and is longer than the one that we already have. */
+function mergeTaskLog(
   upid: string,
   log: { n: number; t: string }[],
   tasks: Map<string, RecordedTask>,
-  learn: (upid: string, facts: Omit<RecordedTask, 'upid'>) => void,
+  mergeTask: (upid: string, facts: Omit<RecordedTask, 'upid'>) => void,
 ) {
   const sorted = log.toSorted((a, b) => a.n - b.n)
-  const known = tasks.get(upid)?.lines?.length ?? -1
+  const knownLineCount = tasks.get(upid)?.lines?.length ?? -1
   if (sorted[0]?.t.startsWith('unable to open file')) return
   const lines = sorted[0]?.t === 'no content' ? [] : sorted.map((line) => line.t)
-  if ((sorted[0]?.n ?? 1) === 1 && lines.length > known) learn(upid, { lines })
+  if ((sorted[0]?.n ?? 1) === 1 && lines.length > knownLineCount) mergeTask(upid, { lines })
 }
 
 const definedOnly = <T extends object>(o: T) =>
@@ -212,7 +219,7 @@ const definedOnly = <T extends object>(o: T) =>
 
 type Fields = Record<string, string | number>
 
-/** Puts the guests of a recorded /cluster/resources in place, running ones running. */
+/** Replaces the simulator's VMs and pools with those in a recorded `/cluster/resources` response. */
 export function applyResources(sim: SimCluster, config: ClusterConfig, body: unknown) {
   for (const node of sim.nodes) node.processes.clear()
   config.guests.clear()
@@ -245,9 +252,9 @@ export function applyResources(sim: SimCluster, config: ClusterConfig, body: unk
 
 function applyPool({ access }: ClusterConfig, { pool, vmid }: Fields) {
   const poolid = String(pool)
-  const known = access.pools.get(poolid) ?? { poolid, vmids: new Set<number>(), storages: new Set<string>() }
-  if (vmid !== undefined) known.vmids.add(Number(vmid))
-  access.pools.set(poolid, known)
+  const poolConfig = access.pools.get(poolid) ?? { poolid, vmids: new Set<number>(), storages: new Set<string>() }
+  if (vmid !== undefined) poolConfig.vmids.add(Number(vmid))
+  access.pools.set(poolid, poolConfig)
 }
 
 const LRM_MODES: Record<string, string> = {
@@ -257,7 +264,9 @@ const LRM_MODES: Record<string, string> = {
   shutdown: 'shutdown',
 }
 
-/** Puts the HA stack into the state that a recorded status/current shows; its times are moved to the simulator's. */
+/**
+ * Puts HA into the state that a recorded `status/current` response shows, with times shifted to the simulator's clock.
+ */
 export function applyHaStatus(sim: SimCluster, config: ClusterConfig, body: unknown) {
   const entries = (body as { data: Fields[] }).data
   const newest = Math.max(...entries.map((entry) => Number(entry.timestamp ?? 0)))
@@ -275,10 +284,12 @@ export function applyHaStatus(sim: SimCluster, config: ClusterConfig, body: unkn
       ha.manager.disarm = { state, mode: entry.resource_mode === 'ignore' ? 'ignore' : 'freeze' }
     }
     if (entry.type === 'lrm') {
-      const [, said = ''] = /\((.*?), /.exec(String(entry.status)) ?? []
-      const mode = LRM_MODES[said.replace(' mode', '')] ?? 'active'
-      const holds = String(entry.status).includes('watchdog active')
-      const state = said === 'active' || holds ? 'active' : 'wait_for_agent_lock'
+      // The status text of a node's local resource manager (LRM) has its state first in parentheses, as in
+      // `pve1 (active, …)`.
+      const [, stateText = ''] = /\((.*?), /.exec(String(entry.status)) ?? []
+      const mode = LRM_MODES[stateText.replace(' mode', '')] ?? 'active'
+      const hasActiveWatchdog = String(entry.status).includes('watchdog active')
+      const state = stateText === 'active' || hasActiveWatchdog ? 'active' : 'wait_for_agent_lock'
       ha.manager.node_status[node] = 'online'
       ha.lrm.set(node, { mode, state, timestamp, results: {} })
     }
@@ -304,7 +315,10 @@ function applyService(sim: SimCluster, config: ClusterConfig, entry: Fields) {
   config.ha.resources.set(sid, { sid, type: 'vm', keys: Object.fromEntries(given) })
 }
 
-/** Makes the recorded tasks of a node its own, those that had ended by `asOf`. */
+/**
+ * Replaces a node's tasks with its recorded ones as of `asOf` (Unix seconds). Tasks that hadn't started by then are
+ * left out, and those that hadn't finished are still running.
+ */
 export function applyTasks(node: SimNode, tasks: Iterable<RecordedTask>, asOf: number) {
   node.tasks = []
   for (const task of tasks) {

@@ -1,4 +1,9 @@
-/** Turns a recorded decision of Proxmox's HA manager into what Quorum would have read, and compares the prediction. */
+/**
+ * Checks Quorum's HA predictions against recorded decisions of Proxmox's own HA manager.
+ *
+ * A record has the cluster's state before and after an event, such as a node losing power. We convert the state before
+ * into the API responses that Quorum would have read, predict the outcome, and compare it with the state after.
+ */
 import type { HaSnapshot } from '../../../src/cluster/guests/ha-state.ts'
 import { sidOf, vmidOfSid } from '../../../src/cluster/guests/ha-state.ts'
 import { type ClusterModel, modelHa, modelUnreadGuest } from '../../../src/cluster/ha/cluster-model.ts'
@@ -12,6 +17,7 @@ import type { HaRecord } from '../../proxmox/ha-records.ts'
 
 function readSnapshot(record: HaRecord): HaSnapshot {
   const { resources, rules = [], groups = [] } = record.changed ?? record
+  // HA manager 4.0.7 has groups, which the later version replaced with rules.
   const hasRules = record.ha !== '4.0.7'
   const services = Object.entries(record.before)
   const guests = [...services, ...Object.entries(record.others ?? {})].map(([sid, { node, running }]) => ({
@@ -44,6 +50,7 @@ function readSnapshot(record: HaRecord): HaSnapshot {
   }
 }
 
+/** Builds Quorum's cluster model from a record. A recorded start failure is modelled as a missing network bridge. */
 export function modelRecord(record: HaRecord): ClusterModel {
   const model = modelHa(readSnapshot(record), (guest) => {
     const nodes = record.broken?.[sidOf(guest)]?.join(', ')
@@ -56,7 +63,7 @@ export function modelRecord(record: HaRecord): ClusterModel {
 
 const kindByEvent: Record<string, LossKind> = { shutdown: 'shutdown', reboot: 'reboot', maintenance: 'migrate' }
 
-/** Predicts the recorded event for the HA guests of its node. A node in maintenance mode keeps its vote. */
+/** Predicts what the recorded event does to its node's HA guests. A node in maintenance mode keeps its vote. */
 export function predictRecord(record: HaRecord, model: ClusterModel): Prediction[] {
   const loss = { node: record.fails!, kind: kindByEvent[record.event ?? ''] ?? 'power' }
   const predictions =
@@ -66,7 +73,10 @@ export function predictRecord(record: HaRecord, model: ClusterModel): Prediction
   return predictions.filter(({ sid }) => sid in record.before)
 }
 
-/** One line for each guest whose predicted node, state or failback differs from the record. */
+/**
+ * Describes each difference between the prediction and the record, in a guest's node, state or failback, or in whether
+ * the shutdown hangs.
+ */
 export function findDisagreements(record: HaRecord): string[] {
   const model = modelRecord(record)
   const compare = (sid: string, predicted: string, recorded: string) =>
@@ -98,7 +108,11 @@ export function findDisagreements(record: HaRecord): string[] {
   return differences
 }
 
-/** With less knowledge a prediction may name several nodes or be unknown. Lists the guests for which it is false. */
+/**
+ * Lists the guests whose prediction is wrong when the model has less information. Being vague is fine here: a
+ * prediction may be `unknown`, or list several nodes that include the right one.
+ * @param unknowns overrides that remove information from the model
+ */
 export function findFalseClaims(record: HaRecord, unknowns: Partial<ClusterModel>): string[] {
   const isFalse = ({ sid, from, outcome, to, possibleTargets = [to!] }: Prediction): boolean => {
     const { node, running } = record.after[sid]!

@@ -1,4 +1,7 @@
-/** One recorded scenario of the HA manager: how it began, what was done, and what became of nodes and services. */
+/**
+ * Reads one recorded scenario of Proxmox's HA manager from `test/recordings/ha-timelines`: its initial state, the
+ * commands that were run, and the resulting states of the nodes and services.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { ShutdownPolicy } from '../../../src/simulator/ha/environment.ts'
@@ -9,6 +12,7 @@ import type { Command, Start, WorldGuest } from '../../features/watch/world.ts'
 
 const FOLDER = new URL('../../recordings/ha-timelines/', import.meta.url)
 
+/** A snapshot of the cluster at time `t`, which is one line of the timeline. */
 export interface Shot {
   t: number
   nodes: Record<string, string>
@@ -26,20 +30,20 @@ interface LoggedEvent {
   policy?: string
 }
 
-const unpack = (scenario: string, file: string) =>
+const readGzipped = (scenario: string, file: string) =>
   gunzipSync(readFileSync(new URL(`${scenario}/${file}`, FOLDER))).toString('utf8')
 
 export const scenarios = () => readdirSync(FOLDER).sort()
 
 export const shotsOf = (scenario: string): Shot[] =>
-  unpack(scenario, 'timeline.jsonl.gz')
+  readGzipped(scenario, 'timeline.jsonl.gz')
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line))
 
-const eventsOf = (scenario: string): LoggedEvent[] => JSON.parse(unpack(scenario, 'events.json.gz'))
+const eventsOf = (scenario: string): LoggedEvent[] => JSON.parse(readGzipped(scenario, 'events.json.gz'))
 
-/** What the scenario's script did, from the log that it left. */
+/** Returns the commands that the scenario's script ran, from its `cmdlist: execute …` log lines. */
 export function commandsOf(scenario: string): Command[] {
   return eventsOf(scenario).flatMap(({ log = '' }) => {
     const [, t, command] = /^\w+\s+(\d+)\s+cmdlist: execute (.*)$/.exec(log) ?? []
@@ -52,22 +56,25 @@ const NOT_CONFIG = new Set(['sid', 'type', 'digest', 'rule', 'order', 'group', '
 const keysOf = (section: ConfigKeys, keep: string[] = []): ConfigKeys =>
   Object.fromEntries(Object.entries(section).filter(([key]) => keep.includes(key) || !NOT_CONFIG.has(key)))
 
+/**
+ * Builds the initial state for replaying a scenario. The HA configuration comes from the first snapshot that has one.
+ */
 export function startOf(scenario: string, shots: Shot[]): Start {
   const first = shots[0]!
-  const told = shots.find((shot) => shot.ha_resources) ?? first
+  const shotWithConfig = shots.find((shot) => shot.ha_resources) ?? first
   const config = emptyHa()
   config.manager = { node_status: {}, ...structuredClone(first.manager_status) }
   for (const [node, { mode, state, timestamp = 0, results = {} }] of Object.entries(first.lrm_status ?? {})) {
     if (mode !== undefined && state !== undefined) config.lrm.set(node, { mode, state, timestamp, results })
   }
-  for (const { sid, type, ...keys } of told.ha_resources ?? []) {
+  for (const { sid, type, ...keys } of shotWithConfig.ha_resources ?? []) {
     config.resources.set(sid, { sid, type: type as 'vm', keys: keysOf(keys as ConfigKeys, ['group']) })
   }
-  for (const { rule, type, ...keys } of told.ha_rules ?? []) {
-    if (told.ha_groups && rule.startsWith('ha-group-')) continue
+  for (const { rule, type, ...keys } of shotWithConfig.ha_rules ?? []) {
+    if (shotWithConfig.ha_groups && rule.startsWith('ha-group-')) continue
     config.rules.set(rule, { rule, type, order: config.rules.size + 1, keys: keysOf(keys as ConfigKeys) })
   }
-  for (const { group, ...keys } of told.ha_groups ?? []) config.groups.set(group, keysOf(keys as ConfigKeys))
+  for (const { group, ...keys } of shotWithConfig.ha_groups ?? []) config.groups.set(group, keysOf(keys as ConfigKeys))
   const policy = eventsOf(scenario).find(({ kind }) => kind === 'node_shutdown_policy')?.policy
   return {
     nodes: new Map(
@@ -76,7 +83,9 @@ export function startOf(scenario: string, shots: Shot[]): Start {
         .sort(),
     ),
     config,
-    guests: new Map(Object.entries(first.guests ?? told.guests ?? {}).map(([sid, guest]) => [sid, guestOf(guest)])),
+    guests: new Map(
+      Object.entries(first.guests ?? shotWithConfig.guests ?? {}).map(([sid, guest]) => [sid, guestOf(guest)]),
+    ),
     shutdownPolicy: (policy ?? 'conditional') as ShutdownPolicy,
   }
 }

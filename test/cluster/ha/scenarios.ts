@@ -1,4 +1,9 @@
-/** The recorded HA scenarios: what the API would have answered at each step, and what truly happened. */
+/**
+ * Loads the recorded scenarios of Proxmox's HA manager, for testing the code that detects events by polling.
+ *
+ * Each scenario has a series of frames, which hold the API's responses at each step, and a list of the events that
+ * really happened, which the poller should report.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { EventKind } from '../../../src/core/cluster-events.ts'
@@ -9,6 +14,7 @@ interface Fields {
   [key: string]: unknown
 }
 
+/** One line of `timeline.jsonl`. `view_node` is the node whose API responses it shows, or `null` if none responded. */
 interface Record {
   t: number
   epoch: number
@@ -23,6 +29,7 @@ interface Record {
   isolated_views?: { [node: string]: Fields[] }
 }
 
+/** An entry of `events.json`. `headline` marks the important events, and `bootstrap` those of the initial startup. */
 interface TrueEvent {
   t: number
   kind: string
@@ -35,44 +42,45 @@ interface TrueEvent {
   from_state?: string
 }
 
-/** What each endpoint answers at one moment; absent: nobody answers. */
+/** The response of each API endpoint at one moment. The responses are undefined if no node was reachable. */
 export interface Frame {
   t: number
   epoch: number
-  /** The node that is asked. */
+  /** The node that we query. */
   node?: string
-  /** What is true of the nodes, whoever is asked. */
+  /** The real state of each node, regardless of which one we query. */
   nodes: Record['nodes']
   ha?: Fields[]
   manager?: Fields
   status?: Fields[]
   resources?: Fields[]
   tasks?: Fields[]
-  /** What nodes without quorum answer to `status/current`. */
+  /** The responses to `status/current` from the nodes that have no quorum. */
   isolated?: { [node: string]: Fields[] }
 }
 
 export interface Scenario {
   name: string
   frames: Frame[]
-  /** As PVE 8 would have answered. */
+  /** The same frames as Proxmox VE 8 would have returned them. */
   old: Frame[]
   expected: Expected[]
 }
 
-/** An event that a poller must tell. */
+/** An event that a poller must report. */
 export interface Expected {
   t: number
   kind: EventKind
+  /** The affected guest or node, or an empty string for a cluster-wide event. */
   subject: string
   to?: string
-  /** Nobody who polls can see it, for this reason. */
+  /** If set, the reason why this event can't be detected by polling. */
   hidden?: string
-  /** In the second in which the first master made itself at home: seen only by who looks between its steps. */
+  /** The event happened during the first HA master's startup, so it is only visible to polls between those steps. */
   early?: boolean
 }
 
-const lines = (folder: URL, file: string) =>
+const readJsonLines = (folder: URL, file: string) =>
   gunzipSync(readFileSync(new URL(file, folder)))
     .toString()
     .trim()
@@ -84,8 +92,8 @@ export function loadScenarios(): Scenario[] {
     .sort()
     .map((name) => {
       const folder = new URL(`${name}/`, FOLDER)
-      const timeline = lines(folder, 'timeline.jsonl.gz') as Record[]
-      const old = lines(folder, 'status-v4.0.7.jsonl.gz') as { ha_status_current: Fields[] | null }[]
+      const timeline = readJsonLines(folder, 'timeline.jsonl.gz') as Record[]
+      const old = readJsonLines(folder, 'status-v4.0.7.jsonl.gz') as { ha_status_current: Fields[] | null }[]
       const events = JSON.parse(gunzipSync(readFileSync(new URL('events.json.gz', folder))).toString()) as TrueEvent[]
       return {
         name,
@@ -120,7 +128,10 @@ function frameOf(record: Record, ha: Fields[] | null): Frame {
   }
 }
 
-/** `/cluster/status` is in no recording; corosync knows at once who is there. Without quorum a node sees only itself. */
+/**
+ * Synthesizes `/cluster/status`, which wasn't recorded. Corosync knows immediately which nodes are present, and a node
+ * without quorum only sees itself.
+ */
 function statusOf({ nodes, quorate }: Record, node: string): Fields[] {
   const names = Object.keys(nodes)
   const online = (name: string) => (quorate ? nodes[name] === 'online' : name === node)
@@ -137,7 +148,7 @@ function statusOf({ nodes, quorate }: Record, node: string): Fields[] {
   ]
 }
 
-const kinds: { [kind: string]: EventKind } = {
+const kindsByRecordedKind: { [kind: string]: EventKind } = {
   quorum_lost: 'quorum.lost',
   quorum_regained: 'quorum.back',
   node_offline: 'node.lost',
@@ -158,20 +169,23 @@ const kinds: { [kind: string]: EventKind } = {
   rearmed: 'ha.armed',
 }
 
-/** `node_self_fenced` is part of the loss of its node, `disarmed` of the disarming that was asked for. */
-function expectedOf(events: TrueEvent[], bootstrapped: number): Expected[] {
+/**
+ * Converts the recorded events into those that a poller should report. `node_self_fenced` has no event of its own
+ * because it is part of losing the node, and `disarmed` is likewise covered by `disarm_requested`.
+ */
+function expectedOf(events: TrueEvent[], bootstrapEndTime: number): Expected[] {
   let master = events.find(({ kind, bootstrap }) => kind === 'new_master' && bootstrap)?.node
   return events.flatMap((event) => {
-    const kind = kinds[event.kind]
+    const kind = kindsByRecordedKind[event.kind]
     if (!kind || !event.headline || event.bootstrap) return []
-    const isWhole = /^(quorum|master|ha)\./.test(kind)
-    const subject = isWhole ? '' : (event.sid ?? event.node ?? '')
+    const isClusterWide = /^(quorum|master|ha)\./.test(kind)
+    const subject = isClusterWide ? '' : (event.sid ?? event.node ?? '')
     const expected: Expected = { t: event.t, kind, subject, ...(event.to === undefined ? {} : { to: event.to }) }
     if (kind === 'master.changed') {
       if (event.node === master) expected.hidden = 'the same node is master again'
       master = event.node
     }
-    if (event.t <= bootstrapped) expected.early = true
+    if (event.t <= bootstrapEndTime) expected.early = true
     return [expected]
   })
 }

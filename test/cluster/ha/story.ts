@@ -1,80 +1,101 @@
+/**
+ * Compares the events that Quorum's watcher reported while replaying a recorded HA scenario with the events that really
+ * happened in it. Each real event must be reported once, and nothing untrue may be reported.
+ */
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Expected, Scenario } from './scenarios.ts'
 
-/** An event as told, with the recorded moment of the look that told it. */
+/** An event that the watcher reported, with the time and the real node states of the poll that produced it. */
 export interface Told {
   t: number
   nodes: { [node: string]: string }
   event: ClusterEvent
 }
 
-/** True though no headline of the simulator's log says so; each is checked against the recording, or follows from it. */
-const besides = new Set(['quorum.margin', 'cluster.unseen', 'cluster.seen', 'master.dead'])
+/**
+ * Kinds of event that we accept although the scenario's log doesn't list them, since they follow from the recording.
+ */
+const unloggedKinds = new Set(['quorum.margin', 'cluster.unseen', 'cluster.seen', 'master.dead'])
 
-const whole = /^(quorum|master|ha|cluster)\./
+const clusterWideKind = /^(quorum|master|ha|cluster)\./
 
 export const nameOf = ({ kind, guest, node }: ClusterEvent) =>
-  `${kind} ${whole.test(kind) ? '' : (guest ?? node ?? '')}`
+  `${kind} ${clusterWideKind.test(kind) ? '' : (guest ?? node ?? '')}`
 
 export interface Verdict {
   missed: Expected[]
+  /** Events that weren't reported, but that polling couldn't have detected. */
   hidden: Expected[]
+  /** Reported events that didn't happen. */
   invented: Told[]
   matched: number
 }
 
-/** Each headline once, nothing that is not true. `early`: looks began before the first master's first round. */
-export function compare({ expected, frames }: Scenario, told: readonly Told[], early = false): Verdict {
-  const left = [...told]
+/**
+ * Matches the reported events with the expected ones.
+ * @param early whether polling began before the first HA master's first round, so that startup events are required too
+ */
+export function compare({ expected, frames }: Scenario, reported: readonly Told[], early = false): Verdict {
+  const unmatched = [...reported]
   const missed: Expected[] = []
   const hidden: Expected[] = []
-  for (const one of expected) {
-    const at = left.findIndex(
-      ({ event }) => nameOf(event) === `${one.kind} ${one.subject}` && (!one.to || event.to === one.to),
+  for (const wanted of expected) {
+    const index = unmatched.findIndex(
+      ({ event }) => nameOf(event) === `${wanted.kind} ${wanted.subject}` && (!wanted.to || event.to === wanted.to),
     )
-    if (at >= 0) left.splice(at, 1)
-    else if (one.hidden !== undefined || (one.early && !early)) hidden.push(one)
-    else missed.push(one)
+    if (index >= 0) unmatched.splice(index, 1)
+    else if (wanted.hidden !== undefined || (wanted.early && !early)) hidden.push(wanted)
+    else missed.push(wanted)
   }
-  const invented = left.filter((one) => !isTrue(one, told) && !isThereFromStart(one, told, frames))
-  return { missed, hidden, invented, matched: told.length - left.length }
+  const invented = unmatched.filter(
+    (report) => !isJustified(report, reported) && !isThereFromStart(report, reported, frames),
+  )
+  return { missed, hidden, invented, matched: reported.length - unmatched.length }
 }
 
 const faultyStates: Record<string, string> = { 'guest.error': 'error', 'guest.no-target': 'recovery' }
 
-/** The log has no headline for the state in which a scenario begins. It may be reported once. */
-function isThereFromStart(one: Told, all: readonly Told[], frames: Scenario['frames']): boolean {
-  const { kind, guest } = one.event
+/**
+ * Returns whether this is the first report of a fault that the guest had from the start, which the log doesn't list.
+ */
+function isThereFromStart(report: Told, all: readonly Told[], frames: Scenario['frames']): boolean {
+  const { kind, guest } = report.event
   const firstEntry = frames.flatMap(({ ha = [] }) => ha).find(({ sid, crm_state }) => sid === guest && crm_state)
-  const isFirstReport = all.find(({ event }) => nameOf(event) === nameOf(one.event)) === one
+  const isFirstReport = all.find(({ event }) => nameOf(event) === nameOf(report.event)) === report
   return kind in faultyStates && firstEntry?.crm_state === faultyStates[kind] && isFirstReport
 }
 
-/** Nodes come and go by corosync too, of which the log has no headline: told in turn, and true when it was told. */
-function isTrue(one: Told, all: readonly Told[]): boolean {
-  const { kind, guest, node = '' } = one.event
+/**
+ * Returns whether a report that has no match in the log is nevertheless true:
+ * - `master.back` must follow `master.dead`, and the node must be online.
+ * - `guest.running` may occur once for each earlier `guest.recovered`.
+ * - `node.lost` and `node.back` can come from corosync, which the log doesn't cover. They must alternate, and agree
+ *   with the node's real state.
+ */
+function isJustified(report: Told, all: readonly Told[]): boolean {
+  const { kind, guest, node = '' } = report.event
   if (kind === 'master.back') {
-    const earlier = all.slice(0, all.indexOf(one)).findLast(({ event }) => event.kind.startsWith('master.'))
-    return earlier?.event.kind === 'master.dead' && one.nodes[node] === 'online'
+    const earlier = all.slice(0, all.indexOf(report)).findLast(({ event }) => event.kind.startsWith('master.'))
+    return earlier?.event.kind === 'master.dead' && report.nodes[node] === 'online'
   }
   if (kind === 'guest.running') {
-    const own = all.slice(0, all.indexOf(one)).filter(({ event }) => event.guest === guest)
+    const earlierForGuest = all.slice(0, all.indexOf(report)).filter(({ event }) => event.guest === guest)
     return (
-      own.filter(({ event }) => event.kind === kind).length <
-      own.filter(({ event }) => event.kind === 'guest.recovered').length
+      earlierForGuest.filter(({ event }) => event.kind === kind).length <
+      earlierForGuest.filter(({ event }) => event.kind === 'guest.recovered').length
     )
   }
-  if (kind !== 'node.lost' && kind !== 'node.back') return besides.has(kind)
+  if (kind !== 'node.lost' && kind !== 'node.back') return unloggedKinds.has(kind)
   const before = all
-    .slice(0, all.indexOf(one))
+    .slice(0, all.indexOf(report))
     .filter(({ event }) => /^node\.(lost|back)$/.test(event.kind) && event.node === node)
-  const isTurn = before.at(-1)?.event.kind !== kind
-  return isTurn && (one.nodes[node] === 'online') === (kind === 'node.back')
+  const alternates = before.at(-1)?.event.kind !== kind
+  return alternates && (report.nodes[node] === 'online') === (kind === 'node.back')
 }
 
 export const lineOf = ({ t, event }: Told) => {
   const { from, to, planned, cause, downSeconds } = event
   const route = to === undefined ? '' : from === undefined || from === to ? ` → ${to}` : ` ${from} → ${to}`
-  const more = [planned && 'planned', cause, downSeconds !== undefined && `down ${downSeconds} s`].filter(Boolean)
-  return `${t} ${nameOf(event)}${route}${more.length > 0 ? ` (${more.join(', ')})` : ''}`
+  const details = [planned && 'planned', cause, downSeconds !== undefined && `down ${downSeconds} s`].filter(Boolean)
+  return `${t} ${nameOf(event)}${route}${details.length > 0 ? ` (${details.join(', ')})` : ''}`
 }

@@ -1,3 +1,7 @@
+/**
+ * Reads the timelines of Proxmox's own HA manager running its scripted scenarios, and parses them into the types that
+ * Quorum uses. Tests use them as realistic input for commands such as `why` and `impact`.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { z } from 'zod'
@@ -9,13 +13,11 @@ import { HaResourcesReply, HaRulesReply } from '../../../src/proxmox/replies/ha-
 import { parseReply } from '../../../src/proxmox/replies/parse.ts'
 import type { ApiReply } from '../../../src/proxmox/replies/reply.ts'
 
-/** What Proxmox's own HA manager answered in its scripted scenarios (test/recordings/ha-timelines). */
-
 const folder = new URL('../../recordings/ha-timelines/', import.meta.url)
 
 export const scenarios = readdirSync(folder).sort()
 
-interface Raw {
+interface TimelineLine {
   t: number
   step: string
   nodes: Record<string, 'online' | 'offline' | 'isolated'>
@@ -29,32 +31,32 @@ interface Raw {
   guests?: Record<string, { node: string; status: string; lock?: string | null }>
 }
 
-/** One moment of a scenario at which somebody answered. */
+/** The parsed API responses at one moment of a scenario. */
 export interface TimestampPart {
   t: number
-  nodes: Raw['nodes']
+  nodes: TimelineLine['nodes']
   entries: HaEntry[]
   manager: ManagerStatus
   resources: HaResource[]
   rules: HaRule[]
-  /** The truth, which no API tells. */
-  guests: NonNullable<Raw['guests']>
+  /** The real state of each guest, which the API doesn't reveal. */
+  guests: NonNullable<TimelineLine['guests']>
 }
 
-/** Its moments in order; undefined where nobody answered. */
+/** Returns a scenario's moments in order, with `undefined` for those at which no node responded. */
 export function momentsOf(scenario: string): (TimestampPart | undefined)[] {
   const text = gunzipSync(readFileSync(new URL(`${scenario}/timeline.jsonl.gz`, folder))).toString()
   return text
     .trim()
     .split('\n')
-    .map((line) => moment(JSON.parse(line) as Raw))
+    .map((line) => parseMoment(JSON.parse(line) as TimelineLine))
 }
 
-/** As the client reads an answer: null counts as absent. */
+/** Parses a response the way the real client does, which treats `null` as a missing value. */
 const read = <T>(schema: z.ZodType<T>, data: unknown): T =>
   parseReply(schema, { method: 'GET', path: '/cluster/ha', data } as ApiReply)
 
-function moment(raw: Raw): TimestampPart | undefined {
+function parseMoment(raw: TimelineLine): TimestampPart | undefined {
   if (!raw.ha_status_current) return undefined
   const { t, nodes, guests = {} } = raw
   const quorum = { node: raw.view_node ?? '', quorate: raw.quorate }
@@ -87,10 +89,10 @@ function snapshotOf({ nodes, guests, entries, manager, resources, rules }: Times
   }
 }
 
-/** What the command `why` would know of a guest at that moment. */
+/** Returns the facts that the `why` command would have about a guest at this moment. */
 export function whyFacts(at: TimestampPart, sid: string): WhyFacts {
   const guest = at.guests[sid]
-  const resource = at.resources.find((one) => one.sid === sid)
+  const resource = at.resources.find((candidate) => candidate.sid === sid)
   return {
     sid,
     ...(guest ? { guest: { node: guest.node, status: guest.status, template: false } } : {}),

@@ -1,11 +1,13 @@
-/** A cluster in the middle of its upgrade from Proxmox VE 8 to 9. Quorum asks pve1. */
+/** A simulated cluster that is partway through its upgrade from Proxmox VE 8 to 9. Quorum queries pve1. */
 import { onTestFinished } from 'vitest'
 import type { HaConfig } from '../../../src/simulator/model/ha.ts'
 import { RELEASES } from '../../../src/simulator/model/model.ts'
 import { openHaHarness } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
 
-/** web is in the group prod, db in the group calm, and mail is not in HA. */
+/**
+ * Replaces the HA configuration with version 8 groups: `web` is in `prod`, `db` is in `calm`, and `mail` isn't in HA.
+ */
 export function setGroups(ha: HaConfig): void {
   ha.rules.clear()
   ha.groups.clear()
@@ -16,6 +18,7 @@ export function setGroups(ha: HaConfig): void {
   ha.resources.set('vm:101', { sid: 'vm:101', type: 'vm', keys: { group: 'calm' } })
 }
 
+/** Opens a cluster in which `oldNode` runs version 8.4 until `finishUpgrade` is called. */
 export async function openUpgradingCluster(
   oldNode: string,
 ): Promise<{ harness: CommandHarness; ha: HaConfig; finishUpgrade(): Promise<void> }> {

@@ -1,4 +1,7 @@
-/** Two nodes and a QDevice, which are healthy again before each test. */
+/**
+ * A fixture for tests on two simulated nodes with a QDevice, which is an external tie-breaking vote. Whether the
+ * cluster survives the loss of a node depends on the QDevice's server and on its service on the surviving node.
+ */
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest'
 import { createProxmox, type ProxmoxOptions } from '../../../src/proxmox/client.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
@@ -10,13 +13,14 @@ import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
 export let harness: CommandHarness
+/** A snapshot of the healthy cluster, which is restored before each test. */
 let healthy: Buffer
 
 export const node = (name: string): SimNode => nodeByName(harness.sim.cluster, name)!
 export const say = (line: string) => harness.say(line, 'admin')
 export const textOf = async (line: string): Promise<string> => visibleText(await say(line))
 
-/** Gives the commands the client of a process that has just started. */
+/** Gives the commands a new Proxmox client, as if Quorum had just started. */
 export function startProcess(options: Partial<ProxmoxOptions> = {}): Proxmox {
   const { endpoints, readToken: token, ca } = harness.sim
   const client = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca }, ...options })
@@ -25,23 +29,25 @@ export function startProcess(options: Partial<ProxmoxOptions> = {}): Proxmox {
   return client
 }
 
-const services = ['connected', 'disconnected', 'ended'] as const
+const serviceStates = ['connected', 'disconnected', 'ended'] as const
 export const losses = [
   { lost: 'pve1', survivor: 'pve2', vmid: 100 },
   { lost: 'pve2', survivor: 'pve1', vmid: 101 },
 ]
+/** Every combination of the QDevice server's state, each node's service state, and the node that fails. */
 export const cases = ['up', 'down']
-  .flatMap((server) => services.flatMap((pve1) => services.map((pve2) => ({ server, pve1, pve2 }))))
-  // Without the server, a service that runs is disconnected anyway.
+  .flatMap((server) => serviceStates.flatMap((pve1) => serviceStates.map((pve2) => ({ server, pve1, pve2 }))))
+  // Skip `disconnected` when the server is down, because a running service is then disconnected anyway.
   .filter(({ server, pve1, pve2 }) => server === 'up' || ![pve1, pve2].includes('disconnected'))
   .flatMap((state) => losses.map((loss) => ({ ...state, ...loss })))
 
-/** The survivor has the vote, or lacks it for each of the three reasons. */
+/** A minimal subset of `cases`: the survivor has the vote, or is missing it for each of the three possible reasons. */
 export const basicCases = cases.filter(
   ({ server, pve1, pve2, lost }) =>
     lost === 'pve1' && pve1 === 'connected' && (server === 'up' || pve2 === 'connected'),
 )
 
+/** Checks that `impact` and `drill run` predict what really happens when the node fails, whichever node we query. */
 export async function expectTruePrediction({ server, pve1, pve2, lost, survivor, vmid }: (typeof cases)[number]) {
   if (server === 'down') changeQdevice(node('pve1'), 'qnetd-ended')
   if (pve1 !== 'connected') changeQdevice(node('pve1'), `qdevice-${pve1}`)
@@ -72,7 +78,9 @@ export async function expectTruePrediction({ server, pve1, pve2, lost, survivor,
   }
 }
 
-/** Call it at the top of a test file. Its hooks set the variables above, and close what they have opened. */
+/**
+ * Registers the hooks that open `harness`, reset it before each test and close it. Call it at the top of a test file.
+ */
 export function useQdevicePair(): void {
   beforeAll(async () => {
     harness = await CommandHarness.open({ scenario: 'pair', speed: 0 })

@@ -1,3 +1,4 @@
+/** A fake Proxmox host that records what is sent to it, so that tests can check what Quorum reveals to a host. */
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -5,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import type { NodeCertificate } from '../../../src/simulator/model/model.ts'
 import { makeAuthority, makeNodeCertificate } from '../../../src/simulator/system/pki.ts'
 
-/** A certificate such as Proxmox VE generates for a node. */
+/** Creates a certificate like the one that Proxmox VE generates for a node. */
 export async function makeHostCertificate(name: string): Promise<NodeCertificate> {
   const authority = await makeAuthority('recording-host', Date.now())
   return makeNodeCertificate(authority, { name, domain: 'lab.test', ip: '127.0.0.1' }, Date.now())
@@ -14,9 +15,9 @@ export async function makeHostCertificate(name: string): Promise<NodeCertificate
 /** An HTTPS server that records every connection and request. */
 export class RecordingHost {
   connectionCount = 0
-  /** Each with its headers and body. */
+  /** Each request as one string, including its headers and body. */
   readonly requests: string[] = []
-  /** The `data` of its answers, by the path after `/api2/json`. Other paths are not found. */
+  /** The `data` to respond with, by the path after `/api2/json`. Other paths return 404. */
   answers: Record<string, unknown> = {}
   readonly #server: Server
 
@@ -39,7 +40,7 @@ export class RecordingHost {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`
   }
 
-  /** Answers like a Proxmox VE host of this name that accepts any password. */
+  /** Makes the server respond like a Proxmox VE host with this name that accepts any password. */
   actAs(name: string): void {
     this.answers = {
       '/access/domains': [{ realm: 'pve', type: 'pve' }],

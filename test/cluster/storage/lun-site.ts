@@ -1,4 +1,9 @@
-/** A bot and a worker that add LVM storages on the LUNs of simulated arrays. */
+/**
+ * Shared tests for adding an LVM storage on an iSCSI LUN, which can destroy the data that is already on the LUN.
+ *
+ * A user can add the storage with a command or with a blueprint (a YAML description of the cluster). `testLvmOnLun`
+ * checks the same safety rules for either way, using a bot, a worker and simulated disk arrays.
+ */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -16,7 +21,10 @@ export let channel: Channel
 
 export const sections = () => installation.sim.cluster.nodes[0]!.config.storages
 
-/** Two arrays with one LUN each, of the same size. The other one has the group `vg_old`. */
+/**
+ * Sets up two arrays with one equally sized LUN each. Returns the LUN of `array`, which contains `holds`. The other
+ * array's LUN has the volume group `vg_old`.
+ */
 export function connectLun(holds: Volume['holds']): Volume {
   const { shared } = installation.sim.cluster
   const connect = (storage: string, iqn: string, held: Volume['holds'] = {}) => {
@@ -60,7 +68,7 @@ const foreignContents: [string, Volume['holds']][] = [
   ['another group', { vg: 'vg_other' }],
 ]
 
-/** The rules that hold for each way to add the storage. */
+/** Defines the tests that must pass for each way of adding the storage. */
 export function testLvmOnLun(add: typeof byCommand): void {
   test.each(foreignContents)('without wipe, a new group on a LUN with %s is refused', async (_, holds) => {
     const lun = connectLun(holds)
@@ -116,7 +124,7 @@ export function testLvmOnLun(add: typeof byCommand): void {
   })
 }
 
-/** Call it at the top of a test file. Its hooks set the variables above, and close what they have opened. */
+/** Registers the hooks that set `installation` and `channel`, and clean up. Call it at the top of a test file. */
 export function useLunSite(): void {
   beforeAll(async () => {
     installation = await TestInstallation.start({ speed: 50 })
