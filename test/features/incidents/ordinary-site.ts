@@ -1,4 +1,8 @@
-/** A small site with VMs and containers, watched by the real poller and incident code, and the calls with which people use it. */
+/**
+ * A small simulated cluster of VMs and containers, for checking that routine work such as backups, reboots and
+ * migrations doesn't cause false alarms. Quorum's real poller and incident code watch the cluster, while the methods of
+ * `OrdinarySite` make the API calls that an admin would make.
+ */
 
 import { GIB } from '../../../src/simulator/base/sizes.ts'
 import { stallStatistics } from '../../../src/simulator/faults/stalled-statistics.ts'
@@ -18,24 +22,30 @@ export const vmids = {
   stoppedVm: 104,
   template: 105,
   stoppedHaVm: 106,
-  /** It is deleted and restored. */
+  /** A VM that the tests delete and restore. */
   scratchVm: 107,
-  /** It is the last guest of the classroom's backup, and is off. */
+  /** A stopped VM that comes last when the classroom (see `desktops`) is backed up. */
   spareDesktop: 290,
 }
 
-/** More than the 25 tasks that a node lists. They are on pve3. */
+/** The VMIDs of a classroom of desktops on pve3. There are more of them than the 25 tasks that a node lists. */
 export const desktops = Array.from({ length: 28 }, (_, index) => 200 + index)
 
-/** The other VMs have only their agents. */
+/** The guests that are checked with a probe. The other VMs are only checked through their guest agents. */
 const probed = [vmids.vm, vmids.container, vmids.haContainer]
 
-/** The watcher reports a death after 30 s, and the restart of an HA guest after 20 s. The lists are 16 s late. */
+/**
+ * How long to wait for a false alarm. The watcher reports a dead guest after 30 seconds and a restarted HA guest after
+ * 20, and Proxmox's lists lag by 16 seconds.
+ */
 const settleSeconds = 60
 
 export class OrdinarySite {
   readonly lab: OutageLab
-  /** How long pvestatd hangs in each round, on every node. With 0 it keeps its ten seconds. */
+  /**
+   * How long pvestatd, Proxmox's statistics daemon, hangs in each round on every node. With 0, it updates every ten
+   * seconds as usual.
+   */
   stallSeconds = 0
 
   static async start(): Promise<OrdinarySite> {
@@ -59,6 +69,7 @@ export class OrdinarySite {
     return this.sim.nodes.flatMap(({ tasks }) => tasks)
   }
 
+  /** Starts a new stall on each node whose current stall will have ended by the next poll. */
   #stallPvestatd(): void {
     const { stallSeconds } = this
     if (stallSeconds === 0) return
@@ -72,22 +83,22 @@ export class OrdinarySite {
   guest = (vmid: number): GuestConfig => this.lab.configOf(vmid)
   isRunning = (vmid: number): boolean => this.lab.runningOn(vmid) !== undefined
 
-  /** Polls every two seconds, as a worker does. */
+  /** Lets time pass while polling every two seconds, as a worker does. */
   watch = (seconds: number): Promise<void> => this.lab.pass(seconds)
 
-  /** Watches until every task has ended. Throws if one of them failed, since the day would then prove nothing. */
+  /** Polls until every task has finished. Throws if a task failed, because the test would then prove nothing. */
   async finish(): Promise<void> {
-    const running = new Set<TaskRecord>()
+    const seenTasks = new Set<TaskRecord>()
     do {
-      for (const task of this.#tasks.filter(isTaskRunning)) running.add(task)
+      for (const task of this.#tasks.filter(isTaskRunning)) seenTasks.add(task)
       await this.watch(2)
     } while (this.#tasks.some(isTaskRunning))
 
-    const failed = [...running].find(hasFailed)
+    const failed = [...seenTasks].find(hasFailed)
     if (failed) throw new Error(`${failed.upid}: ${failed.lines.join('\n')}`)
   }
 
-  /** Watches until HA has done something. */
+  /** Polls until `isDone` is true, for example because HA has acted, and then until every task has finished. */
   async watchUntil(isDone: () => boolean): Promise<void> {
     for (let seconds = 0; !isDone(); seconds += 2) {
       if (seconds > 600) throw new Error(`not done after ten minutes: ${isDone}`)
@@ -96,16 +107,19 @@ export class OrdinarySite {
     await this.finish()
   }
 
-  /** Long enough for a false alarm to show. */
+  /** Polls for long enough that a false alarm would appear. */
   settle = (): Promise<void> => this.watch(settleSeconds + this.stallSeconds)
 
-  /** Lets a time pass in which nothing happens, without polls. The watcher then goes on as if it had polled. */
+  /**
+   * Skips ahead to `time` (in seconds) without polling, for periods in which nothing happens. The watcher then
+   * continues as if it had been polling.
+   */
   async skipTo(time: number): Promise<void> {
     await this.sim.clock.advance(Math.max(0, time - this.sim.clock.now()))
     await this.watch(8)
   }
 
-  /** Starts a task and watches until it has ended. */
+  /** Starts a task and polls until it has finished. */
   async run(method: Method, path: string, params: object = {}): Promise<void> {
     await this.lab.call(method, path, params)
     await this.finish()
@@ -122,7 +136,7 @@ export class OrdinarySite {
   ha = (method: Method, vmid: number, params: object = {}) =>
     this.lab.call(method, `/cluster/ha/resources/${vmid}`, params)
 
-  /** One job for these guests on each node that has some of them. */
+  /** Backs up these guests with one job on each node that has any of them, and waits for the jobs. */
   async backUp(guests: readonly number[], mode: string): Promise<void> {
     for (const { name } of this.sim.nodes) {
       await this.lab.call('POST', `/nodes/${name}/vzdump`, { vmid: guests.join(), mode, storage: 'nas' })
@@ -130,7 +144,7 @@ export class OrdinarySite {
     await this.finish()
   }
 
-  /** pve1 or pve2, whichever does not have the guest. */
+  /** Returns pve2 if the guest is on pve1, and pve1 otherwise. */
   otherNode = (vmid: number): string => (this.guest(vmid).node === 'pve1' ? 'pve2' : 'pve1')
 
   migrate = (vmid: number, params: object = {}): Promise<void> =>
@@ -152,6 +166,7 @@ function addGuests(sim: SimCluster): void {
 
   type State = Parameters<typeof addGuest>[1]['state']
   function add(vmid: number, node: string, state: State, diskKey: 'scsi0' | 'rootfs', size: string): void {
+    // Proxmox names a template's disks `base-…`.
     const stem = state === 'template' ? 'base' : 'vm'
     const format = diskKey === 'scsi0' ? 'qcow2' : 'raw'
     const keys = { [diskKey]: `nas:${vmid}/${stem}-${vmid}-disk-0.${format},size=${size}`, onboot: 1 }
@@ -159,7 +174,7 @@ function addGuests(sim: SimCluster): void {
     addGuest(sim, { vmid, name: `guest${vmid}`, node, state, keys: { ...keys, ...agent } })
   }
 
-  // To read 30 GiB takes about a minute, which is longer than the watcher waits for a stopped guest.
+  // Reading a 30 GiB disk takes about a minute, which is longer than the watcher waits for a stopped guest.
   add(vmids.vm, 'pve1', 'running', 'scsi0', '8G')
   add(vmids.container, 'pve1', 'running', 'rootfs', '30G')
   add(vmids.haVm, 'pve2', 'ha', 'scsi0', '4G')

@@ -1,4 +1,7 @@
-/** What people and schedules do with guests on an ordinary day. Each piece of work leaves the same guests running. */
+/**
+ * The routine work that admins and schedules do on guests, such as backups, reboots and migrations. None of it should
+ * open an incident. After each piece of work, the same guests are running as before.
+ */
 import { rebootFromInside, shutDownFromInside } from '../../../src/simulator/faults/guest-faults.ts'
 import { bootAgain } from '../../../src/simulator/model/guest-system.ts'
 import { nodeByName } from '../../../src/simulator/model/model.ts'
@@ -9,7 +12,7 @@ export type Work = (site: OrdinarySite) => Promise<void>
 
 const { vm, container, haVm, haContainer, stoppedVm, template, stoppedHaVm, scratchVm, spareDesktop } = vmids
 
-/** The guest stays off for long enough to be missed. */
+/** Returns work that stops a guest with `verb`, leaves it off long enough for the watcher to notice, and starts it. */
 const switchOffAndOn =
   (vmid: number, verb: string, params: object = {}): Work =>
   async (site) => {
@@ -42,8 +45,9 @@ const power: Record<string, Work> = {
     for (const vmid of [vm, haVm]) bootAgain(site.lab.runningOn(vmid)!.processes.get(vmid)!, site.sim.clock.now() + 100)
     await site.watch(180)
   },
-  // If HA looks during the four seconds in which the container is off, it starts the container itself. Tasks and lists then show
-  // exactly what they show after a crash, and the watcher warns. That is a known limit, so this reboot falls between two rounds.
+  // If HA checks during the four seconds in which the container is off, HA starts the container itself. The tasks and
+  // lists then look exactly as they do after a crash, and the watcher warns. That is a known limitation, so we time
+  // this reboot to fall between two of HA's rounds.
   async 'reboot HA guests from inside, between two rounds of HA'(site) {
     const { config, name } = site.lab.runningOn(haContainer)!
     await site.watchUntil(() => site.sim.clock.now() - config.ha.lrm.get(name)!.timestamp < 3)
@@ -109,7 +113,8 @@ const migrations: Record<string, Work> = {
       await site.watchUntil(() => site.lab.runningOn(vmid)?.name === target)
     }
   },
-  // The simulator has no `migrateall`. In Proxmox it is a task that starts one migration for each guest.
+  // The simulator doesn't implement `migrateall`, so imitate it. In Proxmox, it is a task that starts one migration per
+  // guest.
   async 'migrate all guests of a node'(site) {
     const source = nodeByName(site.sim, site.guest(vm).node)!
     startTask(site.sim, source, { type: 'migrateall', user: 'root@pam' }, (task) => task.sleep(30))
@@ -118,6 +123,7 @@ const migrations: Record<string, Work> = {
   },
 }
 
+/** Returns work that snapshots the VM, rolls it back and deletes the snapshot. `vmstate: 1` includes its memory. */
 const rollBack =
   (vmstate: 0 | 1): Work =>
   async (site) => {
@@ -162,5 +168,5 @@ const upkeep: Record<string, Work> = {
   },
 }
 
-/** By name. */
+/** All kinds of work except the nightly backup, keyed by their description. */
 export const ordinaryWork: Record<string, Work> = { ...backups, ...power, ...migrations, ...upkeep }

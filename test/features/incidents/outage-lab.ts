@@ -1,3 +1,11 @@
+/**
+ * Runs Quorum's outage detection against a simulated cluster. A test injects a fault, lets time pass and then inspects
+ * the resulting incidents and their chat messages (cards):
+ *
+ *     lab.apply('cutPower', 'pve1')
+ *     await lab.pass(20)
+ *     lab.card().title
+ */
 import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { withPlainTimes } from '../../../src/chat/web/plain-times.ts'
@@ -36,6 +44,7 @@ export interface LabGuest {
   vmid: number
   name: string
   node: string
+  /** Whether the VM is started by HA, started directly, or left stopped. */
   start: 'ha' | 'by hand' | 'never'
 }
 
@@ -43,23 +52,27 @@ interface Options {
   nodeCount: number
   guests: readonly LabGuest[]
   pollSeconds?: number
-  /** Only the cluster network fails, so Quorum still reaches a node that is cut off. */
+  /** If set, `cutNetwork` only affects the cluster network, so Quorum can still reach the isolated node. */
   reachesCutNodes?: boolean
-  /** How far Quorum's clock is behind that of the cluster. */
+  /** How far Quorum's clock lags behind the cluster's. */
   clockLagSeconds?: number
-  /** Guests are asked whether they answer: VMs through their agents, and these also by a probe. */
+  /**
+   * Turns on checking whether guests respond. All VMs are checked through their agents, and the guests with these VMIDs
+   * also with a probe.
+   */
   probed?: readonly number[]
 }
 
 const faults = { cutPower, powerOn, cutNetwork, healNetwork }
 export type Fault = keyof typeof faults
 
+/** The time at which the simulated clock starts. */
 const beganMs = Date.parse('2026-01-01T00:00:00Z')
 const authority = await makeAuthority('outage-lab', beganMs)
 
 /**
- * A simulated cluster of any size with the real poller, comparison, incident updater and cards. It has neither sockets nor Redis,
- * so that it is fast and the same steps always give the same cards. `WatchedCluster` has both.
+ * A simulated cluster of any size, watched by the real poller, snapshot comparison, incident updater and card renderer.
+ * It uses neither sockets nor Redis, so it is fast and deterministic. Use `WatchedCluster` for tests that need both.
  */
 export class OutageLab {
   readonly sim: SimCluster
@@ -69,17 +82,23 @@ export class OutageLab {
   readonly #startBlockers: StartBlockerCache
   readonly #pollMs: number
   readonly #clockLagMs: number
+  /** How many of `events` the incident updater has processed. */
   #cursor = 0
-  #watched: Comparison | undefined
+  /** The result of comparing the latest poll with the state before it. */
+  #lastComparison: Comparison | undefined
   #worker: { poller: ClusterPoller; updater: IncidentUpdater; monitor: SignalMonitor | undefined }
   readonly #probed: readonly number[] | undefined
+  /** The results of the agent checks and probes, as the JSON that Redis would hold. */
   #storedSignals: string | undefined
-  /** What every probe gives instead of the truth. */
+  /** If set, every probe returns this instead of the real result. */
   probeOutcome: SignalOutcome | undefined
+  /** If set, every probe throws this error. */
   probeError: Error | undefined
   windows: OncallMaintenanceWindow[] = []
+  /** The guests that are exempt from agent checks and probes, by HA ID such as `vm:100`. */
   excluded: string[] = []
   afterPoll = () => {}
+  /** The nodes that have to be powered on by hand. */
   manualPowerNodes: string[] = []
 
   static async start(options: Options): Promise<OutageLab> {
@@ -96,7 +115,7 @@ export class OutageLab {
     return lab
   }
 
-  /** Watches a cluster that exists already, such as that of a `CommandHarness`. */
+  /** Watches an existing cluster, such as that of a `CommandHarness`. */
   static async watch(sim: SimCluster): Promise<OutageLab> {
     const lab = new OutageLab({ nodeCount: sim.nodes.length, guests: [] }, sim)
     await lab.readStartBlockers()
@@ -122,28 +141,30 @@ export class OutageLab {
 
   now = () => Math.round(this.sim.clock.now() * 1000) - this.#clockLagMs
 
-  /** Forgets everything that a worker does not store. */
+  /** Simulates a worker restart, which loses all state that the worker hasn't stored. */
   restartWorker() {
     this.#worker = this.#createWorker()
   }
 
+  /** Lets time pass. At each poll interval, polls the cluster, updates the incidents and calls `afterPoll`. */
   async pass(seconds: number) {
     for (let leftMs = seconds * 1000; leftMs > 0; leftMs -= this.#pollMs) {
       await this.#waitForPoll()
-      const state = this.#watched?.state
+      const state = this.#lastComparison?.state
       const time = { at: this.now(), watchedMs: this.now() + this.#clockLagMs - beganMs, gapMs: this.#pollMs }
       const snapshot = await this.#worker.poller.poll(state, time)
       const signals = this.#worker.monitor?.observe(snapshot, state)
-      this.#watched = compareSnapshot('main', state, { ...snapshot, signals })
-      this.events.push(...this.#watched.events)
+      this.#lastComparison = compareSnapshot('main', state, { ...snapshot, signals })
+      this.events.push(...this.#lastComparison.events)
       await this.#worker.updater.processEvents()
       await this.#worker.updater.refresh()
-      // The poller does not wait for its slow requests.
+      // Yield to the event loop so that the poller's slow requests, which it doesn't await, can finish.
       await nextTurn()
       this.afterPoll()
     }
   }
 
+  /** Advances the clock by one poll interval. If guests are being checked, runs those checks along the way. */
   async #waitForPoll() {
     const { monitor } = this.#worker
     if (!monitor) return this.sim.clock.advance(this.#pollMs / 1000)
@@ -155,7 +176,7 @@ export class OutageLab {
     }
   }
 
-  /** As a command reads them. */
+  /** The stored results of the agent checks and probes, as a command would read them. */
   get signals(): ClusterSignals | undefined {
     return this.#storedSignals ? { ...JSON.parse(this.#storedSignals), nowMs: this.now() } : undefined
   }
@@ -164,13 +185,14 @@ export class OutageLab {
     for (const node of nodes) faults[fault](this.sim, nodeByName(this.sim, node)!)
   }
 
+  /** Calls the API as root on the first running node. */
   call = (method: Method, path: string, params?: object) =>
     callNode(this.sim, this.sim.nodes.find(isRunning)!, method, path, params)
 
   configOf = (vmid: number) => this.sim.nodes[0]!.config.guests.get(vmid)!
   startGuest = (vmid: number) => this.call('POST', `/nodes/${this.configOf(vmid).node}/qemu/${vmid}/status/start`)
 
-  /** The simulator's truth: the node on which the guest has a process. */
+  /** Returns the node on which the guest is really running, or `undefined` if it isn't running. */
   runningOn = (vmid: number) => this.sim.nodes.find(({ processes }) => processes.has(vmid))
 
   acknowledge({ id }: Incident) {
@@ -179,21 +201,23 @@ export class OutageLab {
     this.#incidents.set(id, { ...this.#incidents.get(id)!, state: 'acknowledged', ack })
   }
 
-  /** Oldest first. */
+  /** The incidents without the notices, oldest first. */
   get incidents(): Incident[] {
     return [...this.#incidents.values()].filter(({ isNotice }) => !isNotice)
   }
 
-  /** Everything that has a top-level message: incidents and notices. */
+  /** Everything that has a top-level chat message: both incidents and notices. */
   get allCards(): Incident[] {
     return [...this.#incidents.values()]
   }
 
+  /** Renders the chat message of an incident, by default the oldest one. */
   card(incident = this.incidents[0]!, language: Language = 'en'): Message {
     const message = incidentCard(incident, { strings: { en, es }[language], language, tz: 'UTC', nameOf: String })
     return withPlainTimes({ message }).message
   }
 
+  /** Builds the real poller, incident updater and monitor on top of in-memory stores. */
   #createWorker() {
     const store = {
       readPosition: async () => ({ cursor: this.#cursor, raw: '', pending: [] }),
@@ -214,9 +238,9 @@ export class OutageLab {
       events: {
         read: async (after) => this.events.slice(after).map((event, i) => ({ cursor: after + i + 1, event })),
         wait: async () => 'event',
-        loadState: async () => ({ state: this.#watched!.state, revision: 1, lastCursor: this.events.length }),
+        loadState: async () => ({ state: this.#lastComparison!.state, revision: 1, lastCursor: this.events.length }),
         lastPolledAt: async () => this.now(),
-        view: async () => this.#watched?.view,
+        view: async () => this.#lastComparison?.view,
       },
       pollMs: this.#pollMs,
       severities: {},

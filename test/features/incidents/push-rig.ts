@@ -1,3 +1,7 @@
+/**
+ * Test setup for the push notifications (ntfy and Pushover) that wake the on-call user. The queues run on a real Redis,
+ * with a clock that is 50 times faster than real time.
+ */
 import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
 import type { Notification } from '../../../src/features/incidents/incidents.ts'
 import type { PushMessage, PushService } from '../../../src/features/incidents/oncall/push/push.ts'
@@ -10,16 +14,17 @@ import { until } from '../../until.ts'
 const speed = 50
 let skippedMs = 0
 
-/** A clock on which five seconds take a tenth of a second. */
+/** Returns the time in milliseconds on a fast clock, on which five seconds take a tenth of a second. */
 export const fastNow = (): number => Math.round(performance.now() * speed) + skippedMs
 
 export function skipMinutes(minutes: number): void {
   skippedMs += minutes * 60_000
 }
 
-/** Two workers with real push queues, and one alert that they wake people for. */
+/** Two workers with real push queues, and a single fake alert that they notify users about. */
 export class PushRig {
   message: Omit<PushMessage, 'id'> = { title: 'Node pve1 offline', text: 'web1 is down', severity: 'critical' }
+  /** Whether the alert still needs to be acknowledged. */
   isWaiting = true
   readonly contacts: Record<string, PushContacts> = {}
   readonly notifications: Notification[] = []
@@ -53,7 +58,7 @@ export class PushRig {
     await Promise.all(this.#workers.splice(0).map((worker) => worker.close()))
   }
 
-  /** Replaces all keys by their copies, as `quorum backup` and `quorum restore` do. */
+  /** Replaces all Redis keys with copies of themselves, as `quorum backup` followed by `quorum restore` would. */
   async backUpAndRestore(): Promise<void> {
     const { redis, prefix } = this.#keyspace
     await writeSnapshot(redis, prefix, await readSnapshot(redis, prefix))
@@ -73,19 +78,19 @@ export class PushRig {
     }
   }
 
-  /** Both workers find the same notification due. */
+  /** Queues the same notification from both workers, as happens when both find that it is due. */
   async notify(person: string, service: PushService): Promise<void> {
     const cause = { kind: 'incident', id: 'i-1', alerts: 1 } as const
     await Promise.all(this.#workers.map((worker) => worker.add({ cause, person, service }, person)))
   }
 
-  /** Waits for the notification that is no longer retried. */
+  /** Waits for the final result of notifying `person`: a success, or a failure that won't be retried. */
   waitForResult(person: string): Promise<Notification> {
     const find = () => this.notifications.find(({ to, problem }) => to === person && !problem?.isRetried)
     return until(find, `the result for ${person}`)
   }
 
-  /** Waits until no job is left, so that no further request can follow. */
+  /** Waits until the queue has no jobs left, so that no further request can be sent. */
   async waitUntilIdle(): Promise<void> {
     const { redis, prefix } = this.#keyspace
     await until(async () => (await redis.keys(`${prefix}:push:p${'?'.repeat(20)}`)).length === 0, 'the end of all jobs')

@@ -1,4 +1,9 @@
-/** The story of a power cut, which a test, the proof and the bench share: its site, its configuration, and what must hold. */
+/**
+ * The power cut scenario, shared by a test, the proof suite and a benchmark. The mains fail, Quorum shuts the cluster
+ * down while the UPS is on battery, and it starts the cluster again when power returns.
+ *
+ * This file provides the simulated cluster and UPS, the bot's configuration, and the checks of the outcome.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { groupByStartOrder, parseStartup } from '../../../src/cluster/guests/config/startup.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
@@ -14,36 +19,42 @@ import { type TestInstallation, until } from '../../fixtures/test-installation.t
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { type SiteState, TwelveGuests } from './twelve-guests.ts'
 
-/** The battery lasts for most of a day, so that it does not run out on a slow machine or under a fast clock. */
+/**
+ * The rule for automatic shutdown. The runtimes are about a day long, so that the battery doesn't run out on a slow
+ * machine or with a fast clock.
+ */
 const rule = { runtimeLeft: '24h', countdown: '1s', forceAfter: '1h', stableFor: '1s' }
+/** The runtime reported on battery. It is below the rule's 24 hours, so it triggers the shutdown. */
 const shortRuntimeSeconds = 80_000
 const fullRuntimeSeconds = 200_000
 
 interface Settings {
   language?: Language
   poll?: string
-  /** The entry `ups` of quorum.yaml, in place of the simulated UPS. */
+  /** The `ups` entry for quorum.yaml, to use instead of the simulated UPS. */
   otherUps?: object
 }
 
+/** Deviations that `listFaults` should tolerate. */
 interface Allowances {
-  /** A node whose guests are off may reset itself. */
+  /** Allows a node whose guests are off to reset itself. */
   allowsFencing?: boolean
-  /** All guests may shut down together. */
+  /** Allows all guests to shut down together instead of in order. */
   allowsHurry?: boolean
 }
 
 export class PowerCut {
   readonly site: TwelveGuests
+  /** The state of the cluster before the power cut. */
   readonly before: SiteState
-  /** The nodes that have gone off, once for each time. */
+  /** The nodes that have powered off, with one entry for each time. */
   readonly stoppedNodes: string[] = []
   readonly #installation: TestInstallation
   readonly #ups: RunningUps
   readonly #redis: Redis
   readonly #prefix: string
 
-  /** Gives the simulator twelve guests, Ceph with a flag that a person has set, and a UPS. */
+  /** Adds twelve guests, a UPS and Ceph to the simulator. Ceph has the flag `noscrub`, as if an admin had set it. */
   static async prepare(installation: TestInstallation, prefix: string): Promise<PowerCut> {
     const { cluster } = installation.sim
     installation.isLab = true
@@ -64,7 +75,7 @@ export class PowerCut {
     })
   }
 
-  /** The parts of quorum.yaml: the rule, the channel `general`, and ana, who is on call. */
+  /** Builds the settings for quorum.yaml: the shutdown rule, the channel `general`, and the on-call user ana. */
   buildSettings({ language = 'en', poll = '2s', otherUps }: Settings = {}): object {
     const { sim, folder } = this.#installation
     const tokens = { read: sim.readToken, act: sim.token }
@@ -85,14 +96,17 @@ export class PowerCut {
   readRecord = () => new ShutdownStore(this.#redis, this.#prefix, this.#installation.recordCrypto).readNewest('main')
   readUpsState = () => new UpsStore(this.#redis, this.#prefix, this.#installation.recordCrypto).read('main')
 
-  /** The card of the start, once its job has ended. */
+  /** Returns the chat message of the `cluster start` job, or `undefined` until that job has finished. */
   async findLastCard(bot: Chat): Promise<Message | undefined> {
     const cards = (await bot.messages()).filter(({ threadId }) => threadId === undefined).map(({ message }) => message)
     const start = cards.find(({ job, request }) => job !== undefined && request?.line === 'cluster start')
     return start && ['ok', 'warning', 'failed'].includes(start.state) ? start : undefined
   }
 
-  /** What did not hold in the story that has ended with this card. */
+  /**
+   * Checks the outcome of the scenario and describes each problem. An empty list means that all went well.
+   * @param lastCard The result of `findLastCard`.
+   */
   async listFaults(
     bot: Chat,
     lastCard: Message,
@@ -110,7 +124,8 @@ export class PowerCut {
     const after = site.describe()
     if (!isDeepStrictEqual(after, before)) faults.push(`was ${JSON.stringify(before)}, is ${JSON.stringify(after)}`)
 
-    // A fast clock brings reminders, which are no new pages.
+    // The on-call user should be paged once. Ignore reminders, which the fast clock triggers but which aren't new
+    // pages.
     const pages = await until(async () => {
       const messages = (await bot.messages('ana')).filter(({ id }) => !id.includes('.again'))
       return messages.length > 0 && messages
@@ -119,7 +134,10 @@ export class PowerCut {
     return faults
   }
 
-  /** An expected problem that is not over would become an incident a minute later, so it is awaited. */
+  /**
+   * Returns a problem for each incident other than the power cut, which must be exactly one incident. First waits for
+   * all expected problems to end, because one that continued would become an incident a minute later.
+   */
   async #listIncidents(): Promise<string[]> {
     const store = new IncidentStore(this.#redis, this.#prefix, this.#installation.recordCrypto)
     const isNothingPending = async () => (await store.readPosition('main')).pending.length === 0
@@ -138,6 +156,7 @@ export class PowerCut {
     return faults
   }
 
+  /** Checks that the start succeeded, and that its message shows a downtime for each guest that was shut down. */
   #listCardFaults(card: Message): string[] {
     if (card.state !== 'ok') return [`the start ended as ${JSON.stringify(card)}`]
 
@@ -148,7 +167,10 @@ export class PowerCut {
     return wereDown.filter((name) => !hasDowntime(name)).map((name) => `the last card lacks the downtime of ${name}`)
   }
 
-  /** Proxmox starts the guests with `onboot` by itself when their node boots, so Quorum cannot keep their order. */
+  /**
+   * Checks that the guests shut down in reverse start order and started in start order. The second check skips guests
+   * with `onboot`: Proxmox starts them when their node boots, so Quorum can't control their order.
+   */
   #listOrderFaults({ allowsHurry }: Allowances): string[] {
     const configs = [...this.#installation.sim.cluster.nodes[0]!.config.guests.values()]
     const guests = configs
@@ -165,10 +187,11 @@ export class PowerCut {
     return [...this.#listDisorder('shut-down', stopOrder), ...this.#listDisorder('started', startOrder)]
   }
 
+  /** Checks that the guests went through `change` group by group. The order within a group doesn't matter. */
   #listDisorder(change: GuestChange, groups: readonly string[][]): string[] {
     const names = this.site.listNames(change).filter((name) => groups.flat().includes(name))
-    const places = names.map((name) => groups.findIndex((group) => group.includes(name)))
-    const isInOrder = places.every((place, i) => place >= (places[i - 1] ?? 0))
+    const groupIndexes = names.map((name) => groups.findIndex((group) => group.includes(name)))
+    const isInOrder = groupIndexes.every((place, i) => place >= (groupIndexes[i - 1] ?? 0))
     return isInOrder ? [] : [`${change} out of order: ${names.join(', ')}`]
   }
 

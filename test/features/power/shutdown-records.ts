@@ -1,6 +1,7 @@
+/** Builds the stored record of a cluster shutdown, for tests that need one without running the shutdown. */
 import type { ShutdownRecord } from '../../../src/features/power/shutdown-record.ts'
 
-/** The record of a shutdown in which the three nodes got their command at `atMs`. */
+/** Returns the record of a shutdown in which all three nodes were told to power off at `atMs`. */
 export function makeShutdownRecord(atMs: number, changes: Partial<ShutdownRecord> = {}): ShutdownRecord {
   return {
     id: 'j-down',

@@ -1,4 +1,8 @@
-/** Three nodes with Ceph and twelve guests, and a witness of what really happens to them. */
+/**
+ * Fills a simulated three-node cluster with Ceph and twelve guests, for tests of `cluster shutdown` and
+ * `cluster start`. It also records what really happens to the guests, so that a test can check, for example, that none
+ * was killed.
+ */
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { setQmpStatus } from '../../../src/simulator/endpoints/qemu/qemu-process.ts'
 import { type ConfigKeys, findProcess, type GuestChange } from '../../../src/simulator/model/guests.ts'
@@ -16,7 +20,7 @@ interface SiteGuest {
   startup?: string
 }
 
-/** The storage `vms` is on Ceph. Each order has guests on several nodes. */
+/** The storage `vms` is on Ceph. Each start order (`order=…`) has guests on several nodes. */
 // biome-ignore format: one line for each guest
 const guests: SiteGuest[] = [
   { vmid: 100, name: 'dns', node: 'pve1', kind: 'lxc', storage: 'local-lvm', state: 'running', onboot: 1, startup: 'order=1,up=5' },
@@ -33,32 +37,32 @@ const guests: SiteGuest[] = [
   { vmid: 111, name: 'scratch', node: 'pve1', kind: 'lxc', storage: 'local-lvm', state: 'stopped' },
 ]
 
-/** After this time HA has a master, all LRMs are active, and its services are `started`. */
+/** How long it takes until HA has a master, all LRMs are active and all HA resources are `started`. */
 const haSettleSeconds = 60
 
 export interface GuestEvent {
   name: string
   node: string
   change: GuestChange
-  /** On the clock of the simulator. */
+  /** The time on the simulator's clock. */
   atSeconds: number
 }
 
-/** What must be the same before a shutdown and after the start. */
+/** The state that must be the same before a shutdown and after the following start. */
 export interface SiteState {
   nodesOn: string[]
-  /** The node of each guest that runs, by the guest's name. */
+  /** Maps the name of each running guest to its node. */
   running: Record<string, string>
-  /** By the id of the resource. */
+  /** The requested and actual state of each HA resource, by its ID. */
   ha: Record<string, { requested: string; state: string | undefined }>
   armedState: 'armed' | 'disarming' | 'disarmed'
   cephFlags: string[]
 }
 
 export class TwelveGuests {
-  /** Every start and end of a guest, oldest first. */
+  /** Every start and stop of a guest, oldest first. */
   readonly history: GuestEvent[] = []
-  /** The nodes that their watchdog has reset, once for each reset. */
+  /** The nodes that were reset by their watchdog, with one entry per reset. */
   readonly resetNodes: string[] = []
   readonly #cluster: SimCluster
 
@@ -74,7 +78,9 @@ export class TwelveGuests {
     })
   }
 
-  /** Fills a simulator of the scenario `cluster`. `cephFlag` is a flag that a person has set. */
+  /**
+   * Adds Ceph and the guests to a simulator with the `cluster` scenario. `cephFlag` is a flag that an admin has set.
+   */
   static async addTo(cluster: SimCluster, { cephFlag }: { cephFlag?: string } = {}): Promise<TwelveGuests> {
     cluster.proxyAwaitsQuorum = true
     for (const [index, node] of cluster.nodes.entries()) node.wakeonlan = `bc:24:11:00:00:0${index + 1}`
@@ -87,7 +93,7 @@ export class TwelveGuests {
     return new TwelveGuests(cluster)
   }
 
-  /** Adds HA guests to one node. They have the VMIDs from 200, and no start order. */
+  /** Adds `count` HA guests to one node. Their VMIDs begin at 200, and they have no start order. */
   async crowd(node: string, { count, shutdownSeconds }: { count: number; shutdownSeconds: number }): Promise<void> {
     for (let vmid = 200; vmid < 200 + count; vmid++) {
       const guest = addGuest(this.#cluster, { vmid, name: `ha${vmid}`, node, state: 'ha', keys: { memory: '64' } })
@@ -96,7 +102,7 @@ export class TwelveGuests {
     await this.#cluster.clock.advance(haSettleSeconds)
   }
 
-  /** The VM keeps its process and executes nothing. */
+  /** Freezes a VM: it keeps its process but stops executing. */
   halt(name: string, status: 'paused' | 'suspended' | 'io-error'): void {
     const { vmid, node } = guests.find((guest) => guest.name === name)!
     setQmpStatus({ sim: this.#cluster, node: nodeByName(this.#cluster, node)! }, vmid, status)
@@ -125,29 +131,29 @@ export class TwelveGuests {
     }
   }
 
-  /** The guests that ended without having shut down: by force, after a time limit, or together with their node. */
+  /** Returns the guests that stopped without a clean shutdown: by force, after a timeout, or along with their node. */
   listKilled(): string[] {
     return this.listNames('killed', 'lost-with-node')
   }
 
-  /** The guests that had one of these changes, in the order of the changes. */
+  /** Returns the names of the guests that had one of these changes, in chronological order. */
   listNames(...changes: GuestChange[]): string[] {
     return this.history.filter(({ change }) => changes.includes(change)).map(({ name }) => name)
   }
 
-  /** The running guest does not react to a shutdown. After its next start it does again. */
+  /** Makes a running guest ignore shutdown requests until its next start. */
   ignoreShutdown(name: string): void {
     const { vmid } = guests.find((guest) => guest.name === name)!
     const process = findProcess(this.#cluster, this.#cluster.nodes[0]!.config.guests.get(vmid)!)!
     process.shutdownSeconds = undefined
   }
 
-  /** Once the node is off, nothing switches it on until `repair`. */
+  /** Prevents the node from being powered on again until `repair` is called. */
   keepOff(node: string): void {
     nodeByName(this.#cluster, node)!.staysOff = true
   }
 
-  /** The node can be switched on again. */
+  /** Undoes `keepOff`. */
   repair(node: string): void {
     delete nodeByName(this.#cluster, node)!.staysOff
   }

@@ -1,3 +1,7 @@
+/**
+ * Builds input for the tests of the recap, which summarizes what happened on a cluster. A test adds Proxmox tasks and
+ * Quorum's audit records to one night, and then reads the resulting chat message.
+ */
 import type { AuditRecord } from '../../../src/core/audit.ts'
 import type { Language } from '../../../src/core/language.ts'
 import { timestampsAsText } from '../../../src/core/time.ts'
@@ -19,6 +23,7 @@ export const readerIn = (language: Language): RenderContext => ({
 
 export const ownToken = 'quorum@pve!act'
 
+/** Converts a time such as `03:15` (UTC) on the day of the scenario to a timestamp. */
 export const timeMs = (time: string): number => Date.parse(`2026-12-26T${time}Z`)
 
 interface TaskOptions {
@@ -28,7 +33,7 @@ interface TaskOptions {
   seconds?: number
 }
 
-/** The sources of one night, to which a test adds what happened. It is 08:00. */
+/** The recap's sources for the night from 00:00 to 08:00, which is the current time. Tests add events to it. */
 export class ExamScenario {
   readonly sources: Sources = {
     cluster: 'main',
@@ -50,7 +55,10 @@ export class ExamScenario {
     gaps: [],
   }
 
-  /** @param title its type and id: `qmstart 100` */
+  /**
+   * Adds a finished Proxmox task.
+   * @param title The task's type and ID, such as `qmstart 100`.
+   */
   task(time: string, title: string, options: TaskOptions = {}): Task {
     const { user = 'root@pam', node = 'pve1', exit = 'OK', seconds = 3 } = options
     const [type, id = ''] = title.split(' ')
@@ -63,13 +71,14 @@ export class ExamScenario {
     return task
   }
 
+  /** Adds an audit record, by default for the user ana. */
   record(time: string, entry: Omit<AuditRecord, 'seq' | 'at'>): void {
     const { records } = this.sources
     const at = new Date(timeMs(time)).toISOString()
     records.push({ seq: records.length + 1, at, cluster: 'main', who: { identity: 'web:ana' }, ...entry })
   }
 
-  /** A job of ana. Its command is the first two words of its line. */
+  /** Adds the three audit records of a job that ana ran. The first two words of `line` are taken as the command. */
   job(time: string, line: string, title: string, tasks: Task[], more: Partial<AuditRecord> = {}): void {
     const { result = 'ok', ...order } = more
     const job = { job: `j-${this.sources.records.length}`, path: line.split(' ', 2).join(' ') }
@@ -90,7 +99,7 @@ export class ExamScenario {
     return recapCard(buildRecap(this.sources, subject), readerIn(language), options)
   }
 
-  /** The sentences of the card's lists, without the name of the zone. */
+  /** Returns the bullet points of the recap, with the time zone removed from their times. */
   lines(subject?: string, language: Language = 'en'): string[] {
     const text = timestampsAsText(this.card(subject, language).text!).replaceAll(' UTC', '')
     return [...text.matchAll(/^• (.*)$/gm)].map(([, line]) => line!)

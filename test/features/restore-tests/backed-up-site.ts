@@ -1,4 +1,4 @@
-/** A cluster on which restore tests run without Redis. */
+/** Shared setup for testing `backup verify`, which test-restores a guest's backup. It runs without Redis. */
 import { onTestFinished } from 'vitest'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { done } from '../../commands/fixtures/ha-harness.ts'
@@ -6,7 +6,10 @@ import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { Site } from '../../guards/guard-case.ts'
 import { addBackup } from '../health/healthy-cluster.ts'
 
-/** A cluster whose clock moves only while a job waits, with the VM 100 `web` and its backup. */
+/**
+ * Opens a simulated cluster with VM 100 (`web`) and a backup of it. The clock only moves while a job is waiting.
+ * @param keys Additional configuration for the VM.
+ */
 export async function open(keys: Record<string, string | number> = {}) {
   const harness = await CommandHarness.open({ speed: 0, grant: 'setup-with-screens' })
   onTestFinished(() => harness.close())
@@ -25,6 +28,7 @@ export async function open(keys: Record<string, string | number> = {}) {
   }
   function backUp(vmid: number, ageSeconds = 0) {
     const backup = addBackup(site.cluster, vmid, ageSeconds)
+    // Copy the configuration, so that later changes to the guest don't change its backup.
     backup.archived = { ...backup.archived }
     return backup
   }

@@ -1,3 +1,4 @@
+/** An in-memory version of the services for restore tests (trial restores of backups), for tests without Redis. */
 import { randomBytes } from 'node:crypto'
 import type { Services } from '../../../src/core/services.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
@@ -10,9 +11,9 @@ import type {
 } from '../../../src/features/restore-tests/restore-tests.ts'
 import { RestoreTestStore } from '../../../src/features/restore-tests/store.ts'
 
-/** The real store in front of maps instead of Redis, and schedules that never run. */
+/** Uses the real `RestoreTestStore` on top of fake Redis commands. Schedules are stored but never run. */
 export class MemoryRestoreTests implements RestoreTestServices {
-  /** What Redis would hold. A string is a hash with one empty field. */
+  /** The data that Redis would hold, by key and field. A string value is stored under the field name `''`. */
   readonly stored: Record<string, Record<string, string>> = {}
   planned: TestSchedule[] = []
   readonly store: RestoreTestStore

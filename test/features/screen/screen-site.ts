@@ -1,10 +1,14 @@
-/** A cluster with a guest for each state of a screen, and the writes that it has received in the current test. */
+/**
+ * Shared setup for the tests of the commands that show a guest's screen and send keys to it. The simulated cluster has
+ * a guest for each state that a screen can be in, such as paused, asleep or without a display.
+ */
 import { afterAll, beforeAll, beforeEach } from 'vitest'
 import { setScreenFault } from '../../../src/simulator/faults/guest-faults.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
 export let harness: CommandHarness
+/** The paths of the non-GET requests that the cluster has received during the current test. */
 export let writes: string[]
 
 export const web1 = { node: 'pve1', kind: 'qemu', vmid: 100 } as const
@@ -12,7 +16,7 @@ const processOf = (vmid: number) => harness.sim.cluster.nodes[0]!.processes.get(
 export const labelsOf = ({ actions = [] }: { actions?: { label: string }[] }) => actions.map(({ label }) => label)
 export const keysSent = () => writes.filter((path) => path.endsWith('/sendkey'))
 
-/** Call it at the top of a test file. Its hooks set the variables above, and close what they have opened. */
+/** Registers the hooks that set `harness` and `writes` and clean up afterwards. Call it at the top of a test file. */
 export function useScreenSite(): void {
   beforeAll(async () => {
     harness = await CommandHarness.open({ speed: 1, grant: 'setup-with-screens' })

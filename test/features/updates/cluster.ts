@@ -1,3 +1,4 @@
+/** Helpers for the tests of `node update`, which run against a simulated cluster with pending package updates. */
 import { createProxmoxRoot, createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import type { RunningSim, SimOptions } from '../../../src/simulator/sim.ts'
@@ -5,7 +6,10 @@ import { addVm, waitForTask } from '../../commands/fixtures/example-cluster.ts'
 import { ProofInstallation } from '../../proof/proof-installation.ts'
 import { until } from '../../until.ts'
 
-/** Three nodes with updates. Each runs the first `guestsPerNode` of: a VM, an HA VM that prefers it, a container, an HA container. */
+/**
+ * Opens a three-node cluster with pending updates. Each node runs the first `guestsPerNode` guests of this list: a VM,
+ * an HA VM that prefers the node, a container and an HA container.
+ */
 export async function openOutdatedCluster(guestsPerNode: number, options: SimOptions = {}) {
   const proof = await ProofInstallation.open(options, async ({ sim }) => {
     const proxmox = writerOf(sim)
@@ -56,13 +60,15 @@ export const writerOf = ({ endpoints, token, ca }: RunningSim) =>
 export const rootOf = ({ endpoints, root, fingerprints }: RunningSim) =>
   createProxmoxRoot({ cluster: 'main', endpoints, auth: { root }, tls: { fingerprints } })
 
+/** Returns the VMIDs of the running guests, as one list per node. */
 export const placesOf = (proof: ProofInstallation) =>
   proof.installation.sim.cluster.nodes.map(({ processes }) => [...processes.keys()].sort())
 
+/** Returns the nodes that were told to reboot, in order. */
 export const rebootsOf = (proof: ProofInstallation) =>
   proof.effects.filter(({ params }) => params.command === 'reboot').map(({ call }) => call.split('/')[2])
 
-/** A person runs a line in the shell of a node, and answers its questions with yes. */
+/** Runs a command in a node's root shell as an admin would, answering yes to any questions. */
 export async function paste(proof: ProofInstallation, node: string, line: string) {
   const root = rootOf(proof.installation.sim)
   const terminal = await root.openTerminal(node, { command: 'login' })
@@ -76,14 +82,17 @@ export async function paste(proof: ProofInstallation, node: string, line: string
   await root.close()
 }
 
-/** Presses "Retry", confirms and approves, and waits for the end on the same card. */
+/** Presses "Retry" on a job's chat message, confirms and approves, and returns that message once the job has ended. */
 export async function resume(proof: ProofInstallation, id: string) {
   await proof.bot.click('admin', id, 'retry')
   await until(async () => (await proof.card(id)).message.state === 'waiting', 'the new plan')
   return (await proof.endOf(id)).message
 }
 
-/** Cancels a job. The cluster's time stands still until its worker knows, since a reboot could be over before the click arrives. */
+/**
+ * Cancels a job. The cluster's clock is paused until the worker has noticed, because a reboot could otherwise finish
+ * before the click arrives.
+ */
 export function cancelAtOnce(proof: ProofInstallation, id: string): Promise<void> {
   return proof.whilePaused(async () => {
     await proof.bot.click('admin', id, 'cancel')

@@ -1,3 +1,4 @@
+/** An in-memory `CounterStore` for tests that run without Redis. */
 import type { CounterReading, CounterStore } from '../../../src/features/usage/counters.ts'
 
 export class MemoryCounters implements CounterStore {

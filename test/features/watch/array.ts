@@ -1,7 +1,12 @@
-/** Puts the lab's volume group `Storage` on an iSCSI storage, `array`, beside a second group, `grp`. */
+/** Adds an iSCSI disk array to the simulated cluster, for tests in which several storages fail together. */
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import type { Backing } from '../../../src/simulator/model/storages.ts'
 
+/**
+ * Adds the iSCSI storage `array` with two LVM volume groups on it: the existing `Storage` and a new one, `grp`. Returns
+ * the simulated array.
+ * @param groups Whether the groups' configuration refers to the array through the `base` option.
+ */
 export function addArray({ nodes, shared }: SimCluster, groups: 'with base' | 'without base'): Backing {
   const { storages } = nodes[0]!.config
   const options = { portal: '172.16.1.30', target: 'iqn.2001-05.com.example:array.lun0' }

@@ -1,4 +1,10 @@
-/** Stories of a real cluster of three nodes, polled about once a second, as what each node would have answered. */
+/**
+ * Converts traces recorded on a real three-node cluster into frames that tests can replay to the cluster watcher. A
+ * frame holds the API responses that the nodes would have given at one moment.
+ *
+ * The cluster was polled about once a second, but the traces differ in format and in which requests they recorded. So
+ * we keep the newest response to each request, and derive the missing responses from the others.
+ */
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { Frame } from '../../cluster/ha/scenarios.ts'
@@ -11,15 +17,18 @@ interface Answer {
   data: Fields[] & Fields
 }
 
-/** What a trace has of one moment; each has something else. */
-interface TimestampPart {
+/** One entry of a trace. Which of the fields are present depends on the trace. */
+interface TraceEntry {
+  /** Seconds since moment 0 of the trace. */
   t: number
   ha?: Answer & Fields
   manager?: Answer
   cluster?: Answer
   vms?: Answer
   tasks_cluster?: Answer
+  /** The node that was queried. */
   via?: string
+  /** The kind of request, such as `cluster-status`. */
   what?: string
   error?: string | null
   body?: { data: Fields[] } | null
@@ -29,8 +38,8 @@ interface TimestampPart {
   sid?: string
 }
 
-/** What was known at one moment, by the newest answer to each question. */
-interface Known {
+/** The cluster's state at one moment, made up of the newest response to each request. */
+interface KnownState {
   t: number
   ha: Fields[]
   manager?: Fields
@@ -40,39 +49,51 @@ interface Known {
   nodes: Record<string, 'online' | 'offline' | 'isolated'>
 }
 
-const names = ['pve1', 'pve2', 'pve3']
-const everySeconds = 2
-/** The story goes on as it ended for so long. */
+const nodeNames = ['pve1', 'pve2', 'pve3']
+const frameIntervalSeconds = 2
+/** For how long we keep repeating the last frame after the trace has ended. */
 const tailSeconds = 50
 
-/** @param t0 the moment 0 on the cluster's clock, seconds */
+/**
+ * Loads a recorded trace and returns its frames, at most one per two-second interval.
+ * @param t0 The time on the cluster's clock, in seconds, at moment 0 of the trace.
+ */
 export function traceFrames(name: string, t0: number): Frame[] {
   const raw = gunzipSync(readFileSync(new URL(`../../recordings/trace-${name}.json.gz`, import.meta.url))).toString()
-  const all: Frame[] = []
-  let known: Known = { t: 0, ha: calm(), nodes: Object.fromEntries(names.map((node) => [node, 'online'])) }
-  for (const moment of JSON.parse(raw) as TimestampPart[]) {
-    const news = learnt(moment, known)
-    // Before the first answer nothing is known.
-    if (all.length === 0 && Object.keys(news).length === 0) continue
-    known = { ...known, ...news, t: Math.max(known.t, moment.t) }
-    all.push(frameOf(known, t0))
+  const allFrames: Frame[] = []
+  let known: KnownState = {
+    t: 0,
+    ha: healthyHaStatus(),
+    nodes: Object.fromEntries(nodeNames.map((node) => [node, 'online'])),
   }
-  const frames = all.filter(({ t }, i) => slot(all[i + 1]?.t ?? Number.POSITIVE_INFINITY) !== slot(t))
+  for (const moment of JSON.parse(raw) as TraceEntry[]) {
+    const updates = extractUpdates(moment, known)
+    // Skip the entries before the first useful response, since nothing is known yet.
+    if (allFrames.length === 0 && Object.keys(updates).length === 0) continue
+    known = { ...known, ...updates, t: Math.max(known.t, moment.t) }
+    allFrames.push(frameOf(known, t0))
+  }
+  // Keep only the last frame of each interval.
+  const frames = allFrames.filter(
+    ({ t }, i) => intervalIndex(allFrames[i + 1]?.t ?? Number.POSITIVE_INFINITY) !== intervalIndex(t),
+  )
   const last = frames.at(-1)!
-  for (let t = everySeconds; t <= tailSeconds; t += everySeconds) {
+  for (let t = frameIntervalSeconds; t <= tailSeconds; t += frameIntervalSeconds) {
     frames.push({ ...last, t: last.t + t, epoch: last.epoch + t })
   }
   return frames
 }
 
-const slot = (t: number) => Math.ceil(t / everySeconds)
+const intervalIndex = (t: number) => Math.ceil(t / frameIntervalSeconds)
 
-/** Nothing is wrong; a trace that asked only for one guest says no more than that. */
-const calm = (): Fields[] => [
+/**
+ * Returns the HA status of a healthy cluster. This is the starting point, since some traces only recorded one guest.
+ */
+const healthyHaStatus = (): Fields[] => [
   { type: 'quorum', id: 'quorum', node: 'pve2', status: 'OK', quorate: 1 },
   { type: 'master', id: 'master', node: 'pve2', status: 'pve2 (active, Sun Nov 22 21:18:12 2026)' },
   { type: 'fencing', id: 'fencing', node: 'pve2', status: 'armed (CRM watchdog active)', 'armed-state': 'armed' },
-  ...names.map((node) => ({
+  ...nodeNames.map((node) => ({
     type: 'lrm',
     id: `lrm:${node}`,
     node,
@@ -80,48 +101,57 @@ const calm = (): Fields[] => [
   })),
 ]
 
-const replaced = (was: Fields[], now: readonly Fields[]) => [
-  ...was.filter(({ id }) => !now.some((one) => one.id === id)),
-  ...now,
+/** Adds the new entries to a list, replacing the old entries that have the same IDs. */
+const mergeById = (oldEntries: Fields[], newEntries: readonly Fields[]) => [
+  ...oldEntries.filter(({ id }) => !newEntries.some((entry) => entry.id === id)),
+  ...newEntries,
 ]
 
-function learnt(moment: TimestampPart, { ha, nodes }: Known): Partial<Known> {
+/** Returns the parts of the state that a trace entry updates. The branches handle the different trace formats. */
+function extractUpdates(moment: TraceEntry, { ha, nodes }: KnownState): Partial<KnownState> {
   const { what, body, via = '', error } = moment
   if (what === 'ha-current' && body) return { ha: body.data }
   if (what === 'cluster-status' && error) return { nodes: { ...nodes, [via]: 'offline' } }
-  // pve1 lost its network, not its power: it still answered whoever asked from outside.
-  if (what === 'cluster-status' && via === 'pve3') return { nodes: seenNodes(body!.data, 'name', nodes, 'isolated') }
+  // In this trace, pve1 lost its network but not its power, so it still responded to requests from outside.
+  if (what === 'cluster-status' && via === 'pve3')
+    return { nodes: readNodeStates(body!.data, 'name', nodes, 'isolated') }
   if (what !== undefined) return {}
-  if (body) return { nodes: seenNodes(body.data, 'node', nodes, 'offline') }
+  if (body) return { nodes: readNodeStates(body.data, 'node', nodes, 'offline') }
   const entries = moment.entries ?? moment.entry ?? (moment.sid ? [moment as unknown as Fields] : undefined)
-  if (entries) return { ha: replaced(ha, entries) }
+  if (entries) return { ha: mergeById(ha, entries) }
   if (moment.qemu !== undefined) {
     const { node } = moment.ha as Fields
-    return { ha: replaced(ha, [moment.ha as Fields]), vms: [{ type: 'qemu', vmid: 101, node, status: moment.qemu }] }
+    return { ha: mergeById(ha, [moment.ha as Fields]), vms: [{ type: 'qemu', vmid: 101, node, status: moment.qemu }] }
   }
   return {
     ...(moment.ha ? { ha: moment.ha.data } : {}),
     ...(moment.manager ? { manager: moment.manager.data } : {}),
     ...(moment.cluster
-      ? { status: moment.cluster.data, nodes: seenNodes(moment.cluster.data, 'name', nodes, 'offline') }
+      ? { status: moment.cluster.data, nodes: readNodeStates(moment.cluster.data, 'name', nodes, 'offline') }
       : {}),
     ...(moment.vms ? { vms: moment.vms.data } : {}),
     ...(moment.tasks_cluster ? { tasks: moment.tasks_cluster.data } : {}),
   }
 }
 
-function seenNodes(rows: Fields[], key: 'name' | 'node', was: Known['nodes'], gone: 'offline' | 'isolated') {
-  const found = rows.filter(({ type }) => type === 'node')
+/** Reads the nodes' states from a node list. A node that isn't online gets `missingState`, unless it was offline. */
+function readNodeStates(
+  rows: Fields[],
+  key: 'name' | 'node',
+  previous: KnownState['nodes'],
+  missingState: 'offline' | 'isolated',
+) {
+  const nodeRows = rows.filter(({ type }) => type === 'node')
   return Object.fromEntries(
-    found.map((row) => {
+    nodeRows.map((row) => {
       const name = String(row[key])
-      const isHere = row.online === 1 || row.status === 'online'
-      return [name, isHere ? 'online' : was[name] === 'offline' ? 'offline' : gone] as const
+      const isOnline = row.online === 1 || row.status === 'online'
+      return [name, isOnline ? 'online' : previous[name] === 'offline' ? 'offline' : missingState] as const
     }),
   )
 }
 
-function frameOf(known: Known, t0: number): Frame {
+function frameOf(known: KnownState, t0: number): Frame {
   const { t, ha, nodes, vms = guestsOf(ha), tasks = [] } = known
   return {
     t,
@@ -136,7 +166,7 @@ function frameOf(known: Known, t0: number): Frame {
   }
 }
 
-/** For a trace that did not record the list of guests. */
+/** Derives the guest list from the HA status, for traces that didn't record it. */
 const guestsOf = (ha: Fields[]): Fields[] =>
   ha
     .filter(({ type }) => type === 'service')
@@ -147,22 +177,23 @@ const guestsOf = (ha: Fields[]): Fields[] =>
       status: state === 'started' ? 'running' : 'unknown',
     }))
 
-const statusOf = (nodes: Known['nodes']): Fields[] => [
-  { type: 'cluster', id: 'cluster', name: 'demo', nodes: names.length, quorate: 1, version: 3 },
-  ...names.map((name, i) => {
+const statusOf = (nodes: KnownState['nodes']): Fields[] => [
+  { type: 'cluster', id: 'cluster', name: 'demo', nodes: nodeNames.length, quorate: 1, version: 3 },
+  ...nodeNames.map((name, i) => {
     return { type: 'node', id: `node/${name}`, name, nodeid: i + 1, online: nodes[name] === 'online' ? 1 : 0, local: 0 }
   }),
 ]
 
-/** The manager's own notes, where nobody asked for them: what the list for people is made of. */
-function managerOf({ ha, nodes, t }: Known, t0: number): Fields {
+/** Derives the HA manager's internal status from the user-facing HA status, for traces that didn't record it. */
+function managerOf({ ha, nodes, t }: KnownState, t0: number): Fields {
   const services = ha.filter(({ type, sid }) => type === 'service' && sid !== undefined)
   const lrms = ha.filter(({ type }) => type === 'lrm')
   const master = ha.find(({ type }) => type === 'master')
+  // Extract the mode from an LRM status such as `pve1 (maintenance mode, …)`.
   const modeOf = (name: string) =>
     /\((maintenance|shutdown|restart) mode/.exec(String(lrms.find(({ node }) => node === name)?.status))?.[1] ??
     'active'
-  const opinion = (name: string) => {
+  const nodeStatusOf = (name: string) => {
     if (services.some(({ node, crm_state: state }) => node === name && state === 'fence')) return 'fence'
     if (nodes[name] !== 'online') return 'unknown'
     return modeOf(name) === 'maintenance' ? 'maintenance' : 'online'
@@ -172,7 +203,7 @@ function managerOf({ ha, nodes, t }: Known, t0: number): Fields {
     manager_status: {
       master_node: master?.node,
       timestamp: master?.timestamp ?? Math.floor(t0 + t),
-      node_status: Object.fromEntries(names.map((name) => [name, opinion(name)])),
+      node_status: Object.fromEntries(nodeNames.map((name) => [name, nodeStatusOf(name)])),
       service_status: Object.fromEntries(
         services.map(({ sid, node, crm_state: state, state: shown }) => [
           sid,
@@ -180,6 +211,6 @@ function managerOf({ ha, nodes, t }: Known, t0: number): Fields {
         ]),
       ),
     },
-    lrm_status: Object.fromEntries(names.map((name) => [name, { mode: modeOf(name), state: 'active' }])),
+    lrm_status: Object.fromEntries(nodeNames.map((name) => [name, { mode: modeOf(name), state: 'active' }])),
   }
 }

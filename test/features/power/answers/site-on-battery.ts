@@ -1,4 +1,4 @@
-/** A cluster whose UPS is on battery at the start of each test. */
+/** Shared setup for tests that need a cluster whose UPS is on battery at the start of each test. */
 import { afterAll, beforeAll, beforeEach } from 'vitest'
 import type { Outage } from '../../../../src/features/power/ups/outage.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
@@ -8,13 +8,14 @@ export const onBattery = { ...onMains, source: 'battery' } as const
 
 export let harness: CommandHarness
 
+/** Sets the UPS state to a running countdown, with ten minutes left until the automatic shutdown. */
 export function beginCountdown(): void {
   const countdown = { state: 'running', endsAtMs: Date.now() + 600_000 }
   const outage = { stage: 'counting', status: onBattery, readAtMs: Date.now(), countdown }
   harness.power.upsState.outage = outage as unknown as Outage
 }
 
-/** Call it at the top of a test file. Its hooks set the variables above, and close what they have opened. */
+/** Registers the hooks that open, reset and close `harness`. Call it at the top of a test file. */
 export function useSiteOnBattery(): void {
   beforeAll(async () => {
     harness = await CommandHarness.open()

@@ -1,3 +1,4 @@
+/** Shared setup for the tests of `cluster shutdown`, which run the real job against a simulated cluster. */
 import { expect, onTestFinished } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
 import type { DrillServices } from '../../../../src/features/drills/drills.ts'
@@ -20,11 +21,11 @@ export const onBattery = (status: Partial<UpsStatus> = {}): UpsReading => ({
 
 export const onMains: UpsReading = { state: 'read', source: 'mains', isBatteryLow: false, runtimeSeconds: 900 }
 
-/** All that people read on a card. */
+/** Returns the title, text, fields and error of a chat message as one string. */
 export const textOf = ({ title, text = '', fields = [], error }: Message): string =>
   [title, text, ...fields.map(({ name, value }) => `${name}: ${value}`), error?.says ?? ''].join('\n')
 
-/** A simulated cluster, with real jobs. */
+/** Opens a simulated cluster with a real job runner. Both are closed when the test finishes. */
 export async function openSimulator(
   options: SimOptions,
   powerDevices: Partial<PowerDeviceServices> = {},
@@ -41,7 +42,7 @@ export async function openSimulator(
     expect(installation.faults).toEqual([])
   })
 
-  /** The job of an approved `cluster shutdown`, which has not run yet. */
+  /** Types, confirms and approves `cluster shutdown`. Returns the job without running it. */
   async function order(orderedBy: 'person' | 'ups' = 'person') {
     const plan = await harness.say('cluster shutdown', 'admin')
     await harness.click(plan.key, 'confirm', 'admin')
@@ -49,11 +50,12 @@ export async function openSimulator(
     return { ...harness.enqueued.at(-1)!, payload: { orderedBy } }
   }
 
+  /** Runs a cluster shutdown to the end. With `crashes`, the worker repeatedly crashes and is replaced. */
   async function shutDown(orderedBy: 'person' | 'ups' = 'person', { crashes = false } = {}) {
     return installation.runToEnd(await order(orderedBy), { crashes })
   }
 
-  /** Calls `act` once, at the moment when this guest has shut down. */
+  /** Calls `act` once, as soon as this guest has shut down. */
   function afterShutdownOf(vmid: number, act: () => void): void {
     let hasActed = false
     cluster.listeners.add((event) => {
@@ -68,7 +70,7 @@ export async function openSimulator(
   return { harness, cluster, installation, order, shutDown, afterShutdownOf, readRecord }
 }
 
-/** Twelve guests on three nodes with Ceph. A person has set the flag `norebalance`. */
+/** Opens a three-node cluster with twelve guests and Ceph, on which an admin has set the flag `norebalance`. */
 export async function openSite(pve: SchemaVersion = '9.2', powerDevices: Partial<PowerDeviceServices> = {}) {
   const simulator = await openSimulator({ pve }, powerDevices)
   const site = await TwelveGuests.addTo(simulator.cluster, { cephFlag: 'norebalance' })

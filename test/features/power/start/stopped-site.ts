@@ -1,4 +1,7 @@
-/** Twelve guests on a simulated cluster that has been shut down, with the record that a shutdown leaves. */
+/**
+ * Shared setup for the tests of `cluster start`. It creates a simulated cluster with twelve guests and shuts it down
+ * directly, without the `cluster shutdown` job. It then stores the record that this job would have left.
+ */
 import { onTestFinished } from 'vitest'
 import { parseStartup } from '../../../../src/cluster/guests/config/startup.ts'
 import type { Message } from '../../../../src/core/message.ts'
@@ -17,8 +20,9 @@ const cephFlags = ['noout', 'norebalance']
 export class StoppedSite {
   readonly harness: CommandHarness
   readonly site: TwelveGuests
+  /** The state of the cluster before the shutdown. */
   readonly before: ReturnType<TwelveGuests['describe']>
-  /** The nodes whose switch was used, in their order. */
+  /** The nodes that Quorum powered on through their power switch, in order. */
   readonly switched: string[] = []
 
   private constructor(harness: CommandHarness, site: TwelveGuests) {
@@ -27,13 +31,17 @@ export class StoppedSite {
     this.before = site.describe()
   }
 
-  /** `upTo`: a shutdown may end before the nodes get their command. */
+  /**
+   * Opens the cluster and shuts it down. With `upTo: 'guests'`, the shutdown ends before the nodes are told to power
+   * off.
+   */
   static async open({ pve = '9.2', upTo = 'nodes' }: { pve?: SchemaVersion; upTo?: 'guests' | 'nodes' } = {}) {
     const harness = await CommandHarness.open({ pve, speed: 100 })
     onTestFinished(() => harness.close())
 
     const stopped = new StoppedSite(harness, await TwelveGuests.addTo(harness.sim.cluster, { cephFlag: 'noscrub' }))
-    // With its disk on Ceph, the start of old-crm at boot fails if the placement groups peer for too long.
+    // Remove the disk of old-crm (110). It is on Ceph, so starting the VM at boot would fail whenever the placement
+    // groups take too long to peer.
     delete harness.sim.cluster.nodes[0]!.config.guests.get(110)!.keys.scsi0
 
     await harness.power.saveShutdown('main', await stopped.#stopGuests(pve))
@@ -54,13 +62,13 @@ export class StoppedSite {
     for (const node of nodes) powerOn(cluster, nodeByName(cluster, node)!)
   }
 
-  /** Waits until the nodes have booted and have started their own guests. */
+  /** Waits until the nodes have booted and started their `onboot` guests. */
   async waitForBoot(): Promise<void> {
     await this.pass(300)
     await until(() => this.harness.proxmox.clusterStatus().catch(() => undefined), 'an answer of the cluster')
   }
 
-  /** The real job runner. By default each node has a switch, as in the lab. */
+  /** Sets up the real job runner. By default, each node has a power switch that Quorum can use, as in the lab. */
   async install(powerDevices: Partial<PowerDeviceServices> = {}) {
     const switchPower = async (node: string) => {
       this.switched.push(node)
@@ -77,6 +85,7 @@ export class StoppedSite {
       if (installation.faults.length > 0) throw installation.faults[0]
       return job
     }
+    /** Returns the message in which the latest job asks a user to power nodes on, if there is one. */
     const readRequest = async (): Promise<Message | undefined> => {
       const { card, id } = this.harness.enqueued.at(-1) ?? {}
       return (await installation.cards.get(`${card}.${id}.person`))?.message
@@ -84,13 +93,14 @@ export class StoppedSite {
     return { start, readRequest }
   }
 
-  /** Notes the command in the record. The nodes are still on. */
+  /** Updates the record as if the nodes had been told to power off, but leaves them on. */
   commandNodes(): void {
     const commandedAtSeconds = this.harness.sim.cluster.clock.now()
     for (const node of this.record.nodes) Object.assign(node, { commandedAtMs: Date.now(), commandedAtSeconds })
     this.record.phase = 'down'
   }
 
+  /** Shuts down all nodes, and backdates the record so that this happened ten minutes ago. */
   async stopNodes(): Promise<void> {
     const { cluster } = this.harness.sim
     this.commandNodes()
@@ -99,6 +109,7 @@ export class StoppedSite {
     for (const node of this.record.nodes) node.commandedAtMs = Date.now() - 600_000
   }
 
+  /** Disarms HA where supported, shuts down the running guests and sets the Ceph flags. Returns the shutdown record. */
   async #stopGuests(pve: SchemaVersion): Promise<ShutdownRecord> {
     const { proxmox, sim } = this.harness
     const seenAtSeconds = Math.floor(sim.cluster.clock.now())
