@@ -1,4 +1,7 @@
-/** The refusals that keep Ceph's copies, and the data on a disk that Ceph would wipe. */
+/**
+ * Test cases for the safety checks that protect Ceph's replicas, and the data on disks that Ceph would wipe. Each case
+ * sets up a dangerous situation and expects a command to be rejected with an error `code` (see guard-case.ts).
+ */
 import { fillPool, insertDisk, pullDisk } from '../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../src/simulator/ceph-scenario.ts'
 import type { CephPool } from '../../src/simulator/model/ceph.ts'
@@ -8,7 +11,7 @@ const replace = 'ceph osd replace 2'
 
 const sixOsds: Change = ({ cluster }) => addCeph(cluster)
 
-/** The first disk of a node has its system. */
+/** Leaves each node with two disks, the first of which holds the operating system. */
 const oneFreeDiskEach: Change = ({ cluster }) => {
   for (const { hardware } of cluster.nodes) hardware.disks.length = 2
 }
@@ -34,12 +37,12 @@ const addPartitions = setDiskOfPve2({ used: 'partitions' })
 const losePve3: Change = (site) => site.powerOff(3)
 const emptyPve3: Change = ({ config }) => config.guests.delete(100)
 
-/** Stands for the person who pastes the line that destroys osd.2. */
+/** Simulates the admin who pastes the command that destroys osd.2. */
 const destroyStoppedOsd: Change = (site) => {
   site.beforeStep.set('destroy', () => site.config.ceph!.osds.splice(2, 1))
 }
 
-/** An array shows one LUN to pve2 and pve3. */
+/** Attaches the same LUN of a disk array to both pve2 and pve3. */
 const mapLun: Change = (site) => {
   for (const number of [2, 3]) insertDisk(site.cluster, site.node(number), '/dev/sdd').serial = 'LUN'
 }

@@ -1,4 +1,8 @@
-/** The refusals that keep disks, backups and guests from being lost, or from being written by two owners. */
+/**
+ * Test cases for the safety checks that prevent disks, backups and guests from being lost, or written by two owners.
+ * Each case sets up a dangerous situation and expects a command to be rejected with an error `code` (see
+ * guard-case.ts).
+ */
 import { freezeVm } from '../../src/simulator/faults/guest-faults.ts'
 import { type Change, type GuardCase, inTurn } from './guard-case.ts'
 
@@ -39,7 +43,7 @@ const addArray: Change = ({ config }) => {
   config.storages.get('Storage')!.options.base = lun
 }
 
-/** Gives the drive to VM 100 and to a second VM. */
+/** Attaches the same disk to VM 100 and to a second VM. */
 const shareDisk =
   (scsi0: string): Change =>
   (site) => {
@@ -47,7 +51,7 @@ const shareDisk =
     site.addVm({ vmid: 101, name: 'twin', keys: { scsi0 } })
   }
 
-/** Proxmox lists only the guests that a token may audit. */
+/** Removes a guest from the resource list, as Proxmox does if the token isn't allowed to audit it. */
 const hideGuest =
   (hiddenVmid: number): Change =>
   (site) =>
@@ -127,7 +131,7 @@ const diskCases: GuardCase[] = [
   { code: 'has-snapshots', line: 'vm disk move no-parent scsi0 Storage', scenario: 'odd' },
   { code: 'migrate-snapshots', line: 'vm migrate no-parent pve1', scenario: 'odd' },
   { code: 'path-in-use', line: 'ct disk attach local-folder path:/media', scenario: 'odd' },
-  // Proxmox deletes an unused disk that is removed from the configuration.
+  // Detaching an unused disk must be rejected, because Proxmox deletes one that is removed from the configuration.
   { code: 'not-detachable', line: 'vm disk detach web unused0', given: addUnusedDisk },
   { code: 'guest-protected', line: 'vm disk detach web scsi0', given: protect },
   { code: 'guest-protected', line: 'vm disk delete web unused0', given: inTurn(addUnusedDisk, protect) },

@@ -1,8 +1,12 @@
 /**
- * Triggers one refusal on a new simulated cluster, whose clock moves only while something waits.
+ * Runs the test cases for Quorum's safety checks ("guards"). Each case sets up a dangerous situation on a new simulated
+ * cluster, types a command and expects a specific error. The cluster's clock only moves while something is waiting.
  *
- * A case without `meanwhile` is refused by its plan. With it, the line is confirmed and approved, the cluster then changes, and the
- * worker's own code must refuse. The engine would plan again first, so this stands for a change after that last plan.
+ * A case can expect the error at one of three points:
+ * - By default, the command is rejected as soon as it is planned.
+ * - With `beforeConfirm`, the cluster changes while the plan is waiting for confirmation, and the click is rejected.
+ * - With `meanwhile`, the command is confirmed and approved, then the cluster changes, and the worker's own code must
+ *   reject it. The real engine would first plan again, so this represents a change after that last plan.
  */
 import { expect, onTestFinished } from 'vitest'
 import { UserError } from '../../src/core/errors.ts'
@@ -15,40 +19,47 @@ import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../commands/fixtures/harness.ts'
 
+/** A change to the simulated cluster. It is awaited if it returns a promise. */
 export type Change = (site: Site) => unknown
 
 export interface GuardCase {
+  /** The expected error code. */
   code: string
+  /** The command to type. */
   line: string
-  /** @default cluster, with the stopped VM 100 `web` on pve3 and on shared storage */
+  /** The simulator's scenario. The default is `cluster`, plus the stopped VM 100 `web` on pve3 and shared storage. */
   scenario?: Scenario
+  /** Changes the cluster before the command is typed. */
   given?: Change
-  /** Changes the cluster while the card waits for its confirmation. */
+  /** Changes the cluster while the plan is waiting for confirmation. */
   beforeConfirm?: Change
-  /** Changes the cluster before the job begins, or before its step `atStep`. */
+  /** Changes the cluster before the job starts, or before the step `atStep` if that is set. */
   meanwhile?: Change
   atStep?: string
-  /** The calls that the job may still send after that change. Without it, there must be none. */
+  /** Matches the writes that the job may still send after that change. If omitted, it must not send any. */
   mayWrite?: RegExp
 }
 
-/** Reaches the simulator without sockets, because the TLS handshakes of so many new clusters are slow. */
+/**
+ * Connects the harness to the simulator without sockets, because the TLS handshakes for so many new clusters are slow.
+ */
 function connectInProcess({ sim, reader, proxmox }: CommandHarness): void {
   const { endpoints, token, readToken, ca, connect } = sim
-  // A real machine may have the address that a simulated node names, so none is learned.
+  // Don't learn the addresses that the simulated nodes announce, because a real machine could have one of them.
   const nodes = Object.assign(new KnownNodes(), { connectInProcess: connect, learn: () => {} })
   const connection = { cluster: 'main', endpoints, nodes, tls: { ca } }
   Object.assign(reader, createProxmox({ ...connection, auth: { token: readToken } }))
   Object.assign(proxmox, createProxmoxWriter({ ...connection, auth: { token } }))
 }
 
-/** What a case can do to its cluster. */
+/** A case's simulated cluster, with helpers for changing it. */
 export class Site {
   readonly harness: CommandHarness
+  /** The write requests that the cluster has received, as `METHOD path`. */
   readonly writes: string[] = []
-  /** Takes the place of ADDRESS in the line. */
+  /** Replaces `ADDRESS` in the case's command. */
   hostAddress = ''
-  /** What happens as expected before a step of the job, by the name of the step. */
+  /** Expected events to trigger before a step of the job, such as an admin's manual action, by step name. */
   readonly beforeStep = new Map<string, () => unknown>()
   readonly #rewrites: [path: RegExp, rewrite: (data: never) => unknown][] = []
 
@@ -72,16 +83,17 @@ export class Site {
     return this.node(1).config
   }
 
+  /** Returns a node by its number, so `node(1)` is pve1. */
   node = (number: number) => this.cluster.nodes[number - 1]!
   wait = (seconds: number) => this.cluster.clock.advance(seconds)
   setKeys = (keys: object, vmid = 100) => Object.assign(this.config.guests.get(vmid)!.keys, keys)
 
-  /** Makes Proxmox report a state that the simulator does not reach by itself. */
+  /** Rewrites the responses for matching paths, to report a state that the simulator can't otherwise reach. */
   rewrite<Data>(path: RegExp, rewrite: (data: Data) => unknown): void {
     this.#rewrites.push([path, rewrite])
   }
 
-  /** Adds VM 100 `web`, or replaces it. */
+  /** Adds a VM, by default VM 100 `web`. Replaces any guest with the same VMID. */
   addVm(settings: Partial<Parameters<typeof addGuest>[1]> = {}) {
     const { vmid = 100 } = settings
     const keys = { scsi0: `Storage:vm-${vmid}-disk-0,size=1G` }
@@ -99,6 +111,7 @@ export class Site {
   }
 }
 
+/** Combines changes into one that applies them in order. */
 export const inTurn =
   (...changes: Change[]): Change =>
   async (site) => {
@@ -116,7 +129,7 @@ export async function openSite(scenario: Scenario): Promise<Site> {
   return site
 }
 
-/** Confirms and approves a plan, as far as it needs that, and returns its job. */
+/** Confirms and approves a plan as far as necessary, and returns the queued job. */
 export async function approve({ harness }: Site, card: Awaited<ReturnType<CommandHarness['say']>>): Promise<Enqueued> {
   expect(card.error).toBeUndefined()
   if (harness.enqueued.length === 0) await harness.click(card.key, 'confirm', 'admin')
@@ -124,6 +137,7 @@ export async function approve({ harness }: Site, card: Awaited<ReturnType<Comman
   return harness.enqueued[0]!
 }
 
+/** Runs a case and asserts that the command is rejected with its error code. */
 export async function expectRefusal(guard: GuardCase): Promise<void> {
   const { code, line, scenario = 'cluster', given, beforeConfirm, meanwhile, mayWrite } = guard
   const site = await openSite(scenario)
@@ -148,11 +162,14 @@ export async function expectRefusal(guard: GuardCase): Promise<void> {
   expect(harness.enqueued).toEqual([])
 }
 
-/** Every wait of a job ends after this many reads, also one of days. */
+/** The most times that a job polls during one wait, even if it would really wait for days. */
 const readsPerWait = 3
 const secondsBetweenReads = 20
 
-/** Returns the code with which the job is refused, or says that it has finished. */
+/**
+ * Runs a job's worker directly, with a stub in place of the job engine, and applies `meanwhile` at the right moment.
+ * Returns the error code with which the job is rejected, or `'the job has finished'`.
+ */
 export async function runJob(
   site: Site,
   job: Enqueued,
@@ -164,6 +181,7 @@ export async function runJob(
     if (hasChanged) return
     hasChanged = true
     await meanwhile?.(site)
+    // Only the writes after the change are of interest.
     site.writes.length = 0
   }
 
