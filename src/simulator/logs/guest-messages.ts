@@ -1,4 +1,7 @@
-/** What a node logs about its tasks, and when the process of a guest starts or ends. */
+/**
+ * Builds the lines that a simulated node writes to its system log when a task begins, and when a guest's process starts
+ * or exits. For example, starting VM 100 logs `start VM 100: UPID:…` and then `Started 100.scope.`
+ */
 import type { GuestProcess } from '../model/guests.ts'
 import { isPve9, type NodeContext, type SimCluster } from '../model/model.ts'
 import type { TaskRecord } from '../model/task-record.ts'
@@ -6,7 +9,7 @@ import { type LogMessage, writeLog } from './journal.ts'
 import { kernel } from './kernel-messages.ts'
 import { unitEnded, unitJob } from './system-messages.ts'
 
-/** The worker's own first line, before the VMID. */
+/** For each task type, the text that its process logs at the start, followed by the VMID. Other types log nothing. */
 const WORKER_LINE_BY_TASK: Record<string, string> = {
   qmstart: 'start VM',
   qmstop: 'stop VM',
@@ -27,10 +30,12 @@ export function logWorkerStart(place: NodeContext, { type, id, upid, tag, pid }:
   if (line !== undefined) writeLog(place, [{ program: tag, pid, text: `${line} ${id}: ${upid}` }])
 }
 
+/** Returns the name of the systemd unit in which the guest runs. */
 export const guestUnit = ({ type, vmid }: GuestProcess): string =>
   type === 'lxc' ? `pve-container@${vmid}.service` : `${vmid}.scope`
 
-function bridgePort(process: GuestProcess, state: 'forwarding' | 'disabled'): LogMessage[] {
+/** Returns the kernel's message about the guest's first network interface, or nothing if it has no `net0`. */
+function bridgePortMessages(process: GuestProcess, state: 'forwarding' | 'disabled'): LogMessage[] {
   if (process.keys.net0 === undefined) return []
   const device = `${process.type === 'lxc' ? 'veth' : 'tap'}${process.vmid}i0`
   return [kernel(`vmbr0: port 2(${device}) entered ${state} state`)]
@@ -40,9 +45,12 @@ export function logGuestStart(place: NodeContext, process: GuestProcess): void {
   const { sim } = place
   const { type, vmid, pid } = process
   const description = type === 'lxc' ? `PVE LXC Container: ${vmid}` : undefined
-  const messages = [unitJob(sim, 'Started', guestUnit(process), description), ...bridgePort(process, 'forwarding')]
+  const messages = [
+    unitJob(sim, 'Started', guestUnit(process), description),
+    ...bridgePortMessages(process, 'forwarding'),
+  ]
 
-  // qemu-server has logged the PID since October 2024.
+  // qemu-server has only logged the PID since October 2024, so version 7.2 doesn't.
   if (type === 'qemu' && sim.pve.version !== '7.2') {
     const build = isPve9(sim) ? ' using pve-qemu-kvm_10.1.2-7' : ''
     messages.push({ program: 'pvedaemon', text: `VM ${vmid} started with PID ${pid}${build}.` })
@@ -50,13 +58,16 @@ export function logGuestStart(place: NodeContext, process: GuestProcess): void {
   writeLog(place, messages)
 }
 
-/** These lines are the same after a stop task, a shutdown from inside and a crash. */
+/**
+ * Returns the log lines for a guest whose process has exited. They are the same after a stop task, a shutdown from
+ * inside the guest, and a crash. Pass `unitMessages` to replace systemd's usual line.
+ */
 export function guestEndMessages(
   sim: SimCluster,
   process: GuestProcess,
   unitMessages: LogMessage[] = [unitEnded(sim, guestUnit(process))],
 ): LogMessage[] {
-  const port = bridgePort(process, 'disabled')
+  const port = bridgePortMessages(process, 'disabled')
   if (process.type === 'lxc') return [...port, ...unitMessages]
 
   const cleanup = { program: 'qmeventd', pid: process.pid + 40_000 }

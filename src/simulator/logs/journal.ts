@@ -1,9 +1,10 @@
 /**
- * The systemd journal of a node. It is plain data, so it outlives a reboot and is saved with the cluster.
+ * Maintains a simulated node's systemd journal. The other files in this folder build the messages, and
+ * `endpoints/nodes/logs.ts` serves them through the API.
  *
- * The other files in this folder supply the texts, and endpoints/nodes/logs.ts serves them. Entries are kept in the
- * order of their time, so a message can be dated back. Each has the id of its boot, by which a client finds the last
- * lines before a crash. Only about the last 3000 are kept.
+ * The journal is plain data, so it survives a reboot and is saved with the cluster. Entries are kept sorted by time,
+ * which allows a message to be backdated. Each entry has the ID of its boot, which lets a client find the last lines
+ * before a crash. Only about the last 3000 entries are kept.
  */
 
 import { sha1Hex } from '../base/random.ts'
@@ -14,19 +15,19 @@ import { recurringMessages } from './recurring.ts'
 export interface LogMessage {
   /** The syslog identifier, such as `kernel` or `pvedaemon`. */
   program: string
-  /** It may have several lines. */
+  /** The message, which may span several lines. */
   text: string
-  /** @default that of the daemon; the kernel has none */
+  /** Defaults to the program's PID in `DAEMONS`. The kernel has none. */
   pid?: number
-  /** The unit that wrote it, or that a message of systemd is about. @default that of the daemon */
+  /** The unit that wrote the message, or that a systemd message is about. Defaults to the program's unit. */
   unit?: string
-  /** Simulated seconds. @default now */
+  /** The simulated time in seconds. Defaults to now. */
   time?: number
 }
 
 const KEPT_ENTRIES = 3000
-/** Old entries go in batches, so that a full journal does not move all of its entries for each new one. */
-const DROPPED_AT_ONCE = 500
+/** Old entries are dropped in batches of this size, so that a full array isn't shifted for every new entry. */
+const DROP_BATCH_SIZE = 500
 
 const DAEMONS: Record<string, { pid: number; unit: string }> = {
   systemd: { pid: 1, unit: 'init.scope' },
@@ -48,7 +49,7 @@ const DAEMONS: Record<string, { pid: number; unit: string }> = {
 
 export const daemonPid = (program: string): number | undefined => DAEMONS[program]?.pid
 
-/** A node that is off writes nothing. */
+/** Adds messages to the node's journal. Does nothing if the node is off. */
 export function writeLog(place: NodeContext, messages: readonly LogMessage[]): void {
   if (place.node.power === 'off') return
 
@@ -57,13 +58,19 @@ export function writeLog(place: NodeContext, messages: readonly LogMessage[]): v
   for (const message of messages) insert(place.node, journal, message, message.time ?? now)
 }
 
-/** Adds lines that the simulator would not write by itself, and raises the limit so that no older lines are dropped. */
+/**
+ * Like `writeLog`, but also raises the size limit so that no older entries are dropped. Tests use it to add lines that
+ * the simulator wouldn't write itself.
+ */
 export function appendLog(place: NodeContext, messages: readonly LogMessage[]): void {
   updateJournal(place).keptEntries += messages.length
   writeLog(place, messages)
 }
 
-/** Adds the recurring messages up to now. That happens only when the journal is used, so an idle node needs no timer. */
+/**
+ * Adds the recurring messages (such as cron's) that have become due, and returns the journal. They are only added when
+ * the journal is used, so an idle node needs no timer.
+ */
 export function updateJournal({ sim, node }: NodeContext): Journal {
   const journal = node.journal ?? beginBoot(node)
   if (node.power === 'off') return journal
@@ -76,7 +83,9 @@ export function updateJournal({ sim, node }: NodeContext): Journal {
   return journal
 }
 
-/** Later entries belong to the boot at `node.bootedAt`. */
+/**
+ * Generates a new boot ID for the boot at `node.bootedAt`, which later entries will carry. Keeps the existing entries.
+ */
 export function beginBoot(node: SimNode): Journal {
   const earlier = node.journal ?? { entries: [], keptEntries: KEPT_ENTRIES, lastSerial: 0 }
   const bootId = sha1Hex(`${node.name} ${node.bootedAt} ${earlier.lastSerial}`).slice(0, 32)
@@ -88,7 +97,7 @@ function insert(node: SimNode, journal: Journal, { program, text, pid, unit }: L
   const { entries } = journal
   const nodeTime = time + (node.clockAhead ?? 0)
   const previousIndex = entries.findLastIndex((entry) => entry.time <= nodeTime)
-  // A message that is dated back to an earlier boot belongs to that boot.
+  // A message that is backdated to before this boot gets the boot ID of the entry that precedes it.
   const bootId = time < node.bootedAt ? (entries[previousIndex]?.bootId ?? journal.bootId) : journal.bootId
 
   journal.lastSerial += 1
@@ -102,5 +111,5 @@ function insert(node: SimNode, journal: Journal, { program, text, pid, unit }: L
     text,
   })
 
-  if (entries.length >= journal.keptEntries + DROPPED_AT_ONCE) entries.splice(0, DROPPED_AT_ONCE)
+  if (entries.length >= journal.keptEntries + DROP_BATCH_SIZE) entries.splice(0, DROP_BATCH_SIZE)
 }

@@ -1,21 +1,29 @@
-/** What Linux logs about faults. No recording has these lines. */
+/**
+ * Builds the messages that the Linux kernel logs about faults on a simulated node: a lost or hung network link, a
+ * segmentation fault and an out-of-memory kill. Unlike many of the simulator's texts, these don't appear in any of our
+ * recordings of real clusters.
+ */
 import type { LogMessage } from './journal.ts'
 
 export const kernel = (text: string): LogMessage => ({ program: 'kernel', text })
 
-const CARD = 'e1000e 0000:00:1f.6 eno1'
+/** The network card's driver, PCI address and interface name, with which its messages start. */
+const NIC_PREFIX = 'e1000e 0000:00:1f.6 eno1'
 
-export const LINK_DOWN = [kernel(`${CARD}: NIC Link is Down`), kernel('vmbr0: port 1(eno1) entered disabled state')]
+export const LINK_DOWN = [
+  kernel(`${NIC_PREFIX}: NIC Link is Down`),
+  kernel('vmbr0: port 1(eno1) entered disabled state'),
+]
 
 export const LINK_UP = [
-  kernel(`${CARD}: NIC Link is Up 1000 Mbps Full Duplex, Flow Control: Rx/Tx`),
+  kernel(`${NIC_PREFIX}: NIC Link is Up 1000 Mbps Full Duplex, Flow Control: Rx/Tx`),
   kernel('vmbr0: port 1(eno1) entered forwarding state'),
 ]
 
-/** One message of several lines. The link stays up. */
+/** The single, multi-line message that the driver logs for a hung network card. The link stays up. */
 export const CARD_HANG = kernel(
   [
-    `${CARD}: Detected Hardware Unit Hang:`,
+    `${NIC_PREFIX}: Detected Hardware Unit Hang:`,
     '  TDH                  <2c>',
     '  TDT                  <71>',
     '  next_to_use          <71>',
@@ -33,7 +41,7 @@ export const CARD_HANG = kernel(
   ].join('\n'),
 )
 
-/** The line names the process and the file of the code, but no guest. */
+/** Returns the kernel's report of a segmentation fault. It mentions the process and the binary, but not the guest. */
 export function segfault(command: string, pid: number, file: string): LogMessage[] {
   const where = `ip 000055d1c8a4b7e3 sp 00007ffd3b1c9a60 error 4 in ${file}[55d1c8600000+625000]`
   return [
@@ -45,10 +53,10 @@ export function segfault(command: string, pid: number, file: string): LogMessage
 interface OomVictim {
   command: string
   pid: number
-  /** Such as `/qemu.slice/100.scope`. */
+  /** The process's control group, such as `/qemu.slice/100.scope`. */
   cgroup: string
   residentBytes: number
-  /** The control group that has reached its limit. Absent: the whole node has no memory left. */
+  /** The control group that has reached its memory limit. Undefined if the whole node is out of memory. */
   limitedCgroup?: string
 }
 

@@ -1,20 +1,30 @@
-/** Times as a node writes and reads them: in its own time zone. */
+/**
+ * Formats and parses times in a simulated node's own time zone, which Proxmox uses for its logs. Numeric times are Unix
+ * timestamps in seconds.
+ */
 import type { SimNode } from '../model/model.ts'
 
-/** Seconds that the time zone is ahead of UTC at that moment. */
+/** Returns how many seconds the time zone is ahead of UTC at the given time. */
 export function utcOffset(timezone: string, seconds: number): number {
   return Date.parse(`${logTime({ timezone }, seconds).replace(' ', 'T')}Z`) / 1000 - Math.floor(seconds)
 }
 
-/** Reads `2026-11-22`, `2026-11-22 21:12` or `2026-11-22 21:12:10`. Returns NaN for a date that does not exist. */
+/**
+ * Parses a local time such as `2026-11-22`, `2026-11-22 21:12` or `2026-11-22 21:12:10`. Returns `NaN` if `Date.parse`
+ * rejects it.
+ */
 export function parseLocalTime(timezone: string, text: string): number {
   const [date, time = '00:00'] = text.split(' ')
   const asUtc = Date.parse(`${date}T${time}Z`) / 1000
   if (Number.isNaN(asUtc)) return asUtc
+  // The offset depends on the time that we are computing, so estimate that time first and then use its offset.
   return asUtc - utcOffset(timezone, asUtc - utcOffset(timezone, asUtc))
 }
 
-/** Returns a function that writes `Nov 22 21:12:10`. It looks the zone up once for each hour, since that is slow. */
+/**
+ * Returns a function that formats times like `Nov 22 21:12:10`. It caches the zone's offset for each hour, because
+ * looking it up is slow.
+ */
 export function createStamper(timezone: string): (seconds: number) => string {
   const offsetByHour = new Map<number, number>()
   return (seconds) => {
@@ -27,10 +37,10 @@ export function createStamper(timezone: string): (seconds: number) => string {
   }
 }
 
-/** Making a format takes far longer than using it, and a migration writes dozens of lines. */
+/** Formatters by time zone. Creating one is far slower than using it, and a migration logs dozens of lines. */
 const logFormats = new Map<string, Intl.DateTimeFormat>()
 
-/** `2026-11-22 21:12:10` in the time zone of the node. */
+/** Formats a time like `2026-11-22 21:12:10` in the node's time zone. The Swedish locale happens to use that layout. */
 export function logTime({ timezone }: Pick<SimNode, 'timezone'>, seconds: number): string {
   const format =
     logFormats.get(timezone) ??

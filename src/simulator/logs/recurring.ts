@@ -1,4 +1,7 @@
-/** Messages that a node writes again and again: those of cron, and of a network card that hangs. */
+/**
+ * Generates the log messages that a simulated node repeats on a schedule: those of the hourly cron job, and those of a
+ * hung network card. `journal.ts` asks for the messages that have become due since it last did.
+ */
 import type { SimNode } from '../model/model.ts'
 import type { LogMessage } from './journal.ts'
 import { CARD_HANG } from './kernel-messages.ts'
@@ -7,31 +10,32 @@ type TimedMessage = LogMessage & { time: number }
 
 interface Schedule {
   periodSeconds: number
-  /** Any one time at which the message is written. */
+  /** Any one of the times at which the message is written. The others are whole periods before and after it. */
   anchor: number
-  /** After a long gap only this many of the latest messages are written, since the journal would drop the others. */
+  /** After a long gap, only this many of the latest occurrences are generated. The journal would drop the rest. */
   maxCount: number
 }
 
+/** Runs at 17 minutes and 1 second past every hour. */
 const CRON_HOURLY: Schedule = { periodSeconds: 3600, anchor: 17 * 60 + 1, maxCount: 72 }
 
-/** Returns the messages that are due after `from` and up to `to`, in simulated seconds. */
+/** Returns the messages that are due after `from` and no later than `to`, both in simulated seconds. */
 export function recurringMessages(node: SimNode, from: number, to: number): TimedMessage[] {
   const messages = listTimes(CRON_HOURLY, from, to).flatMap(cronMessages)
   if (node.cardHangsSince === undefined) return messages
 
-  // The driver's watchdog looks at the card every two seconds.
+  // The driver's watchdog checks the card every two seconds.
   const driverChecks: Schedule = { periodSeconds: 2, anchor: node.cardHangsSince, maxCount: 900 }
   for (const time of listTimes(driverChecks, from, to)) messages.push({ ...CARD_HANG, time })
   return messages
 }
 
 function listTimes({ periodSeconds, anchor, maxCount }: Schedule, from: number, to: number): number[] {
-  const last = Math.floor((to - anchor) / periodSeconds)
-  const first = Math.max(Math.floor((from - anchor) / periodSeconds) + 1, last - maxCount + 1)
+  const lastIndex = Math.floor((to - anchor) / periodSeconds)
+  const firstIndex = Math.max(Math.floor((from - anchor) / periodSeconds) + 1, lastIndex - maxCount + 1)
 
   const times: number[] = []
-  for (let index = first; index <= last; index++) times.push(anchor + index * periodSeconds)
+  for (let index = firstIndex; index <= lastIndex; index++) times.push(anchor + index * periodSeconds)
   return times
 }
 

@@ -1,9 +1,10 @@
 /**
- * What systemd and the watchdog log when a node boots, shuts down or is fenced. Proxmox VE 7 has systemd 247.
+ * Builds the lines that systemd and the watchdog log when a simulated node boots, shuts down or is fenced (reset by its
+ * own watchdog after losing quorum).
  *
- * An orderly shutdown ends with `Journal stopped`, while after a power cut the log just ends. A node is "fenced" when
- * its watchdog resets it because it has lost quorum. Clients tell these cases apart by the wording, which differs
- * between releases, so both the old and the new wording are imitated.
+ * An orderly shutdown ends with `Journal stopped`, while after a power cut the log simply ends. Clients distinguish
+ * these cases by the exact wording, which differs between releases. So we imitate both the old wording (systemd 247 in
+ * Proxmox VE 7) and the new.
  */
 
 import { isPve9, type NodeContext, type SimCluster } from '../model/model.ts'
@@ -16,7 +17,7 @@ export type ShutdownOrigin = 'api' | 'shell' | 'power-key'
 
 const hasOldSystemd = (sim: SimCluster): boolean => sim.pve.version === '7.2'
 
-/** In the order in which they start. */
+/** The Proxmox services, in the order in which they start. */
 const SERVICES: [unit: string, description: string][] = [
   ['watchdog-mux.service', 'Proxmox VE watchdog multiplexer'],
   ['pve-cluster.service', 'The Proxmox VE cluster filesystem'],
@@ -27,7 +28,7 @@ const SERVICES: [unit: string, description: string][] = [
   ['pve-ha-lrm.service', 'PVE Local HA Resource Manager Daemon'],
 ]
 
-/** Such as `Started pvedaemon.service - PVE API Daemon.` */
+/** Builds a systemd progress line, such as `Started pvedaemon.service - PVE API Daemon.` */
 export function unitJob(sim: SimCluster, verb: string, unit: string, description?: string): LogMessage {
   let name = unit
   if (description !== undefined) name = hasOldSystemd(sim) ? description : `${unit} - ${description}`
@@ -36,7 +37,10 @@ export function unitJob(sim: SimCluster, verb: string, unit: string, description
 
 const aboutUnit = (unit: string, text: string): LogMessage => ({ program: 'systemd', unit, text: `${unit}: ${text}` })
 
-/** systemd does not learn how the processes of a scope ended, so it also writes this after a crash. */
+/**
+ * Builds the line for a unit that has exited. systemd doesn't learn how the processes of a scope ended, so it logs this
+ * success message even after a crash.
+ */
 export const unitEnded = (sim: SimCluster, unit: string): LogMessage =>
   aboutUnit(unit, hasOldSystemd(sim) ? 'Succeeded.' : 'Deactivated successfully.')
 
@@ -74,7 +78,10 @@ export const datedAt = (time: number, messages: readonly LogMessage[]): LogMessa
 
 const logind = (text: string): LogMessage => ({ program: 'systemd-logind', text })
 
-/** The API only runs `reboot` or `poweroff`. It starts no task and logs nothing, so the journal does not have the caller. */
+/**
+ * Logs the start of a shutdown or reboot. The API just runs `reboot` or `poweroff` without starting a task or logging
+ * anything, so the journal doesn't show who called it.
+ */
 export function logShutdownRequest(place: NodeContext, command: ShutdownCommand, origin: ShutdownOrigin): void {
   const { sim } = place
   const messages: LogMessage[] = []
@@ -95,7 +102,7 @@ export function logShutdownRequest(place: NodeContext, command: ShutdownCommand,
 
 function rootLogin({ sim, node }: NodeContext): LogMessage[] {
   const address = node.ip.replace(/\d+$/, '50')
-  // Since OpenSSH 9.8 a program of its own serves each connection.
+  // Since OpenSSH 9.8, a separate program handles each connection.
   const sshd = { program: isPve9(sim) ? 'sshd-session' : 'sshd', unit: 'ssh.service', pid: node.nextPid }
   return [
     { ...sshd, text: `Accepted password for root from ${address} port 51842 ssh2` },
@@ -117,7 +124,7 @@ export function logHalt(place: NodeContext, command: ShutdownCommand): void {
     { program: 'watchdog-mux', text: 'clean exit' },
     unitJob(sim, 'Reached target', target, description),
     { program: 'systemd', text: 'Shutting down.' },
-    // This is no fault: the kernel says so whenever a watchdog stays armed for the rest of a reboot.
+    // This isn't an error. The kernel logs it whenever a watchdog stays armed for the rest of a reboot.
     kernel('watchdog: watchdog0: watchdog did not stop!'),
     { program: 'systemd-shutdown', pid: 1, text: 'Syncing filesystems and block devices.' },
     { program: 'systemd-shutdown', pid: 1, text: 'Sending SIGTERM to remaining processes...' },
@@ -128,8 +135,10 @@ export function logHalt(place: NodeContext, command: ShutdownCommand): void {
 const WATCHDOG_WARNING_SECONDS = 10
 
 /**
- * Call it just before the reset. Since Proxmox VE 9 watchdog-mux warns and has the journal written to disk. Before that it
- * only logs the expiry, and the reset usually comes before that line is on the disk.
+ * Logs the watchdog's expiry. Call this just before the node is reset.
+ *
+ * Since Proxmox VE 9, watchdog-mux logs a warning and flushes the journal to disk. Older versions only log the expiry,
+ * and the reset usually comes before that line reaches the disk, so we log nothing for them.
  */
 export function logWatchdogExpiry(place: NodeContext): void {
   if (!isPve9(place.sim)) return

@@ -1,8 +1,12 @@
-/** user.cfg and domains.cfg: users, tokens, groups, roles, permissions, pools and realms. */
+/**
+ * The simulator's model of Proxmox's access control files, `user.cfg` and `domains.cfg`: users, API tokens, groups,
+ * roles, permissions (the ACL), pools and authentication realms.
+ */
 
 export interface User {
   userid: string
   enable: boolean
+  /** When the account expires, as a Unix timestamp in seconds. 0 means never. */
   expire: number
   comment?: string
   email?: string
@@ -10,9 +14,9 @@ export interface User {
   lastname?: string
   keys?: string
   password?: string
-  /** The user has a second factor, so a password alone gives no ticket. */
+  /** Whether the user has a second factor, so that a password alone isn't enough to log in. */
   tfa?: boolean
-  /** The responses that pass the second factor, such as `totp:123456` or `recovery:KEY`. Each works once. */
+  /** The accepted second-factor responses, such as `totp:123456` or `recovery:KEY`. Each works only once. */
   tfaResponses?: Set<string>
   groups: string[]
   tokens: Map<string, Token>
@@ -21,6 +25,7 @@ export interface User {
 export interface Token {
   tokenid: string
   secret: string
+  /** Privilege separation. If set, the token has only those of its user's privileges that the ACL also grants to it. */
   privsep: boolean
   expire: number
   comment?: string | undefined
@@ -29,8 +34,10 @@ export interface Token {
 export interface AclEntry {
   path: string
   type: 'user' | 'group' | 'token'
+  /** The ID of the user, group or token. A token's ID has the form `USER!NAME`. */
   ugid: string
   roleid: string
+  /** Whether the entry also applies to the paths below `path`. */
   propagate: boolean
 }
 
@@ -47,34 +54,34 @@ export interface Realm {
   comment?: string
   default?: boolean
   options: Record<string, string | number>
-  /** Of `bind_dn`. It is in a file of its own that no call shows. */
+  /** The password for `bind_dn`. Proxmox stores it in a separate file, and no API call returns it. */
   password?: string
 }
 
-/** The contents of an LDAP or Active Directory server that realms use. */
+/** A simulated LDAP or Active Directory server that realms can use. */
 export interface Directory {
-  /** Accounts that may read it, with their passwords. Empty: anybody may. */
+  /** The passwords of the accounts that may read the directory. If empty, anyone may read it. */
   binds: Map<string, string>
   users: { name: string; firstname?: string; lastname?: string; email?: string; groups: string[] }[]
   groups: string[]
   unreachable?: boolean
-  /** Its certificate is from an authority that the nodes do not trust, as that of a new domain controller is. */
+  /** Whether its certificate is from an authority that the nodes don't trust, as with a new domain controller. */
   hasOwnAuthority?: boolean
-  /** It takes no password over plain LDAP. */
+  /** Whether it rejects passwords that are sent over unencrypted LDAP. */
   requiresEncryption?: boolean
 }
 
 export interface AccessConfig {
   users: Map<string, User>
   groups: Map<string, { groupid: string; comment?: string | undefined }>
-  /** Role → privileges; the built-in ones included. */
+  /** The privileges of each role, including the built-in roles. */
   roles: Map<string, Set<string>>
   acl: AclEntry[]
   pools: Map<string, Pool>
   realms: Map<string, Realm>
 }
 
-/** Removes a group from user.cfg, but not from the ACL. */
+/** Deletes a group and its memberships, but leaves its ACL entries in place. */
 export function removeGroup({ groups, users }: AccessConfig, groupid: string) {
   groups.delete(groupid)
   for (const user of users.values()) user.groups = user.groups.filter((group) => group !== groupid)

@@ -1,11 +1,12 @@
 /**
- * The stages of a simulated boot. A node votes first; systemd then starts its API, its HA service (LRM) and the task
- * `startall`, each after the one before. Real nodes had their API 17 to 52 seconds after their vote.
+ * The stages of a simulated node's boot. The node first rejoins the cluster and casts its vote for quorum. systemd then
+ * starts the API, the HA agent, and the `startall` task that starts guests, one after the other. On real nodes, the API
+ * came up 17 to 52 seconds after the vote.
  */
 
-/** The seconds before each stage, from the stage before it. A boot stays at a gap of `Infinity` until that is changed. */
+/** The seconds between each stage and the previous one. `Infinity` holds the boot there until the value is changed. */
 export interface BootGaps {
-  /** From power on. */
+  /** Measured from power-on. */
   vote: number
   api: number
   ha: number

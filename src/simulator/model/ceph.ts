@@ -1,14 +1,15 @@
 /**
- * The Ceph of a cluster: ceph.conf and the maps of its monitors. ceph/ makes it react to failures and to time.
+ * The data model of a simulated Ceph cluster: `ceph.conf` and the maps that its monitors keep. The code in `../ceph/`
+ * updates it as time passes and failures occur.
  *
- * Monitors keep the cluster's map and need a majority. An OSD is the storage daemon of one disk. A pool is divided into
- * placement groups, each of which has its copies on several OSDs. CRUSH is the tree of "buckets" (such as hosts) and
- * the rules by which those OSDs are chosen.
+ * Monitors maintain the cluster's maps and need a majority to work. An OSD is the storage daemon for one disk. A pool
+ * is divided into placement groups, each of which has copies on several OSDs. CRUSH consists of a tree of "buckets"
+ * (such as hosts) and the rules by which those OSDs are chosen.
  */
 import type { Backing } from './storages.ts'
 
 export interface CephPackages {
-  /** `squid` */
+  /** The release name, such as `squid`. */
   release: string
   version: string
 }
@@ -16,19 +17,20 @@ export interface CephPackages {
 export interface CephDaemon {
   name: string
   node: string
-  /** What systemd was last told, and when. A later boot starts the daemon again. */
+  /** The last command that systemd received for the daemon. A boot after `commandAt` starts the daemon regardless. */
   command: 'start' | 'stop'
   commandAt: number
   lastSeenAt: number
   /**
-   * Set when its node was installed anew and has no service for it. Ceph still reports the version that it last ran.
+   * Set if the daemon's node has been reinstalled and no longer has a service for it. Holds the version that the daemon
+   * last ran, which Ceph still reports.
    */
   lostWith?: CephPackages
 }
 
 export interface Monitor extends CephDaemon {
   address: string
-  /** Only members count for the quorum. `split`: it has founded a second cluster and never joins. */
+  /** Only a `member` counts towards quorum. A `split` monitor has formed a second cluster and never joins. */
   membership: 'joining' | 'member' | 'split'
 }
 
@@ -37,7 +39,10 @@ export interface Bucket {
   name: string
 }
 
-/** A CRUSH rule that puts each copy or chunk into another bucket of the type `failureDomain`, or on another `osd`. */
+/**
+ * A CRUSH rule that places each copy or chunk in a different bucket of the type `failureDomain`, or on a different OSD
+ * if that is `osd`.
+ */
 export interface CrushRule {
   name: string
   root: string
@@ -52,26 +57,26 @@ export interface Osd extends CephDaemon {
   sizeBytes: number
   deviceClass: string
   isUp: boolean
-  /** `auto-out`: the monitors gave up waiting for it, and take it in again when it returns. */
+  /** `auto-out` means that the monitors stopped waiting for the OSD, and will mark it `in` again when it returns. */
   placement: 'in' | 'out' | 'auto-out'
   latencyMs: number
-  /** The CRUSH buckets above it, the root first. Default: the root `default` and a host named like its node. */
+  /** The CRUSH buckets above the OSD, root first. Defaults to the root `default` and a host named after its node. */
   buckets?: Bucket[]
-  /** The host name at its last start, if that is not the name of its node. */
+  /** The host name when the OSD last started, if that differs from its node's name. */
   reportedHostname?: string
 }
 
 export interface PlacementGroup {
   id: string
-  /** False until an OSD has been up for it. */
+  /** False until an OSD has been up to create the group. */
   isCreated: boolean
-  /** Where its copies belong. */
+  /** The OSDs that should hold its copies. */
   targets: Osd[]
-  /** Where it has a current copy. */
+  /** The OSDs that have an up-to-date copy. */
   holders: Osd[]
-  /** Where it has a copy that has missed writes. */
+  /** The OSDs whose copy has missed writes. */
   outdated: Osd[]
-  /** How far the copy is that is being made. */
+  /** The progress of the copy that is currently being made. */
   copiedBytes: number
 }
 
@@ -80,9 +85,9 @@ export interface CephPool {
   name: string
   size: number
   minSize: number
-  /** Default: `replicated_rule`. */
+  /** Defaults to `replicated_rule`. */
   rule?: CrushRule
-  /** The k of an erasure-coded pool, whose `size` is k + m. A replicated pool has none. */
+  /** The number of data chunks (k) of an erasure-coded pool, whose `size` is k + m. Undefined for a replicated pool. */
   dataChunkCount?: number
   autoscaleMode: string
   application: string
@@ -100,31 +105,31 @@ export interface HealthCheck {
 
 export interface Ceph {
   fsid: string
-  /** Both are empty if `init` named no network. */
+  /** Both networks are empty if `pveceph init` didn't specify one. */
   publicNetwork: string
   clusterNetwork: string
   defaultSize: number
   defaultMinSize: number
   monitors: Monitor[]
-  /** The names of the monitors in the quorum; empty without a majority. */
+  /** The names of the monitors in the quorum. Empty if there is no majority. */
   quorum: string[]
   electionEndsAt: number
-  /** When the monitors formed a quorum again after all nodes with OSDs had been off. */
+  /** When the monitors regained quorum after all nodes with OSDs had been off. */
   restartedAt?: number
-  /** The first is the active one, for as long as the monitors believe that it runs. */
+  /** The first manager is the active one, as long as the monitors believe that it is running. */
   managers: CephDaemon[]
   osds: Osd[]
   pools: CephPool[]
   lastPoolId: number
   flags: Set<string>
-  /** Checks whose cause is not simulated, such as `SLOW_OPS`. */
+  /** Additional health checks whose cause isn't simulated, such as `SLOW_OPS`. */
   extraChecks: HealthCheck[]
-  /** The codes of the checks after `ceph health mute`. */
+  /** The codes of the checks that were silenced with `ceph health mute`. */
   mutedChecks?: string[]
-  /** How fast the disks and the network can recover. */
+  /** The recovery speed that the disks and the network allow. */
   recoveryBytesPerSecond: number
   isRecovering: boolean
-  /** The inputs of the last placement, which is only repeated when they change. */
+  /** A cache key built from the inputs of the last placement. Placement is only recomputed when it changes. */
   placementKey: string
   updatedAt: number
 }

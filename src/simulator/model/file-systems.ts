@@ -1,4 +1,7 @@
-/** The file systems inside guests. Their figures are invented. */
+/**
+ * Simulates the file systems inside guests, so that the guest agent and the statistics can report disk usage. The
+ * numbers are made up: by default a guest has one file system that is 30% full.
+ */
 
 import { GIB } from '../base/sizes.ts'
 import { isCdrom, listDisks, sizeOfDrive } from './drives.ts'
@@ -7,21 +10,24 @@ import type { SimCluster } from './model.ts'
 
 export interface GuestFileSystem {
   mountpoint: string
-  /** As the guest's system names it, such as `sda1`. */
+  /** The device name inside the guest, such as `sda1`. */
   device: string
   type: string
-  /** The key of its disk in the configuration. */
+  /** The configuration key of its disk, such as `scsi0`. */
   drive: string
   usedBytes: number
-  /** In a VM it stays as it is when the disk grows. */
+  /** In a VM, this doesn't change when the disk is enlarged. */
   totalBytes: number
 }
 
 const USUAL_USED_SHARE = 0.3
-/** Proxmox shows this size for a container without a limit. */
+/** The size that Proxmox shows for a container without a disk limit. */
 const UNLIMITED_BYTES = 4 * GIB
 
-/** Unless the guest was given others, it has one file system on its boot disk. A VM that runs from a CD has none, as recorded. */
+/**
+ * Returns the file systems that were set for the guest, or else a single default one on its boot disk. A VM that runs
+ * from a CD has none, as in our recordings of a real cluster.
+ */
 export function listFileSystems({ fileSystems, keys }: GuestConfig): GuestFileSystem[] {
   if (fileSystems) return fileSystems
 
@@ -37,17 +43,19 @@ export function listFileSystems({ fileSystems, keys }: GuestConfig): GuestFileSy
   return [{ ...figures, mountpoint: '/', device: disk.key.startsWith('virtio') ? 'vda1' : 'sda1', type: 'ext4' }]
 }
 
-/** What Proxmox reports as `disk` while a guest runs. It cannot look into a VM. */
+/**
+ * Returns the usage that Proxmox reports as `disk` for a running guest. It is 0 for a VM, which Proxmox can't see into.
+ */
 export const reportedDiskBytes = (guest: GuestConfig): number =>
   guest.type === 'lxc' ? (listFileSystems(guest)[0]?.usedBytes ?? 0) : 0
 
-/** Fills or empties the first file system of a guest, to a share from 0 to 1. */
+/** Sets how full the guest's first file system is, as a fraction from 0 to 1. */
 export function fillFileSystem(sim: SimCluster, vmid: number, usedShare: number): void {
   const guests = sim.nodes.flatMap(({ config }) => config.guests.get(vmid) ?? [])
   if (guests.length === 0) throw new RangeError(`no guest ${vmid}`)
 
   for (const guest of guests) {
-    // Proxmox grows the file system of a container together with its disk.
+    // Proxmox grows a container's file system along with its disk, so derive the size from the disk again.
     if (guest.type === 'lxc') delete guest.fileSystems
 
     const [first, ...others] = listFileSystems(guest)

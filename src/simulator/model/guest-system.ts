@@ -1,14 +1,19 @@
 /**
- * The operating system inside a running guest. Proxmox cannot see it, and calls the guest `running` in every state here.
+ * Simulates the state of the operating system inside a running guest. Proxmox can't see this state, and reports the
+ * guest as `running` in all of them. It shows only through the guest's agent, its services and its screen.
  *
- * It shows only in the guest's agent, its services and its screen. A VM with the tag `no-boot` has nothing to boot
- * from. A backup keeps the tag, so the copy that is restored from it does not boot either.
+ * To simulate a VM that has nothing to boot from, give it the tag `no-boot`. A backup keeps the tag, so a VM that is
+ * restored from it doesn't boot either.
  */
 import { bootTimeOf, type GuestProcess } from './guests.ts'
 
 export type SystemState = 'booting' | 'no-boot-device' | 'panic' | 'up'
 
-/** @param bootSeconds how long the part that is asked about takes to start, such as the agent */
+/**
+ * Returns the state of the guest's operating system at the time `now`.
+ *
+ * @param bootSeconds How long after boot the component of interest, such as the guest agent, is up.
+ */
 export function getSystemState(process: GuestProcess, now: number, bootSeconds: number): SystemState {
   if (process.trouble === 'panic') return 'panic'
 
@@ -17,7 +22,7 @@ export function getSystemState(process: GuestProcess, now: number, bootSeconds: 
   return now >= bootTimeOf(process) + bootSeconds ? 'up' : 'booting'
 }
 
-/** After a reset, or a reboot from inside, the same process boots again. */
+/** Restarts the operating system within the same process, as after a reset or a reboot from inside the guest. */
 export function bootAgain(process: GuestProcess, now: number): void {
   process.bootedAt = now
   process.trouble = undefined

@@ -1,4 +1,9 @@
-/** VMs and containers: their configuration files and their processes. */
+/**
+ * The simulator's model of VMs and containers. `GuestConfig` is a guest's configuration file, which exists whether or
+ * not the guest is running, and `GuestProcess` is a running guest on a node.
+ *
+ * Several fields reproduce the lag of pvestatd, the daemon that reports statistics to the cluster every ten seconds.
+ */
 
 import type { GuestFileSystem } from './file-systems.ts'
 import type { LoadChange } from './load.ts'
@@ -6,31 +11,34 @@ import { type ClusterConfig, nodeByName, type SimCluster, type SimNode } from '.
 
 export type GuestType = 'qemu' | 'lxc'
 
-/** Configuration keys as Proxmox names them. Values have the type of the API's answer (`"cores":1`, `"memory":"64"`). */
+/** Configuration keys as Proxmox names them. Values have the same type as in the API (`"cores":1`, `"memory":"64"`). */
 export type ConfigKeys = Record<string, string | number>
 
-/** `/etc/pve/nodes/NODE/qemu-server/VMID.conf` or `lxc/VMID.conf`. Whether the guest runs is in `SimNode.processes`. */
+/**
+ * The file `/etc/pve/nodes/NODE/qemu-server/VMID.conf` or `lxc/VMID.conf`. To find out whether the guest is running,
+ * see `SimNode.processes`.
+ */
 export interface GuestConfig {
   vmid: number
   type: GuestType
-  /** The node in whose folder the file is, so the guest's node. */
+  /** The node that the guest is on, meaning the node whose directory holds the file. */
   node: string
-  /** Without `digest` and `lock`. */
+  /** The configuration, excluding `digest` and `lock`. */
   keys: ConfigKeys
   lock?: string
   template: boolean
-  /** Until pvestatd's next update, other nodes show only that the guest exists. */
+  /** When the guest was created. Until pvestatd's next update, other nodes only show that it exists. */
   createdAt?: number
-  /** Until pvestatd's next update, `/cluster/resources` has the old name. */
+  /** The last rename. Until pvestatd's next update, `/cluster/resources` shows the old name. */
   renamed?: { oldName: string; at: number }
-  /** Until pvestatd's next update, `/cluster/resources` has the figures from before a start or stop. */
+  /** The statistics from before the last start or stop, which `/cluster/resources` shows until the next update. */
   reported?: { figures: LastSeen; at: number }
-  /** When it became busy or idle, oldest first. */
+  /** The changes to its simulated load, oldest first. */
   loadChanges?: LoadChange[]
-  /** Changes that take effect at the next start: a value, or null for "delete". */
+  /** Changes that take effect at the next start. `null` means that the key will be deleted. */
   pending: Record<string, string | number | null>
   snapshots: GuestSnapshot[]
-  /** Absent: the usual one of `listFileSystems`. */
+  /** Overrides the default file system that `listFileSystems` returns. */
   fileSystems?: GuestFileSystem[]
   /** The snapshot that the current state descends from. */
   parent?: string | undefined
@@ -42,45 +50,56 @@ export interface GuestSnapshot {
   snaptime: number
   parent?: string | undefined
   vmstate: boolean
-  /** While the task runs. */
+  /** Set while the task that takes the snapshot is running. */
   snapstate?: 'prepare'
   keys: ConfigKeys
 }
 
-/** The screen is black until a key is pressed, sends no pixels, announces an absurd size, or shows a large desktop. */
+/**
+ * An unusual state of a VM's screen:
+ * - `asleep`: black until a key is pressed.
+ * - `stalled`: sends no pixels.
+ * - `huge`: announces an absurd size.
+ * - `desktop`: shows a large desktop.
+ */
 export type ScreenFault = 'asleep' | 'stalled' | 'huge' | 'desktop'
 
-/** A running guest. It ends when its node loses power. */
+/** A running guest. It is removed when its node loses power. */
 export interface GuestProcess {
   vmid: number
   type: GuestType
   pid: number
   startedAt: number
-  /** When its system booted, if that was before a live migration, or after a reset. */
+  /** When the operating system booted, if that differs from `startedAt` because of a live migration or a reset. */
   bootedAt?: number | undefined
-  /** What has gone wrong inside it: the kernel has stopped, or only the guest agent. See guest-system.ts. */
+  /**
+   * A failure inside the guest: either the kernel has panicked or only the agent has stopped. See `guest-system.ts`.
+   */
   trouble?: 'panic' | 'agent-stopped' | undefined
   screenFault?: ScreenFault | undefined
-  /** How often Enter was pressed since its system came up. */
+  /** How many times Enter has been pressed since the operating system came up. */
   enterCount?: number | undefined
-  /** Since when it is paused or halted. Its screen keeps the picture of that moment. */
+  /** When the guest was paused or halted. Its screen keeps showing that moment. */
   pausedAt?: number | undefined
-  /** QEMU hangs before the boot: it answers nobody and moves no data. */
+  /** Set while QEMU hangs on opening a disk before the boot. It doesn't respond and transfers no data. */
   isOpeningDisk?: true | undefined
   qmpstatus: 'running' | 'paused' | 'prelaunch' | 'suspended' | 'io-error' | 'internal-error'
-  /** The configuration it was started with, plus what was hot-plugged: `?current=1`. */
+  /** The configuration at startup, plus hot-plugged changes. The API returns this for `?current=1`. */
   keys: ConfigKeys
   lock?: string
-  /** Seconds that its system needs to shut down. Absent: it does not react to ACPI requests. */
+  /** How long the operating system takes to shut down. If undefined, it ignores ACPI shutdown requests. */
   shutdownSeconds?: number | undefined
 }
 
-/** `killed`: the process ended before the guest's system had shut down. `lost-with-node`: it still ran when its node went off. */
+/**
+ * `killed` means that the process exited before the operating system had shut down, and `lost-with-node` that the guest
+ * was still running when its node went off.
+ */
 export type GuestChange = 'started' | 'shut-down' | 'killed' | 'lost-with-node'
 
 export const bootTimeOf = ({ bootedAt, startedAt }: GuestProcess): number => bootedAt ?? startedAt
 
-/** The last data about a guest that its node sent to the others before it went offline. */
+/** The last statistics about a guest that its node sent to the other nodes before it went offline. */
 export interface LastSeen {
   node: string
   type: GuestType
@@ -97,16 +116,17 @@ export interface LastSeen {
 export const findProcess = (sim: SimCluster, guest: GuestConfig): GuestProcess | undefined =>
   nodeByName(sim, guest.node)?.processes.get(guest.vmid)
 
-/** The guests whose configuration is on the node. */
+/** Returns the guests whose configuration file is on the node. */
 export const guestsOn = (config: ClusterConfig, node: SimNode): GuestConfig[] =>
   [...config.guests.values()].filter((guest) => guest.node === node.name)
 
+/** Returns whether the guest agent is enabled, as in `agent: 1` or `agent: enabled=1,type=virtio`. */
 export const hasAgent = ({ agent }: ConfigKeys) => /(^|,)(enabled=)?(1|on|yes|true)(,|$)/i.test(String(agent ?? ''))
 
-/** `VM 100`, `CT 101`: as in Proxmox's texts. */
+/** Returns the label that Proxmox's messages use for a guest, such as `VM 100` or `CT 101`. */
 export const guestName = ({ type, vmid }: { type: GuestType; vmid: number }) =>
   `${type === 'lxc' ? 'CT' : 'VM'} ${vmid}`
 
-/** `vm:100`, `ct:101`: how HA names a guest. */
+/** Returns the guest's HA service ID, such as `vm:100` or `ct:101`. */
 export const formatSid = ({ type, vmid }: { type: GuestType; vmid: number }) =>
   `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`

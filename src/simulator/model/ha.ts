@@ -1,39 +1,44 @@
-/** The contents of /etc/pve/ha. */
+/**
+ * The simulator's model of the files in `/etc/pve/ha`: the HA configuration that users write, and the status files
+ * through which the HA master (the cluster resource manager, CRM) and each node's agent (the local resource manager,
+ * LRM) communicate.
+ */
 import type { ConfigKeys } from './guests.ts'
 
-/** A section of resources.cfg; an absent key has Proxmox's default. */
+/** A section of `resources.cfg`, which puts one guest under HA. Omitted keys have Proxmox's default. */
 export interface HaResource {
   sid: string
   type: 'vm' | 'ct'
-  /** state, max_restart, max_relocate, failback, group, comment */
+  /** Any of `state`, `max_restart`, `max_relocate`, `failback`, `group` and `comment`. */
   keys: ConfigKeys
 }
 
-/** A section of rules.cfg. */
+/** A section of `rules.cfg`. */
 export interface HaRule {
   rule: string
   type: 'node-affinity' | 'resource-affinity'
   order: number
-  /** resources, nodes, strict, affinity, disable, comment */
+  /** Any of `resources`, `nodes`, `strict`, `affinity`, `disable` and `comment`. */
   keys: ConfigKeys
 }
 
-/** One service in the CRM's status; keys as in the file, since the API shows it whole. */
+/** One guest in the master's status. The keys are named as in Proxmox's file, because the API returns it unchanged. */
 export interface HaService {
   state: string
   node: string
+  /** The ID of the current request to the node's LRM, under which the LRM reports its exit code. */
   uid: string
   target?: string
   running?: 1
   failed_nodes?: string[]
   maintenance_node?: string
-  /** A request that the manager has not carried out yet. */
+  /** A command that the master hasn't carried out yet, such as `['migrate', 'pve2']`. */
   cmd?: (string | number)[]
-  /** Seconds for a requested stop. */
+  /** The timeout of a requested stop, in seconds. */
   timeout?: string | number
 }
 
-/** manager_status. It has only an empty `node_status` until a CRM becomes master for the first time. */
+/** The `manager_status` file. Until a CRM first becomes master, it contains only an empty `node_status`. */
 export interface HaManagerStatus {
   master_node?: string
   timestamp?: number
@@ -43,7 +48,7 @@ export interface HaManagerStatus {
   disarm?: { mode: 'freeze' | 'ignore'; state: 'disarming' | 'disarmed' }
 }
 
-/** nodes/NODE/lrm_status */
+/** The `nodes/NODE/lrm_status` file. */
 export interface HaLrmStatus {
   mode: string
   state: string
@@ -54,11 +59,11 @@ export interface HaLrmStatus {
 export interface HaConfig {
   resources: Map<string, HaResource>
   rules: Map<string, HaRule>
-  /** Before 9.0. */
+  /** HA groups, which rules replaced in Proxmox VE 9.0. */
   groups: Map<string, ConfigKeys>
   manager: HaManagerStatus
   lrm: Map<string, HaLrmStatus>
-  /** Commands that the CRM has not read yet. */
+  /** The commands that the master hasn't read yet. */
   commands: string[]
 }
 
@@ -71,7 +76,10 @@ export const emptyHa = (): HaConfig => ({
   commands: [],
 })
 
-/** Whether HA manages a guest. The state `ignored` is the same as no resource, and so is HA disarmed with `ignore`. */
+/**
+ * Returns whether HA manages the guest. It doesn't if the guest has no HA resource, if that resource is set to
+ * `ignored`, or if HA is disarmed in `ignore` mode.
+ */
 export function isHaManaged({ ha }: { ha: HaConfig }, sid: string): boolean {
   if (ha.manager.disarm?.mode === 'ignore') return false
 

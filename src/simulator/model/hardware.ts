@@ -1,9 +1,9 @@
-/** The hardware of a node and its network interfaces. */
+/** Types for a simulated node's hardware, disks and network interfaces. Sizes are in bytes. */
 
 export interface Hardware {
-  /** Physical cores of all sockets. */
+  /** The number of physical cores across all sockets. */
   cores: number
-  /** Threads that guests can use. */
+  /** The number of threads that guests can use. */
   cpus: number
   sockets: number
   cpuFlags: string
@@ -14,11 +14,11 @@ export interface Hardware {
   rootTotal: number
   rootUsed: number
   disks: DiskDevice[]
-  /** Disks that were taken out and can be put back. */
+  /** Disks that have been removed and can be put back. */
   pulledDisks?: DiskDevice[]
-  /** Default: `x86_64`. */
+  /** The CPU architecture. Defaults to `x86_64`. */
   machine?: string
-  /** Whether VT-d or AMD-Vi is on. Default: true. */
+  /** Whether VT-d or AMD-Vi is enabled. Defaults to true. */
   iommu?: boolean
 }
 
@@ -34,11 +34,11 @@ export interface DiskDevice {
   wearout: number | 'N/A'
   health: string
   gpt: boolean
-  /** The OSD whose data is on it, even if Ceph has forgotten that OSD. */
+  /** The Ceph OSD whose data is on the disk, even if Ceph has forgotten that OSD. */
   osdId?: number
-  /** Something holds it open, so it cannot be wiped. */
+  /** Makes wiping the disk fail, as if a process had it open. */
   failsWipe?: boolean
 }
 
-/** An interface of /etc/network/interfaces, keys as the API shows them. */
+/** An interface in `/etc/network/interfaces`, with the keys that the API uses. */
 export type NetworkInterface = Record<string, string | number | string[]> & { iface: string; type: string }

@@ -1,10 +1,10 @@
-/** The entries of a node's systemd journal. logs/journal.ts writes them. */
+/** Types for a simulated node's systemd journal. `../logs/journal.ts` writes the entries. */
 
 export interface JournalEntry {
-  /** Counts up in the order of writing. */
+  /** Increases in the order of writing, which can differ from the order of `time`. */
   serial: number
   bootId: string
-  /** Seconds on the node's own clock. */
+  /** The time in seconds, according to the node's own clock. */
   time: number
   program: string
   pid: number | undefined
@@ -13,11 +13,12 @@ export interface JournalEntry {
 }
 
 export interface Journal {
-  /** Oldest first. */
+  /** Sorted by time, oldest first. */
   entries: JournalEntry[]
+  /** How many entries remain when old ones are dropped. */
   keptEntries: number
   lastSerial: number
   bootId: string
-  /** Recurring messages have been written up to this time. */
+  /** The time up to which recurring messages, such as cron's, have been added. */
   recurredUntil: number
 }

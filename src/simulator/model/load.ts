@@ -1,12 +1,13 @@
 /**
- * The work of guests, and how long it makes a node and its other guests wait. The fields are those of pvestatd. The
- * amounts and the waiting times are invented: no recording has a cluster under load.
+ * Simulates busy guests and their effect on a node. `setLoad` makes a guest use CPU, memory, disks or the network, and
+ * `NodeLoad` adds up the guests and tasks of a node. Only changes of load are stored, each with its time, so a chart
+ * can compute the values for any past moment.
  *
- * pvestatd is Proxmox's status daemon. "Pressure" is Linux's measure of how much of the time processes wait for the
- * CPU, the disks or memory. Here it is zero until the guests and tasks of a node want 70 % of its CPU or disks, or 90 %
- * of its memory, and then grows linearly.
+ * "Pressure" is Linux's measure of how much of the time processes wait for the CPU, disks or memory. Here it is zero
+ * until demand reaches 70% of the node's CPU or disk bandwidth, or 90% of its memory, and then grows linearly.
  *
- * Only changes of the load are stored, with their time, so the figures of any past moment can be computed for a chart.
+ * The field names are those of pvestatd, Proxmox's statistics daemon. The amounts and waiting times are made up,
+ * because none of our recordings shows a real cluster under load.
  */
 
 import { MIB } from '../base/sizes.ts'
@@ -15,14 +16,17 @@ import type { SimCluster, SimNode } from './model.ts'
 
 const TRAFFIC_KEYS = ['diskread', 'diskwrite', 'netin', 'netout'] as const
 
-/** Bytes a second, or their sum over some time. */
+/** Either rates in bytes per second, or totals in bytes over some period. */
 type Traffic = Record<(typeof TRAFFIC_KEYS)[number], number>
 
-/** What is left out stays idle. */
+/** How busy a guest is. Omitted fields stay at their idle level. */
 export interface Load extends Partial<Traffic> {
-  /** The share of its cores that it wants, from 0 to 1. */
+  /** The fraction of its cores that the guest wants to use, from 0 to 1. */
   cpu?: number
-  /** The share of its memory in use. A VM without a balloon driver reports the host's figure, which can be above 1. */
+  /**
+   * The fraction of its memory in use. This can exceed 1, because a VM without a balloon driver reports the size of its
+   * process on the host.
+   */
   memory?: number
 }
 
@@ -32,8 +36,9 @@ export interface LoadChange {
 }
 
 /**
- * Makes a guest busy from now on, whenever and wherever it runs. An empty load makes it idle again.
- * @throws RangeError if there is no such guest, or a figure is negative or no number
+ * Makes a guest busy from now on, whenever and wherever it runs. An empty `load` makes it idle again.
+ *
+ * @throws RangeError if the guest doesn't exist, a value is negative or not finite, or `cpu` is above 1
  */
 export function setLoad(sim: SimCluster, vmid: number, load: Load): void {
   const guest = sim.nodes.flatMap(({ config }) => config.guests.get(vmid) ?? [])[0]
@@ -51,7 +56,7 @@ export function setLoad(sim: SimCluster, vmid: number, load: Load): void {
 export const findLoad = (guest: GuestConfig, time: number): Load =>
   guest.loadChanges?.findLast(({ at }) => at <= time)?.load ?? {}
 
-/** The bytes that a running guest moves between two times. */
+/** Returns the bytes that a running guest transfers between two times: a small idle rate, plus its load. */
 export function countTraffic({ vmid, loadChanges = [] }: GuestConfig, from: number, to: number): Traffic {
   const seconds = to - from
   const bytes = {
@@ -87,7 +92,10 @@ const IDLE_CPU_SHARE = 0.05
 const IDLE_MEMORY_SHARE = 0.6
 const DISK_BYTES_PER_SECOND = 400 * MIB
 
-/** A backup reads as fast as the disks allow. A live migration sends memory, and fills a link of 1 Gbit/s with it. */
+/**
+ * The traffic that each kind of task causes, in bytes per second. A backup reads as fast as the disks allow, and a live
+ * migration fills a 1 Gbit/s link with the VM's memory.
+ */
 const TRAFFIC_BY_TASK_TYPE: Record<string, Partial<Traffic>> = {
   vzdump: { diskread: 380 * MIB, netout: 100 * MIB },
   qmigrate: { netout: 110 * MIB },
@@ -97,44 +105,51 @@ const TRAFFIC_BY_TASK_TYPE: Record<string, Partial<Traffic>> = {
   qmrestore: { diskwrite: 380 * MIB, netin: 100 * MIB },
 }
 
-/** The percentage of time spent waiting for a resource. It begins when `from` of it is wanted. */
-const toPressure = (wantedShare: number, from: number): number =>
-  Math.min(90, Math.max(0, ((wantedShare - from) / (1 - from)) * 30))
+/**
+ * Returns the percentage of time spent waiting for a resource. It is 0 until the demanded fraction reaches `threshold`,
+ * 30 at full demand, and never more than 90.
+ */
+const toPressure = (wantedShare: number, threshold: number): number =>
+  Math.min(90, Math.max(0, ((wantedShare - threshold) / (1 - threshold)) * 30))
 
-/** What the present guests and the tasks of a node want from it at any time. Idle guests are summed up once. */
+/**
+ * Computes what a node's current guests and its tasks demand from it at any given time. The idle demand is summed only
+ * once, so that each query only has to look at busy guests and tasks.
+ */
 export class NodeLoad {
   readonly #node: SimNode
-  readonly #busyResidents: HostedGuest[]
+  readonly #busyGuests: HostedGuest[]
   readonly #busyTasks: SimNode['tasks']
-  readonly #idle: Demand = { cores: 0, memoryBytes: 0, diskread: 0, diskwrite: 0, netin: 0, netout: 0 }
-  #last: { time: number; demand: Demand } | undefined
+  readonly #idleDemand: Demand = { cores: 0, memoryBytes: 0, diskread: 0, diskwrite: 0, netin: 0, netout: 0 }
+  #cached: { time: number; demand: Demand } | undefined
 
-  constructor(node: SimNode, residents: readonly HostedGuest[]) {
+  constructor(node: SimNode, guests: readonly HostedGuest[]) {
     this.#node = node
-    this.#busyResidents = residents.filter(({ guest }) => guest.loadChanges !== undefined)
+    this.#busyGuests = guests.filter(({ guest }) => guest.loadChanges !== undefined)
     this.#busyTasks = node.tasks.filter(({ type }) => type in TRAFFIC_BY_TASK_TYPE)
 
-    for (const { cores, memoryBytes } of residents) {
-      this.#idle.cores += cores * IDLE_CPU_SHARE
-      this.#idle.memoryBytes += memoryBytes * IDLE_MEMORY_SHARE
+    for (const { cores, memoryBytes } of guests) {
+      this.#idleDemand.cores += cores * IDLE_CPU_SHARE
+      this.#idleDemand.memoryBytes += memoryBytes * IDLE_MEMORY_SHARE
     }
   }
 
-  /** Each figure of a history's row asks for the same time, so the last answer is kept. */
+  /** Returns the total demand. Caches the last result, because all values in a row of a chart use the same time. */
   demand(time: number): Demand {
-    if (this.#last?.time !== time) this.#last = { time, demand: this.#sumDemand(time) }
-    return this.#last.demand
+    if (this.#cached?.time !== time) this.#cached = { time, demand: this.#sumDemand(time) }
+    return this.#cached.demand
   }
 
   #sumDemand(time: number): Demand {
-    const demand = { ...this.#idle }
+    const demand = { ...this.#idleDemand }
     const addTraffic = (traffic: Partial<Traffic>): void => {
       for (const key of TRAFFIC_KEYS) demand[key] += traffic[key] ?? 0
     }
 
-    for (const { guest, startedAt, cores, memoryBytes } of this.#busyResidents) {
+    for (const { guest, startedAt, cores, memoryBytes } of this.#busyGuests) {
       if (time < startedAt) continue
       const load = findLoad(guest, time)
+      // The guest's idle share is already included, so add only the difference.
       demand.cores += cores * ((load.cpu ?? IDLE_CPU_SHARE) - IDLE_CPU_SHARE)
       demand.memoryBytes += memoryBytes * ((load.memory ?? IDLE_MEMORY_SHARE) - IDLE_MEMORY_SHARE)
       addTraffic(load)
@@ -146,12 +161,12 @@ export class NodeLoad {
     return demand
   }
 
-  /** The share of the wanted CPU time that guests get. */
+  /** Returns the fraction of the demanded CPU time that guests actually get. */
   grantedCpuShare(time: number): number {
     return Math.min(1, this.#node.hardware.cpus / this.demand(time).cores)
   }
 
-  /** In percent. The node and each of its guests wait equally long. */
+  /** Returns the pressure values in percent. They are the same for the node and for each of its guests. */
   pressure(time: number) {
     const { cpus, memory: totalBytes } = this.#node.hardware
     const { cores, memoryBytes, diskread, diskwrite } = this.demand(time)
@@ -169,7 +184,7 @@ export class NodeLoad {
     }
   }
 
-  /** From 0 to 1. */
+  /** Returns the fraction of CPU time spent waiting for I/O, from 0 to 1. */
   iowait(time: number): number {
     return this.pressure(time).pressureiosome / 200
   }

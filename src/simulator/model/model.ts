@@ -1,14 +1,13 @@
 /**
- * The state of the simulation: nodes, and the contents of /etc/pve for each cluster (or single node). It is mostly plain
- * data. The other files in this folder have the parts of /etc/pve; endpoints/ changes the state.
+ * The central state of the Proxmox simulator: its nodes, and the contents of `/etc/pve` for each cluster or standalone
+ * node. It is mostly plain data. The other files in this folder define its parts, and the handlers in `endpoints/`
+ * change it. Times are simulated seconds (see `clock.ts`), and sizes are bytes.
  *
- * Times are simulated seconds (clock.ts), sizes bytes.
+ * `/etc/pve` is the file system (pmxcfs) that Proxmox keeps identical on all nodes, and corosync is the service that
+ * decides which nodes are members. pveproxy serves the API, and pvestatd reports statistics every ten seconds.
  *
- * /etc/pve is the file system (pmxcfs) that Proxmox keeps identical on all nodes, and corosync is the service that
- * decides which nodes are members. A node can write there only with quorum, a majority of the votes.
- *
- * What is true and what a node believes are kept apart on purpose. `power` and `network` are the truth; `seesOnline`,
- * `isQuorate` and `getVisibleConfig` give one node's view, which may lag or be frozen.
+ * We deliberately separate what is true from what a node believes. `power` and `network` are the truth, while
+ * `seesOnline`, `isQuorate` and `getVisibleConfig` return one node's view, which may lag behind or be frozen.
  */
 
 import type { Clock } from '../base/clock.ts'
@@ -32,23 +31,26 @@ import type { Backing, DiskPool, StorageEntry } from './storages.ts'
 import type { TaskRecord } from './task-record.ts'
 import type { SimUps } from './ups.ts'
 
-/** The address on each link that the cluster has. */
+/** A node's address on each of the cluster's corosync links. */
 export type Rings = Partial<Record<`ring${0 | 1 | 2 | 3 | 4 | 5 | 6 | 7}`, string>>
 
 export interface CorosyncNode extends Rings {
   name: string
   nodeid: number
   votes: number
-  /** Set when the host was installed anew: the cluster still has the certificate of the old installation. */
+  /** Set if the host has been reinstalled. The cluster still has this fingerprint of the old certificate. */
   lostFingerprint?: string
 }
 
-/** corosync.conf; absent on a lone host. */
+/** The contents of `corosync.conf`. A standalone node has none. */
 export interface Corosync {
   name: string
   version: number
   nodes: CorosyncNode[]
-  /** `isConnected`: its server answers. Each node's own service is in `SimNode.qdeviceFault`. */
+  /**
+   * The QDevice's server: whether it responds, and when its host lost power. The state of each node's own QDevice
+   * service is in `SimNode.qdeviceFault`.
+   */
   qdevice?: { isConnected: boolean; hostCutAt?: number }
 }
 
@@ -64,33 +66,37 @@ interface ClusterLogEntry {
 }
 
 /**
- * The contents of /etc/pve: one object for all nodes of a cluster, one for each single node. A node without quorum reads a
- * copy from the moment when it lost it (`getVisibleConfig`). Plain data, so that it can be cloned.
+ * The contents of `/etc/pve`. All nodes of a cluster share one object, and each standalone node has its own. A node
+ * without quorum reads a copy from the moment when it lost quorum (see `getVisibleConfig`), so this must remain plain
+ * data that can be cloned.
  */
 export interface ClusterConfig {
   corosync?: Corosync
   storages: Map<string, StorageEntry>
   guests: Map<number, GuestConfig>
   access: AccessConfig
-  /** datacenter.cfg as GET /cluster/options shows it. */
+  /** The contents of `datacenter.cfg`, as `GET /cluster/options` returns them. */
   options: Record<string, string | number>
   ha: HaConfig
-  /** replication.cfg by the id of the job. */
+  /** The jobs in `replication.cfg`, by ID. */
   replication?: Map<string, ReplicationJob>
   mappings?: Mapping[]
-  /** Absent before `pveceph init`. Ceph has its own quorum, so it is never read from a frozen copy. */
+  /** Undefined before `pveceph init`. Ceph has its own quorum, so this is never read from a frozen copy. */
   ceph?: Ceph
   log: ClusterLogEntry[]
-  /** Backup jobs, by id. */
+  /** The backup jobs, by ID. */
   backupJobs: Map<string, Record<string, string | number>>
-  /** notifications.cfg */
+  /** The contents of `notifications.cfg`. */
   notifications: Notifications
+  /** The last statistics that each guest's node reported before it went offline, by VMID. */
   lastSeen: Map<number, LastSeen>
-  /** The last task lists of offline nodes, by node. */
+  /** The last task list of each offline node, by node name. */
   lastTasks: Map<string, TaskRecord[]>
-  /** /etc/pve/pve-root-ca.pem: a lone host's own, or the cluster's. */
+  /** The certificate authority (`/etc/pve/pve-root-ca.pem`) of the cluster or standalone node. */
   authority: NodeCertificate
-  /** Secret that tickets are signed with; a join replaces the joiner's, which ends its old tickets. */
+  /**
+   * The secret for signing login tickets. A node that joins gets the cluster's key, so its old tickets become invalid.
+   */
   ticketKey: string
   ticketKeySince: number
 }
@@ -98,7 +104,7 @@ export interface ClusterConfig {
 export interface NodeCertificate {
   pem: string
   key: string
-  /** "AB:CD:…", SHA-256 */
+  /** The SHA-256 fingerprint, formatted like `AB:CD:…`. */
   fingerprint: string
   notBefore: number
   notAfter: number
@@ -109,116 +115,127 @@ export type Power = 'on' | 'off' | 'booting' | 'stopping'
 
 export interface SimNode {
   name: string
-  /** 0 outside of a cluster. */
+  /** The corosync node ID, or 0 if the node isn't in a cluster. */
   nodeid: number
   ip: string
   domain: string
-  /** The node has yet to be upgraded to the cluster's release. Its version, its API schema and its HA calls follow this one. */
+  /**
+   * Set if the node hasn't been upgraded to the cluster's release yet. It then has this release's version, API schema
+   * and HA endpoints.
+   */
   olderRelease?: PveRelease
   power: Power
-  /** Why it is off. After a shutdown the other nodes know that it has left; after a cut they wait for a timeout. */
+  /** Why the node is off. After a `shutdown` the others know that it has left, and after a `cut` they must time out. */
   offBy?: 'shutdown' | 'cut'
-  /** Nothing switches it on, as with a broken power supply. */
+  /** Prevents the node from being switched on, as if its power supply were broken. */
   staysOff?: boolean
-  /** The system runs, and this stage of its boot has not begun yet. */
+  /** The boot stage that the node is waiting for. Its operating system is already running. */
   bootAwaits?: 'api' | 'ha' | 'startall'
-  /** These win over the gaps of the cluster. */
+  /** Boot delays for this node, which override those of the cluster. */
   bootGaps?: Partial<BootGaps>
-  /** `startall-onboot-delay`, from node.cfg. */
+  /** The `startall-onboot-delay` option in `node.cfg`. */
   startallDelaySeconds?: number
-  /** The system still runs, and pveproxy has ended. */
+  /** Set if pveproxy has exited while the operating system is still running. */
   isProxyStopped?: boolean
   network: 'up' | 'cut'
-  /** Set while the network is cut because the node's network card hangs. */
+  /** When the node's network card began to hang. Set only while that is why the network is cut. */
   cardHangsSince?: number
   bootedAt: number
   hardware: Hardware
   certificate: NodeCertificate
-  /** pveproxy-ssl.pem, which somebody has uploaded or ordered by ACME. */
+  /** A custom certificate (`pveproxy-ssl.pem`) that a user has uploaded or ordered through ACME. */
   proxyCertificate?: { notAfter: number; acmeDomain?: string }
-  /** The node's next join fails after corosync has given it a vote, before the cluster has a certificate for it. */
+  /** Makes the node's next join fail after corosync has given it a vote, but before the cluster has its certificate. */
   failsJoin?: boolean
-  /** `/etc/pve/nodes/NAME/pve-ssl.pem` does not exist: the node uses its certificate from before the join, which no member trusts. */
+  /**
+   * Set if `/etc/pve/nodes/NAME/pve-ssl.pem` is missing. The node then still uses its certificate from before the join,
+   * which no member trusts.
+   */
   lacksCertificate?: boolean
-  /** Makes it slow to restart its services: for this long after a join or a restart of pveproxy, its API is away. */
+  /** Slows down service restarts: the API is unavailable for this long after a join or a restart of pveproxy. */
   slowRestartSeconds?: number
-  /** Makes pveproxy's old workers outlast its join, as in Proxmox. They take every other forwarded call, and no member trusts them. */
+  /**
+   * Keeps pveproxy's old workers running for a while after a join, as in Proxmox. They receive every second forwarded
+   * call, which fails because no member trusts their certificate.
+   */
   oldProxyWorkers?: { calls: number; until?: number }
-  /** False until pvestatd has run once: figures are absent and the status is `unknown`. */
+  /** False until pvestatd has run once. Until then there are no statistics, and the status is `unknown`. */
   reporting: boolean
-  /** While pvestatd hangs: what it sent last. */
+  /** The statistics that pvestatd last sent, which are shown while it hangs. */
   stall?: StatisticsStall
-  /** When it joined, or came back after its statistics had expired. It has none until pvestatd's next update. */
+  /** When the node joined, or came back after its statistics had expired. It has none until pvestatd's next update. */
   unreportedSince?: number
-  /** When a storage was added or enabled for this node, by id. It is `unknown` until pvestatd's next update. */
+  /** When each storage was added or enabled on this node. Its status is `unknown` until pvestatd's next update. */
   storagesEnabledAt?: Map<string, number>
-  /** The storages whose network is cut, by id, with what pvestatd last reported of them. */
+  /** The storages whose network is cut, by ID, with the values that pvestatd last reported for them. */
   cutStorages?: Map<string, { at: number; used: number; total: number }>
-  /** LVM's tools wait for a lost array until this time, and so does each API worker that has started one. */
+  /** Set if a disk array is lost. LVM commands block until `until`, and so does each API worker that has run one. */
   lvmHang?: { until: number; heldWorkerCount: number }
-  /** How long it takes to try a storage that is slow or hangs, by id. */
+  /** How long it takes to check each slow or hanging storage, by storage ID. */
   storageSeconds?: Record<string, number>
-  /** How long it takes to list its services. */
+  /** How long it takes to list the node's services. */
   serviceListSeconds?: number
-  /** When it last sent statistics before it lost power or its network. */
+  /** When the node last sent statistics before it lost power or its network. */
   lastReportAt?: number
-  /** The shared one of its cluster, or its own. */
+  /** The configuration that the node shares with its cluster, or its own if it is standalone. */
   config: ClusterConfig
-  /** While the node has no quorum: /etc/pve as it was when it lost it. */
+  /** A copy of `/etc/pve` from when the node lost quorum. Set only while it has no quorum. */
   frozen?: ClusterConfig
-  /** Corosync counts it as online. Follows power and network after the token timeout. */
+  /** Whether corosync considers the node online. This follows `power` and `network` after the token timeout. */
   member: boolean
-  /** Corosync on the node itself has noticed that it lost the others. */
+  /** Whether corosync on this node has noticed that it has lost contact with the others. */
   isolated: boolean
-  /** Its network is cut only towards the other nodes, so it still reaches the QDevice. */
+  /** Set if the network is cut only towards the other nodes, so that the node can still reach the QDevice. */
   isSplit?: true
-  /** Its service corosync-qdevice has ended, which a boot repairs, or runs and cannot reach the server. */
+  /** Set if the node's `corosync-qdevice` service has exited (which a reboot fixes), or can't reach its server. */
   qdeviceFault?: 'ended' | 'disconnected'
-  /** Set by `pvecm expected`. Corosync never expects fewer votes than are present. */
+  /** The value set with `pvecm expected`. Corosync never expects fewer votes than are present. */
   expectedVotes?: number
-  /** pmxcfs is being restarted: no ticket or token can be checked. */
+  /** Set while pmxcfs is restarting, during which no ticket or token can be verified. */
   restarting?: boolean
-  /** Passwords of the realm pam, which are the node's own. */
+  /** The passwords of users in the `pam` realm, which each node stores locally. */
   shadow: Map<string, string>
+  /** The running guests, by VMID. */
   processes: Map<number, GuestProcess>
-  /** File locks that workers hold, by path (guest-locks.ts). */
+  /** The file locks that tasks hold, by path (see `guest-locks.ts`). */
   guestLocks?: Map<string, { shared: boolean; holders: number }>
-  /** Backings of its local storages, by storage.cfg id. */
+  /** The disk space behind each local storage, by storage ID. */
   local: Map<string, Backing>
-  /** In addition to the thin pool that the installer makes. */
+  /** The node's disk pools, besides the thin pool that the installer creates. */
   pools?: DiskPool[]
   interfaces: NetworkInterface[]
   pendingInterfaces?: NetworkInterface[]
   /** The SDN networks of the zones that include this node. */
   vnets?: { name: string; zone: string; isVlanAware: boolean }[]
   dns: Record<string, string>
-  /** MAC address for wake-on-LAN, from node.cfg. */
+  /** The MAC address for wake-on-LAN, from `node.cfg`. */
   wakeonlan?: string
   /**
-   * Whether each repository of Proxmox is enabled, by a handle such as `enterprise` or `ceph-squid-no-subscription`.
-   * Without this record they are as installed.
+   * Whether each Proxmox package repository is enabled, by a handle such as `enterprise` or
+   * `ceph-squid-no-subscription`. If undefined, the repositories are as on a fresh installation.
    */
   repositories?: Partial<Record<string, boolean>>
-  /** Absent before `pveceph install`. */
+  /** Undefined before `pveceph install`. */
   cephPackages?: CephPackages
-  /** Nobody reaches a monitor of Ceph on this node. */
+  /** Makes any Ceph monitor on this node unreachable. */
   blocksCephMonitor?: boolean
   updates?: PackageUpdate[]
-  /** Oldest first. */
+  /** The packages that have been updated since the installation, oldest first. */
   updatedPackages?: UpdatedPackage[]
-  /** Set once the node has booted another kernel than that of the installation. */
+  /** Set once the node has booted a different kernel from the one that it was installed with. */
   bootedKernel?: string | undefined
   isAptRunning?: boolean
-  /** Seconds that its clock is ahead. */
+  /** How many seconds the node's clock is ahead. */
   clockAhead?: number
+  /** The contents of `/etc/hosts`. */
   hosts: string
   timezone: string
-  /** Newest last; running ones included. */
+  /** Both running and finished tasks, newest last. */
   tasks: TaskRecord[]
   nextPid: number
-  /** By systemd unit. Units that are not in it run as installed. */
+  /** The state of each systemd unit. Units that aren't listed are in their default state. */
   services: Map<string, 'running' | 'stopped'>
-  /** Absent until something is logged. */
+  /** Undefined until something is logged. */
   journal?: Journal
 }
 
@@ -232,46 +249,49 @@ export type SimEvent =
   | { kind: 'watchdog-reset'; node: SimNode }
   | { kind: 'guest'; node: SimNode; vmid: number; change: GuestChange }
   | { kind: 'task'; node: SimNode; task: TaskRecord }
-  /** HA's master `node` mails "FENCE" when it begins to fence a node, and "SUCCEED" when that is acknowledged. */
+  /**
+   * The HA master on `node` has begun to fence the node `fenced` (Proxmox's "FENCE" mail), or has confirmed it
+   * ("SUCCEED").
+   */
   | { kind: 'fencing'; node: SimNode; fenced: string; acknowledged: boolean }
 
 export interface SimCluster {
   pve: PveRelease
   scenario: string
-  /** When the scenario was loaded, at the start or by a reset, in seconds of the simulated clock. */
+  /** The simulated time at which the scenario was loaded, either at startup or by a reset. */
   startedAt: number
   clock: Clock
   random: Random
   /**
-   * Shuffles API answers, as the order of Perl's hashes does. Without it `random` is used, and then each read changes
-   * the MAC addresses that later guests draw from it.
+   * The random generator for shuffling API responses, which imitates the order of Perl's hashes. If omitted, `random`
+   * is used, and then every GET request affects the MAC addresses that are generated for later guests.
    */
   hashOrder?: Random
   nodes: SimNode[]
-  /** Disk arrays and NAS servers, by `backingKey`. They exist whether or not a storage.cfg names them. */
+  /** Disk arrays and NAS servers, by `backingKey`. They exist whether or not a `storage.cfg` refers to them. */
   shared: Map<string, Backing>
   /** LDAP and Active Directory servers, by address. */
   directories: Map<string, Directory>
   listeners: Set<(event: SimEvent) => void>
-  /** The gaps that differ from the default, for all nodes. */
+  /** Boot delays for all nodes, where they differ from the default. */
   bootGaps?: Partial<BootGaps>
-  /** As in Proxmox, a node that boots has no API until it has quorum, for 84 seconds at most. */
+  /** Makes a booting node wait for quorum before it starts its API, for at most 84 seconds, as Proxmox does. */
   proxyAwaitsQuorum?: boolean
-  /** For how long a node that shuts down stays on without its API. Real ones did for 7 to 9 seconds. */
+  /** How long a node that is shutting down stays on after its API has stopped. Real nodes took 7 to 9 seconds. */
   secondsOnWithoutProxy?: number
-  /** Absent if the HA daemons do not run. */
+  /** Undefined if the HA daemons aren't running. */
   ha?: HaStack
-  /** Absent unless `startUps` has given the cluster one. */
+  /** Undefined unless `startUps` has added a UPS to the cluster. */
   ups?: SimUps
-  /** Every answer of the API is held back for this many real milliseconds, whatever the speed of the clock. */
+  /** Delays every API response by this many real milliseconds, regardless of the simulated clock's speed. */
   answerDelayMs?: number
-  /** Lets tests delay, refuse or lose calls. */
+  /** Lets tests delay, reject or drop API calls. */
   intercept?: Intercept
 }
 
 interface PveRelease {
   version: SchemaVersion
-  /** As GET /version says it. */
+  /** The full version, as `GET /version` returns it. */
   full: string
   repoid: string
 }
@@ -282,12 +302,15 @@ export const RELEASES: Record<SchemaVersion, PveRelease> = {
   '9.2': { version: '9.2', full: '9.2.11', repoid: '14a22df35955d97d' },
 }
 
-/** Proxmox VE 9 has HA rules instead of groups, and other keys in several answers. */
+/**
+ * Returns whether the cluster is on Proxmox VE 9, which has HA rules instead of groups and different keys in several
+ * responses.
+ */
 export const isPve9 = ({ pve }: SimCluster) => pve.version === '9.2'
 
 export const runsPve9 = ({ sim, node }: { sim: SimCluster; node: SimNode }) => isPve9(sim) && !node.olderRelease
 
-/** The node that executes a call or a task. */
+/** The simulator, together with the node that is executing an API call or a task. */
 export interface NodeContext {
   sim: SimCluster
   node: SimNode
@@ -299,23 +322,26 @@ export const emit = (sim: SimCluster, event: SimEvent) => {
 
 export const nodeByName = (sim: SimCluster, name: string) => sim.nodes.find((node) => node.name === name)
 
-/** /etc/pve as this node reads it. */
+/** Returns `/etc/pve` as this node sees it, which is a frozen copy while it has no quorum. */
 export const getVisibleConfig = (node: SimNode): ClusterConfig => node.frozen ?? node.config
 
-/** All nodes of the same cluster, online or not, in the order of corosync.conf; for a single node only itself. */
+/**
+ * Returns all nodes of the node's cluster, online or not, in the order of `corosync.conf`. For a standalone node,
+ * returns just that node.
+ */
 export function clusterNodes(sim: SimCluster, node: SimNode): SimNode[] {
   const corosync = getVisibleConfig(node).corosync
   if (!corosync) return [node]
   return corosync.nodes.flatMap(({ name }) => nodeByName(sim, name) ?? [])
 }
 
-/** Whether corosync on `viewer` shows `other` as online. */
+/** Returns whether corosync on `viewer` shows `other` as online. */
 export function seesOnline(viewer: SimNode, other: SimNode): boolean {
   if (viewer === other) return true
   return !viewer.isolated && viewer.member && other.member && viewer.config === other.config
 }
 
-/** Whether the node has quorum, so that it can write to /etc/pve. A single node always has it. */
+/** Returns whether the node has quorum, which it needs to write to `/etc/pve`. A standalone node always has quorum. */
 export function isQuorate(sim: SimCluster, node: SimNode): boolean {
   const corosync = getVisibleConfig(node).corosync
   if (!corosync) return true
@@ -337,24 +363,25 @@ export function isQuorate(sim: SimCluster, node: SimNode): boolean {
   return votes >= Math.floor(expected / 2) + 1
 }
 
-/** Whether `from` can reach `to` over the network now. */
+/** Returns whether `from` can currently reach `to` over the network. */
 export function canReach(from: SimNode, to: SimNode): boolean {
   if (from === to) return true
   return from.network === 'up' && to.network === 'up' && isRunning(to)
 }
 
-/** Whether the node's system runs. */
+/** Returns whether the node's operating system is running, which includes while it is shutting down. */
 export const isRunning = (node: SimNode) => node.power === 'on' || node.power === 'stopping'
 
+/** Returns whether the node's API server (pveproxy) has yet to start during a boot, or has been stopped. */
 export const lacksProxy = (node: SimNode): boolean => node.bootAwaits === 'api' || node.isProxyStopped === true
 
-/** The next free process id of a node, for guests and tasks. */
+/** Allocates the node's next process ID, for a guest or a task. */
 export function takePid(node: SimNode): number {
   node.nextPid += 1
   return node.nextPid
 }
 
-/** Every installation sends all notifications to root by mail. */
+/** The matcher that every installation has, which mails all notifications to root. */
 const defaultMatcher: Matcher = {
   name: 'default-matcher',
   disable: false,
@@ -385,16 +412,20 @@ export function emptyConfig(initial: { ticketKey: string; now: number; authority
 
 const KEPT_LOG_LINES = 500
 
-/** Adds a line to the cluster log, newest last; pmxcfs forgets old ones by size. */
+/** Appends an entry to the cluster log. Drops the oldest entry when the log is full, as pmxcfs does. */
 export function logToCluster(config: ClusterConfig, entry: Omit<ClusterLogEntry, 'uid'>) {
   const lastUid = config.log.findLast((line) => line.node === entry.node)?.uid ?? 0
   config.log.push({ uid: lastUid + 1, ...entry })
   if (config.log.length > KEPT_LOG_LINES) config.log.shift()
 }
 
+/** Controls the simulated HA daemons. */
 export interface HaStack {
-  /** Resolves when the LRM has stopped or frozen the services of a node that shuts down, and both daemons have ended. */
+  /**
+   * Tells HA that the node is shutting down. Resolves once its HA guests are stopped or frozen and both daemons have
+   * exited.
+   */
   leave(node: SimNode, how: 'shutdown' | 'reboot'): Promise<void>
-  /** What systemctl does with `pve-ha-crm` or `pve-ha-lrm`; nothing happens for other units. */
+  /** Simulates `systemctl VERB UNIT` for `pve-ha-crm` or `pve-ha-lrm`. Does nothing for other units. */
   control(node: SimNode, unit: string, verb: 'start' | 'stop' | 'restart'): Promise<void>
 }

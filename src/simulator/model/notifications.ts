@@ -1,4 +1,7 @@
-/** The notification settings of Proxmox: a target says where to send, and a matcher which notifications go to it. */
+/**
+ * The simulator's model of Proxmox's notification settings. A target says where to send notifications, and a matcher
+ * selects which notifications go to which targets.
+ */
 
 export interface WebhookTarget {
   name: string
@@ -6,7 +9,7 @@ export interface WebhookTarget {
   method: 'post' | 'put' | 'get'
   comment?: string | undefined
   disable: boolean
-  /** Decoded. Values may contain `{{ secrets.NAME }}`. */
+  /** The headers in decoded form. Values may contain placeholders such as `{{ secrets.NAME }}`. */
   headers: Record<string, string>
   body: string
   secrets: Record<string, string>
@@ -19,7 +22,7 @@ export interface Matcher {
   mode: 'all' | 'any'
   invert: boolean
   severities: string[]
-  /** `exact:type=fencing,replication`, `regex:hostname=^pve`. */
+  /** Conditions on a notification's fields, such as `exact:type=fencing,replication` or `regex:hostname=^pve`. */
   fields: string[]
   targets: string[]
 }
