@@ -1,15 +1,20 @@
 /**
- * The QDevice, an outside voter. Its server, corosync-qnetd, gives the vote to the service corosync-qdevice on each node,
- * and corosync counts only the vote that the node's own service casts (`calculate_quorum` in votequorum.c).
+ * Simulates a QDevice, an external server that casts an extra vote for quorum, for example so that a two-node cluster
+ * can survive the loss of a node.
  *
- * So two nodes that see each other can differ: one has 3 of 3 votes, and the one whose service has ended has 2.
+ * The server (`corosync-qnetd`) grants its vote to the `corosync-qdevice` service on each node, and corosync counts
+ * only the vote that the node's own service casts (see `calculate_quorum` in `votequorum.c`). So two nodes that see
+ * each other can disagree: one has 3 of 3 votes, while the other, whose service has exited, has 2.
  */
 import type { Corosync, SimNode } from './model.ts'
 
-/** `pvecm qdevice setup` chooses the algorithm ffsplit for an even number of nodes, and otherwise lms. */
+/**
+ * `pvecm qdevice setup` chooses the "fifty-fifty split" algorithm for an even number of nodes, and "last man standing"
+ * (LMS) otherwise.
+ */
 const usesFfsplit = ({ nodes }: Corosync): boolean => nodes.length % 2 === 0
 
-/** What the QDevice adds to the expected votes, whether it works or not. */
+/** Returns how many votes the QDevice adds to the expected total, whether or not it is working. */
 export function countQdeviceVotes(corosync: Corosync): number {
   if (!corosync.qdevice) return 0
   return usesFfsplit(corosync) ? 1 : corosync.nodes.length - 1
@@ -18,16 +23,21 @@ export function countQdeviceVotes(corosync: Corosync): number {
 const isConnectedToQdevice = ({ qdevice }: Corosync, node: SimNode): boolean =>
   qdevice?.isConnected === true && (!node.isolated || node.isSplit === true) && node.qdeviceFault === undefined
 
-/** ffsplit votes for no side with less than half of the nodes. `splitNetwork` cuts the node that loses a tie. */
+/**
+ * Returns whether the node gets the QDevice's vote. With ffsplit, a partition with fewer than half of the nodes never
+ * does. Ties aren't decided here, because `splitNetwork` isolates the node that would lose.
+ */
 export function hasQdeviceVote(corosync: Corosync, node: SimNode, seenNodeCount: number): boolean {
   const isSideTooSmall = usesFfsplit(corosync) && 2 * seenNodeCount < corosync.nodes.length
   return isConnectedToQdevice(corosync, node) && !node.isolated && !isSideTooSmall
 }
 
-/** After the server's host has lost its power, the first try to connect ends at this time. */
+/** How long the first connection attempt lasts after the server's host has lost power. */
 const CONNECTING_SECONDS = 40
 
-/** The status of a node's service, as in test/recordings/qdevice/pair.jsonl.gz. */
+/**
+ * Returns the status of the node's QDevice service, in the format recorded in `test/recordings/qdevice/pair.jsonl.gz`.
+ */
 export function describeQdevice(
   corosync: Corosync,
   node: SimNode,
@@ -48,12 +58,16 @@ export function describeQdevice(
   }
 }
 
-/** Setting up a QDevice is one more change of corosync.conf. */
+/** Returns the version of `corosync.conf`, counting the QDevice's setup as one more change. */
 export const getConfigVersion = ({ version, qdevice }: Corosync): number => (qdevice ? version + 1 : version)
 
 export const QDEVICE_FAULTS = ['qdevice-ended', 'qdevice-disconnected', 'qnetd-ended', 'qdevice-repaired'] as const
 
-/** A repair covers the node's service and the server. @throws RangeError if the node's cluster has no QDevice */
+/**
+ * Applies a fault, or repairs both the node's service and the server.
+ *
+ * @throws RangeError if the node's cluster has no QDevice
+ */
 export function changeQdevice(node: SimNode, fault: (typeof QDEVICE_FAULTS)[number]): void {
   const server = node.config.corosync?.qdevice
   if (!server) throw new RangeError(`${node.name} is in no cluster with a QDevice. The scenario "pair" has one.`)

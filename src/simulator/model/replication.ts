@@ -1,35 +1,37 @@
 /**
- * ZFS replication. The jobs have no schedule here: a replica is brought up to date when its guest changes the node, which is
- * the only time that it is used.
+ * Simulates ZFS replication, which keeps a copy of a guest's local disks on other nodes.
+ *
+ * Jobs don't run on a schedule here. Instead, a replica is brought up to date when its guest moves to another node,
+ * which is the only time that it is used.
  */
 
 import { type DriveEntry, isCloudinit, listDisks, listUnusedDisks } from './drives.ts'
 import type { GuestConfig } from './guests.ts'
 import { type ClusterConfig, nodeByName, type SimCluster } from './model.ts'
 
-/** A section of replication.cfg, and the state of its job. */
+/** A section of `replication.cfg`, together with the state of its job. */
 export interface ReplicationJob {
   guest: number
   target: string
   isDisabled?: boolean
-  /** Why its last run failed. */
+  /** Why the last run failed. */
   error?: string
-  /** No run has succeeded yet, so the target has no replica. */
+  /** Set if no run has succeeded yet, so that the target has no replica. */
   hasNeverSynced?: boolean
-  /** The process of a run that is under way. */
+  /** The process ID of a run that is in progress. */
   pid?: number
-  /** A run on request fails with `error` too. */
+  /** Makes a manually requested run fail with `error` too. */
   keepsFailing?: boolean
-  /** Its last run, after which the scheduler has not run it any more. */
+  /** Set if the scheduler has stopped running the job. Holds the time of the last run. */
   stalledAt?: number
-  /** Its last run on request. */
+  /** The time of the last manually requested run. */
   requestedAt?: number
 }
 
 const jobsOf = ({ replication }: ClusterConfig, { vmid }: GuestConfig): ReplicationJob[] =>
   [...(replication?.values() ?? [])].filter((job) => job.guest === vmid)
 
-/** The volumes of the guest of which the node has a replica. */
+/** Returns the IDs of the guest's volumes that have a replica on the node `target`. */
 export function replicatedVolumes(config: ClusterConfig, guest: GuestConfig, target: string): string[] {
   if (!jobsOf(config, guest).some((job) => job.target === target && !job.hasNeverSynced)) return []
   const isReplicated = ({ drive }: DriveEntry): boolean =>
@@ -39,6 +41,7 @@ export function replicatedVolumes(config: ClusterConfig, guest: GuestConfig, tar
   return [...listDisks(guest.keys), ...listUnusedDisks(guest.keys)].filter(isReplicated).map(({ drive }) => drive.file)
 }
 
+/** Copies the guest's replicated volumes from its current node to each replication target. */
 export function syncReplicas(sim: SimCluster, config: ClusterConfig, guest: GuestConfig): void {
   for (const { target } of jobsOf(config, guest)) {
     for (const volid of replicatedVolumes(config, guest, target)) {
@@ -52,7 +55,10 @@ export function syncReplicas(sim: SimCluster, config: ClusterConfig, guest: Gues
   }
 }
 
-/** Gives the guest to another node, in a migration or a recovery. A job that replicated to that node changes its direction. */
+/**
+ * Assigns the guest to another node, for a migration or an HA recovery. A job that replicated to that node is reversed,
+ * so that it now replicates to the old node.
+ */
 export function moveGuest(sim: SimCluster, config: ClusterConfig, guest: GuestConfig, target: string): void {
   syncReplicas(sim, config, guest)
   for (const job of jobsOf(config, guest)) if (job.target === target) job.target = guest.node

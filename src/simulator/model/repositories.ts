@@ -1,4 +1,7 @@
-/** Proxmox's repositories, by their handle: `enterprise`, or `ceph-squid-enterprise` for the same channel of Ceph. */
+/**
+ * Describes Proxmox's apt repositories for the simulator. Each is identified by a handle: a channel such as
+ * `enterprise` for Proxmox VE itself, or a name such as `ceph-squid-enterprise` for that channel of a Ceph release.
+ */
 import type { SimCluster, SimNode } from './model.ts'
 
 const CHANNEL_NAMES: Record<string, string> = {
@@ -7,16 +10,22 @@ const CHANNEL_NAMES: Record<string, string> = {
   test: 'Test',
 }
 const SUITES = { '7.2': 'bullseye', '8.4': 'bookworm', '9.2': 'trixie' }
-/** Before Proxmox VE 8, Ceph had neither an enterprise nor a no-subscription repository. */
+/**
+ * The Ceph releases that have these channels. Before Proxmox VE 8, Ceph had no enterprise or no-subscription
+ * repository.
+ */
 const CEPH_RELEASES = { '7.2': [], '8.4': ['quincy', 'reef', 'squid'], '9.2': ['squid', 'tentacle'] }
 
+/** Returns whether each configured repository is enabled. A fresh installation has only `enterprise`. */
 export const configuredRepositories = (node: SimNode): Partial<Record<string, boolean>> =>
   node.repositories ?? { enterprise: true }
 
 export function standardHandles(sim: SimCluster): string[] {
   const channels = Object.keys(CHANNEL_NAMES)
-  const ofCeph = CEPH_RELEASES[sim.pve.version].flatMap((release) => channels.map((one) => `ceph-${release}-${one}`))
-  return [...channels, ...ofCeph]
+  const cephHandles = CEPH_RELEASES[sim.pve.version].flatMap((release) =>
+    channels.map((channel) => `ceph-${release}-${channel}`),
+  )
+  return [...channels, ...cephHandles]
 }
 
 interface Repository {
@@ -28,6 +37,7 @@ interface Repository {
 }
 
 export function describeRepository(sim: SimCluster, handle: string): Repository {
+  // Split `ceph-squid-enterprise` into `ceph-squid` and `enterprise`. Any other handle is a channel of `pve`.
   const [, product = 'pve', channel = handle] = /^(ceph-[a-z]+)-(.+)$/.exec(handle) ?? []
   const server = channel === 'enterprise' ? 'https://enterprise.proxmox.com' : 'http://download.proxmox.com'
   return {
@@ -40,26 +50,31 @@ export function describeRepository(sim: SimCluster, handle: string): Repository 
 }
 
 function findPath(sim: SimCluster, handle: string): string {
-  const ending = sim.pve.version === '9.2' ? 'sources' : 'list'
-  if (handle.startsWith('ceph-')) return `/etc/apt/sources.list.d/ceph.${ending}`
-  if (handle === 'enterprise') return `/etc/apt/sources.list.d/pve-enterprise.${ending}`
-  return ending === 'list' ? '/etc/apt/sources.list' : '/etc/apt/sources.list.d/proxmox.sources'
+  const extension = sim.pve.version === '9.2' ? 'sources' : 'list'
+  if (handle.startsWith('ceph-')) return `/etc/apt/sources.list.d/ceph.${extension}`
+  if (handle === 'enterprise') return `/etc/apt/sources.list.d/pve-enterprise.${extension}`
+  return extension === 'list' ? '/etc/apt/sources.list' : '/etc/apt/sources.list.d/proxmox.sources'
 }
 
-/** What `apt-get update` says about each enterprise repository, since no simulated node has a subscription. */
+/**
+ * Returns the errors that `apt-get update` prints for each enabled enterprise repository, since no simulated node has a
+ * subscription.
+ */
 export function refreshErrors(sim: SimCluster, node: SimNode): string[] {
   const refused = Object.entries(configuredRepositories(node))
     .filter(([handle, isEnabled]) => isEnabled && handle.endsWith('enterprise'))
     .map(([handle]) => describeRepository(sim, handle))
-  const answer = '401  Unauthorized [IP: 203.0.113.10 443]'
+  const response = '401  Unauthorized [IP: 203.0.113.10 443]'
   return [
-    ...refused.flatMap(({ uri, suite }, i) => [`Err:${i + 1} ${uri} ${suite} InRelease`, `  ${answer}`]),
-    ...refused.map(({ uri, suite }) => `E: Failed to fetch ${uri}/dists/${suite}/InRelease  ${answer}`),
+    ...refused.flatMap(({ uri, suite }, i) => [`Err:${i + 1} ${uri} ${suite} InRelease`, `  ${response}`]),
+    ...refused.map(({ uri, suite }) => `E: Failed to fetch ${uri}/dists/${suite}/InRelease  ${response}`),
   ]
 }
 
-/** `pveceph install` overwrites the file with the repositories of Ceph. */
+/**
+ * Replaces the node's Ceph repositories with this one, because `pveceph install` overwrites the file that lists them.
+ */
 export function replaceCephRepository(node: SimNode, handle: string): void {
-  const others = Object.entries(configuredRepositories(node)).filter(([one]) => !one.startsWith('ceph-'))
+  const others = Object.entries(configuredRepositories(node)).filter(([existing]) => !existing.startsWith('ceph-'))
   node.repositories = { ...Object.fromEntries(others), [handle]: true }
 }

@@ -1,12 +1,13 @@
 /**
- * The figures that pvestatd collects: load, memory, uptime. They are invented, but the same for the same node and time.
+ * Simulates the statistics ("figures") that pvestatd, each node's status daemon, collects: load, memory, uptime and so
+ * on. The values are made up, but are always the same for the same node and time.
  *
- * pvestatd is the status daemon of each node. It sends its figures to the cluster every ten seconds, and they expire
- * after five minutes. So `/cluster/resources` still shows a VM as stopped just after its start, and the guests of a
- * dead node as running. `guestFigures` imitates that lag, and `localGuestFigures` gives the node's own current view.
+ * pvestatd reports to the cluster every ten seconds, and its reports expire after five minutes. So `/cluster/resources`
+ * still shows a VM as stopped just after it has started, and shows the guests of a dead node as running. `guestFigures`
+ * imitates that lag, while `localGuestFigures` returns the node's own, current view.
  *
- * No timer runs for this. A change stores the old figures with its time, and a read works out whether an update has
- * passed since.
+ * No timer is involved. A change stores the old values together with the time, and a read works out whether an update
+ * has been due since then.
  */
 
 import type { Clock } from '../base/clock.ts'
@@ -18,10 +19,10 @@ import { countTraffic, findLoad, type HostedGuest, NodeLoad } from './load.ts'
 import type { ClusterConfig, NodeContext, SimCluster, SimNode } from './model.ts'
 import { getVisibleConfig, isPve9, nodeByName, seesOnline } from './model.ts'
 
-/** Seconds between two updates of pvestatd. */
+/** The time between two updates by pvestatd. */
 export const STATS_INTERVAL_SECONDS = 10
 
-/** A number from 0 to 1 for a name, which changes with each update of pvestatd. */
+/** Returns a pseudo-random number from 0 to 1 that depends only on `name` and the current ten-second interval. */
 export function noise(name: string, now: number): number {
   let hash = Math.floor(now / STATS_INTERVAL_SECONDS) >>> 0
   for (const char of name) hash = Math.imul(hash ^ (char.codePointAt(0) ?? 0), 2654435761) >>> 0
@@ -39,14 +40,14 @@ interface NodeFigures {
   uptime: number
 }
 
-/** It visits every guest of the node, so a request calls it once. */
+/** Collects the load of the node's running guests. This visits every guest, so call it only once per request. */
 export function measureNode(node: SimNode): NodeLoad {
-  const residents: HostedGuest[] = []
+  const hostedGuests: HostedGuest[] = []
   for (const { vmid, keys, startedAt } of node.processes.values()) {
     const guest = node.config.guests.get(vmid)
-    if (guest) residents.push({ guest, startedAt, cores: countCores(keys), memoryBytes: getMemoryBytes(keys) })
+    if (guest) hostedGuests.push({ guest, startedAt, cores: countCores(keys), memoryBytes: getMemoryBytes(keys) })
   }
-  return new NodeLoad(node, residents)
+  return new NodeLoad(node, hostedGuests)
 }
 
 export function nodeFigures(
@@ -57,11 +58,11 @@ export function nodeFigures(
 ): NodeFigures {
   const { hardware } = node
   const { cores, memoryBytes } = load.demand(now)
-  const ownBytes = 1.6 * 1024 * MIB + noise(`${node.name}m`, now) * 64 * MIB
+  const hostSystemBytes = 1.6 * 1024 * MIB + noise(`${node.name}m`, now) * 64 * MIB
   return {
     cpu: Math.min(1, 0.01 + noise(node.name, now) * 0.03 + cores / hardware.cpus),
     maxcpu: hardware.cpus,
-    mem: Math.round(Math.min(hardware.memory, ownBytes + memoryBytes)),
+    mem: Math.round(Math.min(hardware.memory, hostSystemBytes + memoryBytes)),
     maxmem: hardware.memory,
     disk: rootUsed(node),
     maxdisk: hardware.rootTotal,
@@ -69,7 +70,7 @@ export function nodeFigures(
   }
 }
 
-/** The volumes of `local` are on the root file system. */
+/** Returns the usage of the root file system, which includes the volumes of the `local` storage. */
 const rootUsed = (node: SimNode) =>
   (node.local.get('local')?.volumes ?? []).reduce((sum, volume) => sum + volume.size, node.hardware.rootUsed)
 
@@ -91,8 +92,9 @@ type GuestFigures = {
 }
 
 /**
- * A guest as `viewer` shows it: with current data if it sees the guest's node, else with the last data. So guests of a dead
- * node appear to run, as in Proxmox (recorded in trace-seed-validation).
+ * Returns a guest's statistics as the node `viewer` shows them in the cluster's list. They are current if it can see
+ * the guest's node, and otherwise the last ones reported. So the guests of a dead node appear to be running, as in
+ * Proxmox (see the recording `trace-seed-validation`).
  */
 export function guestFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfig): GuestFigures {
   const { node: _, type: __, ...current } = reportedFigures(sim, viewer, guest)
@@ -100,25 +102,30 @@ export function guestFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfi
   return Object.assign(figures, { memhost: hostMemory(sim, guest, figures) })
 }
 
+/**
+ * Chooses between the values from before a recent start or stop, the last values of a lost node, and the live values.
+ */
 function reportedFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfig): LastSeen {
   const config = getVisibleConfig(viewer)
   const node = nodeByName(sim, guest.node)
   const process = node?.processes.get(guest.vmid)
-  const visible = node !== undefined && seesOnline(viewer, node) && (node.power !== 'stopping' || node === viewer)
-  if (visible && guest.reported && !hasUpdatedSince(guest.reported.at, sim.clock)) return guest.reported.figures
+  const isNodeVisible = node !== undefined && seesOnline(viewer, node) && (node.power !== 'stopping' || node === viewer)
+  if (isNodeVisible && guest.reported && !hasUpdatedSince(guest.reported.at, sim.clock)) return guest.reported.figures
 
   const last = config.lastSeen.get(guest.vmid)
-  // A guest that HA has moved shows its last data until it is started on the new node.
-  const isStale = visible ? !process && last?.node !== guest.node : true
-  return isStale && last ? last : liveFigures(sim, guest, visible ? node : undefined)
+  // A guest that HA has moved keeps showing its last values until it has started on the new node.
+  const isStale = isNodeVisible ? !process && last?.node !== guest.node : true
+  return isStale && last ? last : liveFigures(sim, guest, isNodeVisible ? node : undefined)
 }
 
-/** Call it before a guest starts or stops: the cluster's list keeps the present figures until pvestatd's next update. */
+/**
+ * Call this before a guest starts or stops. The cluster's list then keeps the old values until pvestatd's next update.
+ */
 export function saveReportedFigures({ sim, node }: NodeContext, guest: GuestConfig): void {
   guest.reported = { figures: reportedFigures(sim, node, guest), at: sim.clock.now() }
 }
 
-/** Call it when these nodes get a storage that they did not have. */
+/** Records that these nodes have just gained a storage, which has no statistics until pvestatd's next update. */
 export function markStorageUnreported(sim: SimCluster, nodes: readonly SimNode[], storage: string): void {
   for (const node of nodes) {
     node.storagesEnabledAt ??= new Map()
@@ -131,7 +138,10 @@ export function hasStorageFigures(node: SimNode, storage: string, clock: Clock):
   return enabledAt === undefined || hasUpdatedSince(enabledAt, clock)
 }
 
-/** A node that was off for long has no statistics when it is back. After a short time its old ones are still there. */
+/**
+ * Adds a listener that hides a booted node's statistics until pvestatd's next update, if the node was off for so long
+ * that its old ones have expired.
+ */
 export function delayStatisticsAfterBoot(sim: SimCluster): void {
   sim.listeners.add(({ kind, node }) => {
     if (kind !== 'power' || node.power !== 'on') return
@@ -140,21 +150,24 @@ export function delayStatisticsAfterBoot(sim: SimCluster): void {
   })
 }
 
-/** A guest as its own node shows it. Unlike the cluster's list, that looks at the process and is never out of date. */
+/** Returns a guest's statistics as its own node shows them. Unlike the cluster's list, these are never out of date. */
 export function localGuestFigures(sim: SimCluster, node: SimNode, guest: GuestConfig): GuestFigures {
   const { node: _, type: __, ...current } = liveFigures(sim, guest, node)
-  // Only pvestatd puts QEMU's own state, such as `paused`, in this place.
+  // Only pvestatd reports QEMU's own state, such as `paused`, in this field.
   if (current.status !== 'stopped') current.status = 'running'
   const figures = Object.assign(staticFigures(guest, node), current)
   return Object.assign(figures, { memhost: hostMemory(sim, guest, figures) })
 }
 
-/** Proxmox VE 9 measures what QEMU's process takes, which is a little more than the VM uses. For containers it lists 0. */
+/**
+ * Returns `memhost`, the memory used by the VM's QEMU process, which is a little more than the VM itself uses. It is 0
+ * for containers, and `undefined` before Proxmox VE 9.
+ */
 export function hostMemory(sim: SimCluster, { type, keys }: GuestConfig, { mem }: { mem: number }): number | undefined {
   if (!isPve9(sim)) return undefined
   if (type === 'lxc') return 0
 
-  // Without a balloon driver the VM has no figure of its own, and Proxmox lists that of the process twice.
+  // Without a balloon driver the VM reports no usage of its own, so Proxmox uses the process's size for both values.
   return Number(keys.balloon) === 0 ? mem : Math.round(mem * 1.02)
 }
 
@@ -165,31 +178,33 @@ function staticFigures(guest: GuestConfig, node: SimNode) {
     // A container without a limit uses all cores of its node.
     maxcpu: guest.type === 'lxc' && keys.cores === undefined ? node.hardware.cpus : countCores(keys),
     maxmem: getMemoryBytes(keys),
-    // Proxmox shows 4 GiB for a container without a limit.
+    // Proxmox shows 4 GiB for a container without a disk limit.
     maxdisk: bootDiskSize(keys) || (guest.type === 'lxc' ? 4096 * MIB : 0),
     disk: node.processes.has(guest.vmid) ? reportedDiskBytes(guest) : 0,
   }
 }
 
+/** Returns the guest's actual statistics at this moment. Without a `node`, the guest is reported as stopped. */
 function liveFigures(sim: SimCluster, guest: GuestConfig, node: SimNode | undefined): LastSeen {
   const process = node?.processes.get(guest.vmid)
   const now = sim.clock.now()
   const idle = { status: 'stopped', uptime: 0, mem: 0, cpu: 0, netin: 0, netout: 0, diskread: 0, diskwrite: 0 }
-  const place = { node: guest.node, type: guest.type }
-  if (!node || !process) return Object.assign(place, idle)
+  const identity = { node: guest.node, type: guest.type }
+  if (!node || !process) return Object.assign(identity, idle)
 
   const uptime = Math.max(0, Math.floor(now - process.startedAt))
-  if (process.isOpeningDisk) return Object.assign(place, idle, { status: 'running', uptime })
+  if (process.isOpeningDisk) return Object.assign(identity, idle, { status: 'running', uptime })
 
   const { cpu, mem } = guestUse(guest, process, now, () => measureNode(node))
   const counters = countTraffic(guest, process.startedAt, process.startedAt + uptime)
   const status = process.qmpstatus
-  return Object.assign(place, counters, { status, uptime, mem, cpu: status === 'running' ? cpu : 0 })
+  return Object.assign(identity, counters, { status, uptime, mem, cpu: status === 'running' ? cpu : 0 })
 }
 
 /**
- * The share of its cores and the bytes that a running guest uses.
- * @param getNodeLoad is called only for a busy guest, since a list has thousands of idle ones
+ * Returns the fraction of its cores and the bytes of memory that a running guest uses.
+ *
+ * @param getNodeLoad Only called for a busy guest, because a list can contain thousands of idle ones.
  */
 export function guestUse(
   guest: GuestConfig,
@@ -198,6 +213,7 @@ export function guestUse(
   getNodeLoad: () => NodeLoad,
 ): { cpu: number; mem: number } {
   const load = findLoad(guest, time)
+  // Without a load, memory usage rises from 20% to 62% in about the first two minutes.
   const memoryShare = load.memory ?? Math.min(0.62, 0.2 + Math.max(0, Math.floor(time - startedAt)) / 300)
   const mem = Math.round(getMemoryBytes(keys) * memoryShare)
 
@@ -205,7 +221,7 @@ export function guestUse(
   return { cpu: load.cpu * getNodeLoad().grantedCpuShare(time), mem }
 }
 
-/** Stores the last data of a node in `config`, for when the node is offline. */
+/** Saves the node's guest statistics and recent tasks in `config`, to be shown while the node is offline. */
 export function rememberNode(sim: SimCluster, node: SimNode, config: ClusterConfig = node.config) {
   rememberGuests(sim, node, config)
   rememberTasks(node, config)
@@ -223,11 +239,14 @@ export function rememberTasks(node: SimNode, config: ClusterConfig = node.config
   )
 }
 
-/** Whether pvestatd has run since the guest was created. */
+/** Returns whether pvestatd has run since the guest was created. */
 export const hasFigures = ({ createdAt }: GuestConfig, clock: Clock) =>
   createdAt === undefined || hasUpdatedSince(createdAt, clock)
 
-/** pvestatd counts its intervals from its own start, so a simulation behaves the same at any time of day. */
+/**
+ * Returns the time of pvestatd's first update after `time`. Intervals are counted from the clock's start, so that a
+ * simulation behaves the same at any time of day.
+ */
 const nextUpdateAfter = (time: number, { startedAt }: Clock): number =>
   startedAt + (Math.floor((time - startedAt) / STATS_INTERVAL_SECONDS) + 1) * STATS_INTERVAL_SECONDS
 
@@ -238,14 +257,14 @@ export const secondsUntilUpdate = (clock: Clock): number => nextUpdateAfter(cloc
 export const currentName = ({ keys, type, vmid }: GuestConfig): string =>
   String(keys.name ?? keys.hostname ?? (type === 'qemu' ? `VM ${vmid}` : `CT${vmid}`))
 
-/** The name that the guest had at pvestatd's last update. */
+/** Returns the name that the guest had at pvestatd's last update. */
 export const reportedName = (guest: GuestConfig, clock: Clock): string =>
   guest.renamed && !hasUpdatedSince(guest.renamed.at, clock) ? guest.renamed.oldName : currentName(guest)
 
-/** pmxcfs drops statistics of this age, and the names of guests are part of them. */
+/** The age at which the cluster (pmxcfs) drops statistics, which include the names of guests. */
 const STATISTICS_EXPIRE_SECONDS = 300
 
-/** The last figures of a storage that the node has lost, until they expire. */
+/** Returns the last reported usage of a storage that the node has lost, or `undefined` once that has expired. */
 export function findStaleStorageFigures(
   node: SimNode,
   storage: string,
@@ -255,11 +274,12 @@ export function findStaleStorageFigures(
   return report && now - report.at < STATISTICS_EXPIRE_SECONDS ? report : undefined
 }
 
-/** Whether `viewer` has statistics of `node`, its guests and its storages. */
+/** Returns whether `viewer` has statistics for `node`, its guests and its storages. */
 export function hasStatistics(viewer: SimNode, node: SimNode, clock: Clock): boolean {
   if (!node.reporting) return false
   if (node.unreportedSince !== undefined && !hasUpdatedSince(node.unreportedSince, clock)) return false
   if (seesOnline(viewer, node)) return true
+  // If `node` is still a cluster member, it is the viewer that has been cut off.
   const disconnected = node.member ? viewer : node
   const now = clock.now()
   return now - (disconnected.lastReportAt ?? now) < STATISTICS_EXPIRE_SECONDS
@@ -267,12 +287,13 @@ export function hasStatistics(viewer: SimNode, node: SimNode, clock: Clock): boo
 
 export const countCores = (keys: GuestConfig['keys']) => Number(keys.cores ?? 1) * Number(keys.sockets ?? 1)
 
-/** Bytes. Proxmox's default is 512 MiB; `memory` may be a property string (`current=2048`). */
+/** Returns the configured memory in bytes. `memory` is in MiB, as `2048` or `current=2048`, and defaults to 512. */
 export function getMemoryBytes(keys: GuestConfig['keys']): number {
   const text = String(keys.memory ?? 512)
   return Number(/(?:^|current=)(\d+)/.exec(text)?.[1] ?? 512) * MIB
 }
 
+/** The statistics that keep being shown until the time `until`, while pvestatd hangs. */
 export interface StatisticsStall {
   until: number
   node: ReturnType<typeof nodeFigures>

@@ -1,34 +1,36 @@
 /**
- * storage.cfg, and the disks and servers behind it.
+ * The simulator's model of `storage.cfg`, and of the disks and servers behind it.
  *
- * A `StorageEntry` is only configuration, and a `Backing` is the disk space with its volumes. They are separate as in
- * reality: a NAS keeps its files when its storage is removed, and a configured storage can be unreachable. `local-lvm`
- * is one entry with a backing on each node, while an NFS share has one backing for all.
+ * A `StorageEntry` is only configuration, while a `Backing` is the actual disk space with its volumes. We keep them
+ * separate because they are in reality: a NAS keeps its files when its storage is removed, and a configured storage can
+ * be unreachable. For example, `local-lvm` is one entry with a separate backing on each node, while an NFS share has
+ * one backing for all nodes.
  */
 
 import { listUsedStorages } from './drives.ts'
 import type { ConfigKeys, GuestProcess } from './guests.ts'
 import { getVisibleConfig, type NodeContext, type SimCluster, type SimNode } from './model.ts'
 
-/** A section of storage.cfg. */
+/** A section of `storage.cfg`. */
 export interface StorageEntry {
   storage: string
   type: string
   content: string[]
   shared: boolean
-  /** The nodes that have the storage. Without this list, all have it. */
+  /** The nodes on which the storage is enabled. If omitted, it is enabled on all nodes. */
   nodes?: string[] | undefined
   disable: boolean
-  /** Further keys as in storage.cfg: path, vgname, thinpool, server, export… */
+  /** The remaining keys from `storage.cfg`, such as `path`, `vgname`, `thinpool`, `server` and `export`. */
   options: Record<string, string | number>
 }
 
 export interface Volume {
-  /** Without the storage's name: `vm-100-disk-0`, `iso/debian-12.iso`, `100/vm-100-disk-0.qcow2`. */
+  /** The name without the storage prefix, such as `vm-100-disk-0`, `iso/debian-12.iso` or `100/vm-100-disk-0.qcow2`. */
   name: string
   content: 'images' | 'rootdir' | 'iso' | 'vztmpl' | 'backup' | 'snippets' | 'import'
   format: string
   size: number
+  /** The bytes that a thin volume actually takes up. If omitted, it takes up its whole `size`. */
   used?: number
   vmid?: number | undefined
   ctime: number
@@ -36,84 +38,90 @@ export interface Volume {
   parent?: string
   notes?: string | undefined
   protected?: boolean
-  /** Of a backup that its Proxmox Backup Server has verified. */
+  /** For a backup that its Proxmox Backup Server has verified: the result. */
   verification?: 'ok' | 'failed'
-  /** What is on a LUN that is not empty. */
+  /** For a LUN (a disk of an iSCSI array) that isn't empty: what it contains. */
   holds?: { vg?: string; filesystem?: string; partitionTable?: 'dos' }
-  /** Of a logical volume: every node activates it when it logs in to the array, as with those from before Proxmox VE 9. */
+  /**
+   * For a logical volume: whether every node activates it when logging in to the array, as happens with volumes created
+   * before Proxmox VE 9.
+   */
   isAutoactivated?: boolean
-  /** Of a LUN: Proxmox has overwritten its first sector. */
+  /** For a LUN: whether Proxmox has overwritten its first sector. */
   isOverwritten?: boolean
-  /** Of a backup: the guest's configuration as vzdump saved it. */
+  /** For a backup: the guest's configuration, as vzdump saved it. */
   archived?: ConfigKeys
 
-  /** Makes the restore of this VM backup fail. No recording has that error. */
+  /** Makes restoring this VM backup fail. That error doesn't appear in any of our recordings of real clusters. */
   isCorrupt?: boolean
-  /** Makes resize2fs fail after this volume of a container has grown. */
+  /** Makes `resize2fs` fail after this container volume has been enlarged. */
   failsFilesystemResize?: boolean
 }
 
-/** A `stalled` pool has too few copies or is paused: Proxmox shows its storage as active, but all access hangs. */
+/**
+ * The state of a Ceph pool. A `stalled` pool has too few copies or is paused, so all access hangs even though Proxmox
+ * shows its storage as active.
+ */
 export type PoolCondition = 'writable' | 'full' | 'stalled' | 'no-quorum'
 
-/** The disk space behind a storage: one per node for a local storage, one for all nodes for a shared one. */
+/** The disk space behind a storage. A local storage has one backing per node, and a shared storage has one in total. */
 export interface Backing {
   total: number
-  /** Bytes that are used by other things than the volumes. */
+  /** The bytes used by anything other than the volumes. */
   baseUsed: number
-  /** The part of `baseUsed` with which a fault has filled it. */
+  /** The part of `baseUsed` that an injected fault added to fill the storage. */
   fillerBytes?: number
   volumes: Volume[]
-  /** How fast its usage has grown in the past, as its statistics show. Default: 0. */
+  /** The past growth in usage that the storage's statistics show. Defaults to 0. */
   growthBytesPerDay?: number
-  /** Only a pool of the cluster's own Ceph has one. */
+  /** Only set for a pool of the cluster's own Ceph. */
   condition?: PoolCondition
-  /** A storage server that no node can reach. */
+  /** Set if no node can reach the storage server. */
   unreachable?: boolean
-  /** How long each new or deleted volume holds the storage's lock, as on slow disks. Default: 0. */
+  /** How long creating or deleting a volume holds the storage's lock, to simulate slow disks. Defaults to 0. */
   lockSeconds?: number
-  /** Some task holds that lock until this time of the simulator's clock. */
+  /** The simulated time until which a task holds that lock. */
   lockedUntil?: number
-  /** Volumes can be allocated, but the variables of a new EFI disk cannot be written. */
+  /** Makes writing the variables of a new EFI disk fail, although volumes can still be allocated. */
   failsEfiDisks?: boolean
-  /** An NFS export with `root_squash`, on which root cannot create directories. */
+  /** Set for an NFS export with `root_squash`, on which root can't create directories. */
   squashesRoot?: boolean
-  /** The only network that may mount this NFS export, such as `172.16.1.0/24`. A scan lists it to everybody. */
+  /** The only network that may mount this NFS export, such as `172.16.1.0/24`. A scan still lists it for everyone. */
   allowedNetwork?: string
-  /** Nodes that cannot reach it. */
+  /** The names of the nodes that can't reach the storage. */
   lostBy?: Set<string>
-  /** The login that a CIFS or backup server requires, if any. */
+  /** The credentials that a CIFS or backup server requires, if any. */
   login?: { username: string; password: string }
 }
 
-/** A thin pool or a ZFS pool on a node's own disks. It exists whether or not a storage.cfg names it. */
+/** A thin pool or ZFS pool on a node's own disks. It exists whether or not `storage.cfg` refers to it. */
 export interface DiskPool {
   kind: 'lvmthin' | 'zfspool'
-  /** `pve/data`, `tank`. */
+  /** For example, `pve/data` or `tank`. */
   name: string
   total: number
-  /** Of ZFS: groups of disks, as `zpool status` lists them. */
+  /** ZFS only: the groups of disks, as `zpool status` lists them. */
   vdevs?: { name: string; state: string; disks: string[] }[]
-  /** Of ZFS: datasets below it. */
+  /** ZFS only: the datasets in the pool. */
   datasets?: string[]
-  /** Of ZFS: the paragraph `status` of `zpool status`. */
+  /** ZFS only: the `status` paragraph in the output of `zpool status`. */
   status?: string
-  /** Of ZFS: how many errors it could not repair. */
+  /** ZFS only: the number of errors that couldn't be repaired. */
   dataErrorCount?: number
   checksumErrorsByDisk?: Record<string, number>
   cache?: ZfsDevice[]
   spares?: ZfsDevice[]
-  /** Of a thin pool: from 0 to 1. */
+  /** Thin pools only: the fraction of the metadata space in use, from 0 to 1. */
   metadataUsedShare?: number
 }
 
 export interface ZfsDevice {
   name: string
-  /** `ONLINE`, `FAULTED`, …; of a spare `AVAIL` or `INUSE`. */
+  /** A state such as `ONLINE` or `FAULTED`. For a spare, `AVAIL` or `INUSE`. */
   state: string
 }
 
-/** The key of a shared storage in `SimCluster.shared`. A local storage has none. */
+/** Returns the key of a shared storage's backing in `SimCluster.shared`, or `undefined` for a local storage. */
 export function backingKey(entry: StorageEntry): string | undefined {
   const { type, options } = entry
   if (type === 'nfs') return `nfs:${options.server}:${options.export}`
@@ -126,9 +134,11 @@ export function backingKey(entry: StorageEntry): string | undefined {
   return undefined
 }
 
-/** The disk space behind a storage, if the node has that disk or can reach that storage server. */
+/**
+ * Returns the disk space behind a storage, or `undefined` if the node doesn't have that disk or can't reach the server.
+ */
 export function findBacking(sim: SimCluster, node: SimNode, entry: StorageEntry): Backing | undefined {
-  // A volume group on a LUN is lost together with the storage server.
+  // A volume group on a LUN is unreachable whenever its iSCSI array is.
   const array = entry.type === 'lvm' ? findArrayBelow(sim, node, entry) : undefined
   if (array && !findBacking(sim, node, array)) return undefined
 
@@ -140,7 +150,7 @@ export function findBacking(sim: SimCluster, node: SimNode, entry: StorageEntry)
   return isUnreachable || backing.condition === 'no-quorum' ? undefined : backing
 }
 
-/** The iSCSI storage with the LUN of a volume group, whether or not the group's storage names it as its base. */
+/** Returns the iSCSI storage whose LUN holds an LVM storage's volume group, even if no `base` option refers to it. */
 export function findArrayBelow(sim: SimCluster, node: SimNode, { options }: StorageEntry): StorageEntry | undefined {
   const arrays = [...getVisibleConfig(node).storages.values()].filter(({ type }) => type === 'iscsi')
   return arrays.find((array) => {
@@ -151,13 +161,16 @@ export function findArrayBelow(sim: SimCluster, node: SimNode, { options }: Stor
   })
 }
 
-/** Proxmox activates the storage in `base` first, and gives up if that fails. */
+/**
+ * Returns the storage that the `base` option refers to, if the node can't reach it. Proxmox activates that storage
+ * first, and gives up if it fails.
+ */
 export function findLostBase({ sim, node }: NodeContext, entry: StorageEntry): StorageEntry | undefined {
   const base = entry.options.base === undefined ? undefined : findArrayBelow(sim, node, entry)
   return base && !findBacking(sim, node, base) ? base : undefined
 }
 
-/** Whether trying this storage starts `vgs` or `lvs`, which read all disks of the node. */
+/** Returns whether activating this storage runs `vgs` or `lvs`, which read all of the node's disks. */
 export const runsLvm = (place: NodeContext, entry: StorageEntry): boolean =>
   entry.type.startsWith('lvm') && isStorageOnNode(entry, place.node.name) && !findLostBase(place, entry)
 
@@ -172,13 +185,14 @@ export function hasDiskOnFullStorage({ sim, node }: NodeContext, { keys }: Pick<
   })
 }
 
-/** Whether storage.cfg enables the storage on the node. */
+/** Returns whether `storage.cfg` enables the storage on the node. */
 export const isStorageOnNode = (entry: StorageEntry, node: string) =>
   !entry.disable && (entry.nodes === undefined || entry.nodes.includes(node))
 
 /**
- * Whether the node cannot reach a disk of a running guest. As with QEMU, the API still shows the guest as running and HA does
- * not react, but its system is blocked until the disk is back. A missing CD image does not block a guest.
+ * Returns whether a running guest is blocked because one of its disks is unreachable, or on a stalled or full Ceph
+ * pool. As with real QEMU, the API still shows the guest as running and HA doesn't react, but its operating system
+ * hangs until the disk is back. A missing CD image doesn't block a guest.
  */
 export function isBlockedByStorage({ sim, node }: NodeContext, { keys }: Pick<GuestProcess, 'keys'>): boolean {
   const { storages } = getVisibleConfig(node)

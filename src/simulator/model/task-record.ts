@@ -1,27 +1,32 @@
-/** A task of Proxmox, and the parts of its id (UPID). system/tasks.ts runs tasks. */
+/**
+ * Types for a simulated Proxmox task, and for the parts that make up its ID (the UPID). `../system/tasks.ts` runs the
+ * tasks.
+ */
 
 export interface UpidParts {
   node: string
   pid: number
-  /** Hundredths of a second since the node booted, as the kernel counts. */
+  /** When the process started, in hundredths of a second since the node booted, as the kernel counts it. */
   pstart: number
   starttime: number
   type: string
-  /** Mostly a VMID; may be empty. */
+  /** What the task is about, usually a VMID. May be empty. */
   id: string
-  /** Without a token's name. */
+  /** The user, without the name of an API token. */
   user: string
   tokenid?: string | undefined
 }
 
 export interface TaskRecord extends UpidParts {
   upid: string
+  /** The task's log. */
   lines: string[]
   warnings: number
   endtime?: number
   exitstatus?: string
-  /** 0-100, for the lab's page only; Proxmox has no such thing. */
+  /** The progress from 0 to 100, for the simulator's own state summary. Proxmox has no such field. */
   percent?: number
+  /** The program name under which the task writes to the system log. */
   tag: string
   stop: AbortController
 }

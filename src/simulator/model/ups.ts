@@ -1,25 +1,33 @@
+/**
+ * The simulator's model of an uninterruptible power supply (UPS) that feeds all nodes. The code in `../ups/` drains and
+ * charges its battery, and serves its status like a Network UPS Tools (NUT) server.
+ */
+
 export interface UpsSettings {
-  /** How long a full battery feeds all nodes. */
+  /** How long a full battery can power all nodes. */
   fullRuntimeSeconds: number
-  /** With this runtime or less, the UPS reports a low battery. */
+  /** The remaining runtime at or below which the UPS reports a low battery. */
   lowRuntimeSeconds: number
-  /** From empty to full. */
+  /** How long it takes to charge from empty to full. */
   rechargeSeconds: number
-  /** With `real`, the battery ignores a fast clock, because the program that polls it runs in real time. */
+  /** With `real`, the battery ignores a sped-up clock, because the program that polls it runs in real time. */
   pace: 'simulated' | 'real'
 }
 
-/** The UPS that feeds all nodes. */
+/** The settings and current state of the UPS. */
 export interface SimUps extends UpsSettings {
   mains: 'on' | 'off'
-  /** `stale`: NUT's driver has lost the device. `silent`: the server takes connections and says nothing. */
+  /**
+   * `stale` means that NUT's driver has lost the device, and `silent` that the server accepts connections but never
+   * responds.
+   */
   replies: 'fresh' | 'stale' | 'silent'
-  /** They replace or add to the variables that the model computes, to play a device's own words such as `OL DISCHRG`. */
+  /** Overrides or extends the computed NUT variables, to imitate a particular device's values such as `OL DISCHRG`. */
   variables?: Record<string, string> | undefined
-  /** From 0 to 1, at the simulated time `updatedAt`. */
+  /** The charge from 0 to 1, as of the simulated time `updatedAt`. */
   charge: number
   updatedAt: number
 }
 
-/** While the UPS is empty, no node has power. */
+/** Returns whether mains power is off and the battery is empty, in which case no node has power. */
 export const isUpsEmpty = (ups: SimUps | undefined): boolean => ups?.mains === 'off' && ups.charge === 0

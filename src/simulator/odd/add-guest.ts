@@ -1,3 +1,7 @@
+/**
+ * A helper for simulator scenarios that adds a ready-made guest, with its volumes, directly to the cluster's state
+ * rather than through the API.
+ */
 import { GIB } from '../base/sizes.ts'
 import { launch } from '../endpoints/qemu/qemu-process.ts'
 import { activate, requireEnabledStorage, splitVolid } from '../endpoints/storage/storage-access.ts'
@@ -9,13 +13,15 @@ interface NewGuest {
   vmid: number
   name: string
   node: string
-  /** With `ha` the guest runs, and HA manages it. */
+  /** `ha` means that the guest is running and managed by HA. */
   state: 'stopped' | 'running' | 'ha' | 'template'
-  /** With `rootfs` it is a container. */
+  /** The guest's configuration. If it has a `rootfs`, the guest is a container, and otherwise a VM. */
   keys: ConfigKeys
 }
 
-/** Adds a guest to a scenario. Each volume that it names is created unless it exists, with 8 GiB if it states no size. */
+/**
+ * Adds a guest, and creates each volume that its configuration mentions unless it exists. The default size is 8 GiB.
+ */
 export function addGuest(sim: SimCluster, { vmid, name, node, state, keys }: NewGuest): GuestConfig {
   const place = { sim, node: nodeByName(sim, node)! }
   const { guests, ha } = place.node.config
@@ -39,7 +45,7 @@ export function addGuest(sim: SimCluster, { vmid, name, node, state, keys }: New
   addVolumes(place, guest)
 
   if (state === 'running' || state === 'ha') launch(place, guest)
-  // The guests of a scenario were started long ago.
+  // A scenario's guests were started long ago, so drop the outdated statistics that follow a start.
   delete guest.reported
 
   const sid = formatSid(guest)

@@ -1,8 +1,9 @@
 /**
- * Part of the scenario `odd`: backups that a naive client restores or judges wrongly.
+ * Part of the simulator's `odd` scenario: backups that a naive client would restore or assess incorrectly.
  *
- * Some have raw LXC lines, a bind mount or a USB device, which only root@pam can restore. Two belong to an earlier
- * guest with the same VMID. One has failed its verification, and one is still being written.
+ * - Some contain raw LXC options, a bind mount or a USB device, which only `root@pam` can restore.
+ * - Two belong to an earlier guest that had the same VMID.
+ * - One has failed its verification, and one is still being written.
  */
 import { GIB } from '../base/sizes.ts'
 import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
@@ -12,7 +13,7 @@ import { addGuest } from './add-guest.ts'
 
 const DAY_SECONDS = 86_400
 
-/** Adds guests whose backups or snapshots need care, and a Proxmox Backup Server `pbs` that has their backups. */
+/** Adds guests with unusual backups or snapshots, and a Proxmox Backup Server called `pbs` that holds their backups. */
 export function addOddBackups(sim: SimCluster): void {
   const tunnel = addContainer(sim, 320, 'tunnel', { lxc: 'lxc.cgroup2.devices.allow: c 10:200 rwm' })
   const gallery = addContainer(sim, 321, 'gallery', { mp0: '/srv/media,mp=/media,backup=1' })
@@ -26,15 +27,16 @@ export function addOddBackups(sim: SimCluster): void {
     makeBackup(sim, tunnel, 1),
     makeBackup(sim, gallery, 1),
     makeBackup(sim, sensors, 1),
+    // These two are from earlier guests with the same VMID: another container, and a VM.
     makeBackup(sim, formerPayroll, 1),
     makeBackup(sim, { ...ledger, vmid: proxy.vmid }, 1),
     { ...makeBackup(sim, ledger, 3), verification: 'ok' },
     { ...makeBackup(sim, ledger, 2), verification: 'failed', isCorrupt: true },
-    // The server lists a backup that is still being written with this size.
+    // The server reports a size of 1 for a backup that is still being written.
     { ...makeBackup(sim, ledger, 1), size: 1 },
   ]
 
-  // The snapshot that it was rolled back to has been deleted, so the VM has a snapshot and no parent.
+  // The VM was rolled back to a snapshot that has since been deleted, so it has a snapshot but no `parent`.
   ledger.snapshots.push({
     name: 'second',
     snaptime: Math.floor(sim.clock.now()) - DAY_SECONDS,

@@ -1,8 +1,9 @@
 /**
- * Drives that are no ordinary volumes of their guest, or whose configuration says less than usual.
+ * Part of the simulator's `odd` scenario: guests whose drives aren't ordinary volumes of their own, or whose
+ * configuration omits the usual details.
  *
- * These guests are part of the scenario `odd`, and each is named after its special case. For example, `no-size` has a
- * disk without `size=`, and `physical-disk` has a device of the node and a volume of another VM.
+ * Each guest is named after its special case. For example, `no-size` has a disk without `size=`, and `physical-disk`
+ * uses one of the node's devices as well as another VM's volume.
  */
 
 import { GIB } from '../base/sizes.ts'
@@ -33,7 +34,7 @@ export function addOddDisks(sim: SimCluster): void {
       unused0: 'Storage:vm-311-disk-1',
     },
   })
-  // The guest was rolled back to its first snapshot, which was then deleted.
+  // This guest was rolled back to its first snapshot, which was then deleted.
   const guest = addGuest(sim, {
     vmid: 312,
     name: 'no-parent',
@@ -57,7 +58,10 @@ export function addOddDisks(sim: SimCluster): void {
   requireVolume({ sim, node: sim.nodes[1]! }, 'Storage:vm-313-disk-0').volume.failsFilesystemResize = true
 }
 
-/** On a file storage a raw disk has no snapshots, and a container template no linked clones. */
+/**
+ * Adds an NFS storage and guests on it. On such a file storage, a raw disk doesn't support snapshots, and a container
+ * template doesn't support linked clones.
+ */
 export function addGuestsOnFiles(sim: SimCluster): void {
   const options = { server: '172.16.1.20', export: '/volume1/vmfiles', path: '/mnt/pve/vmfiles' }
   sim.shared.set(`nfs:${options.server}:${options.export}`, { total: 4096 * GIB, baseUsed: 0, volumes: [] })

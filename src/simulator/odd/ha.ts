@@ -1,7 +1,11 @@
+/** Part of the simulator's `odd` scenario: an HA guest that stays on pve2 although its configuration prefers pve1. */
 import type { SimCluster } from '../model/model.ts'
 import { addGuest } from './add-guest.ts'
 
-/** An HA guest without failback, in a restricted group that prefers another node. On 9 the upgrade has renamed the group. */
+/**
+ * Adds an HA guest with failback turned off, in a restricted group that prefers another node. On Proxmox VE 9, the
+ * upgrade has converted that group to a rule.
+ */
 export function addOddHaStates(sim: SimCluster): void {
   addGuest(sim, {
     vmid: 360,

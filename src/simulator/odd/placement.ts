@@ -1,9 +1,9 @@
 /**
- * Guests that can start on other nodes without shared disks, and guests that cannot although their disks are shared.
+ * Part of the simulator's `odd` scenario: guests that test predictions of where a guest can run.
  *
- * They are part of the scenario `odd`, and test predictions of where a guest can run. The first kind has replicas of
- * its ZFS disks on other nodes, of all disks or only of some. The second needs something that not every node has, such
- * as a folder, a bridge or a mapped device. A few only look as if they did.
+ * `addReplicatedGuests` adds guests that have no shared disks, but have replicas of some or all of their ZFS disks on
+ * other nodes. `addGuestsWithNodeResources` adds guests whose disks are shared, but that need something that not every
+ * node has, such as a directory, a bridge or a mapped device. A few of those only appear to be tied to their node.
  */
 
 import { GIB } from '../base/sizes.ts'
@@ -65,8 +65,8 @@ export function addReplicatedGuests(sim: SimCluster): void {
 }
 
 export function addGuestsWithNodeResources(sim: SimCluster): void {
-  const first = sim.nodes[0]!
-  const node = first.name
+  const firstNode = sim.nodes[0]!
+  const node = firstNode.name
 
   addGuest(sim, {
     vmid: 304,
@@ -101,7 +101,7 @@ export function addGuestsWithNodeResources(sim: SimCluster): void {
     keys: { scsi0: 'Storage:vm-307-disk-0,size=8G', usb0: 'host=spice,usb3=1', agent: 'enabled=true', tags: 'Prod' },
   })
 
-  first.interfaces.push({ iface: 'vmbr7', type: 'bridge', active: 1, autostart: 1 })
+  firstNode.interfaces.push({ iface: 'vmbr7', type: 'bridge', active: 1, autostart: 1 })
   addGuest(sim, {
     vmid: 316,
     name: 'local-bridge',
@@ -110,11 +110,11 @@ export function addGuestsWithNodeResources(sim: SimCluster): void {
     keys: { scsi0: 'Storage:vm-316-disk-0,size=8G', net0: 'virtio=BC:24:11:00:03:16,bridge=vmbr7' },
   })
 
-  // Mappings and the tag style came with later versions.
+  // Resource mappings and `tag-style` were introduced after version 7.2.
   if (sim.pve.version === '7.2') return
 
-  first.config.options['tag-style'] = 'case-sensitive=1'
-  first.config.mappings = [
+  firstNode.config.options['tag-style'] = 'case-sensitive=1'
+  firstNode.config.mappings = [
     { type: 'usb', id: 'zigbee', map: ['id=10c4:ea60,node=pve1'] },
     { type: 'pci', id: 'gpu', map: ['pve1', 'pve2'].map((name) => `id=10de:1eb8,node=${name},path=0000:01:00.0`) },
   ]

@@ -1,12 +1,13 @@
 /**
- * Handles an API call in the same order as Proxmox: login, path, permissions, forwarding to another node, parameters,
- * then the endpoint's handler. Order and texts: test/recordings/err.jsonl.gz, limited.jsonl.gz, failover.jsonl.gz.
+ * Processes a call to the simulated API in the same order as Proxmox: authentication, path lookup, permissions,
+ * forwarding to another node, parameter validation, and finally the endpoint's handler. The order determines which
+ * error a client sees. For example, a forbidden call with an invalid parameter gets a 403, not a 400.
  *
- * Any node takes any call. Its web server, pveproxy, forwards a call such as `/nodes/pve2/…` to that node. `entry` is
- * the node that received the call and `node` the one that executes it. A failed forwarding has Proxmox's own status
- * codes: 595 if the node cannot be reached, and 596 if its certificate is not trusted.
+ * Any node accepts any call, and its web server (pveproxy) forwards a call such as `/nodes/pve2/…` to that node.
+ * `entry` is the node that received the call, and `node` is the one that executes it. Failed forwarding uses Proxmox's
+ * own status codes: 595 if the node is unreachable, and 596 if its certificate isn't trusted.
  *
- * The order decides which error a client sees. For example, a forbidden call with a bad parameter gets 403, not 400.
+ * The order and the messages come from `err.jsonl.gz`, `limited.jsonl.gz` and `failover.jsonl.gz` in `test/recordings`.
  */
 
 import { badParams, forbidden, PveFault } from '../base/fault.ts'
@@ -43,14 +44,17 @@ const CALLS_WITHOUT_LOGIN = new Set([
   'POST /access/openid/auth-url',
 ])
 
-/** Paths of Proxmox VE 7.2, and their later names. */
+/** Maps paths of Proxmox VE 7.2 to their later names, under which the handlers are registered. */
 const RENAMED_PATHS: Record<string, string> = {
   '/nodes/{node}/ceph/config': '/nodes/{node}/ceph/cfg/raw',
   '/nodes/{node}/ceph/pools': '/nodes/{node}/ceph/pool',
   '/nodes/{node}/ceph/pools/{name}': '/nodes/{node}/ceph/pool/{name}',
 }
 
-/** Undefined for calls that need no login. Throws 401 after three seconds, as Proxmox does. */
+/**
+ * Authenticates the caller. Returns `undefined` for calls that need no login. Like Proxmox, it waits three seconds
+ * before it throws a 401.
+ */
 export async function identify({ sim }: Api, entry: SimNode, call: Call): Promise<Auth | undefined> {
   if (CALLS_WITHOUT_LOGIN.has(`${call.method} ${call.path}`)) return undefined
   try {
@@ -61,42 +65,48 @@ export async function identify({ sim }: Api, entry: SimNode, call: Call): Promis
   }
 }
 
-/** Throws `PveFault` with Proxmox's status and text if the call is refused. */
+/**
+ * Executes a call for the caller that `identify` returned. Throws a `PveFault` with Proxmox's status and message if the
+ * call is rejected.
+ */
 export async function dispatch(
   api: Api,
   entry: SimNode,
   call: Call,
   auth: Auth | undefined,
-  sent: RequestParams,
+  request: RequestParams,
 ): Promise<Reply> {
   const { sim } = api
   const schema = entry.olderRelease ? loadSchema(entry.olderRelease.version) : api.schema
-  const found = findEndpoint(schema, call.method, call.path)
-  const handler = found && api.routes[`${call.method} ${RENAMED_PATHS[found.template] ?? found.template}`]
-  if (!found || !handler) {
+  const endpoint = findEndpoint(schema, call.method, call.path)
+  const handler = endpoint && api.routes[`${call.method} ${RENAMED_PATHS[endpoint.template] ?? endpoint.template}`]
+  if (!endpoint || !handler) {
     throw new PveFault(501, `Method '${call.method} ${call.path || '/'}' not implemented`)
   }
 
-  const { facts } = found
-  const merged = mergeParams(found.pathParams, sent.params)
+  const { facts } = endpoint
+  const merged = mergeParams(endpoint.pathParams, request.params)
   if (!merged.ok) throw badParams(merged.errors)
 
   checkToken(facts, call)
   checkRights(entry, auth, sim.clock.now(), facts, merged.given)
 
   const node = await findTargetNode(sim, entry, facts, merged.given)
-  const verified = verifyParams(facts, merged.given, sent.encoding)
+  const verified = verifyParams(facts, merged.given, request.encoding)
   if (!verified.ok) throw badParams(verified.errors)
 
-  const nobody = { userid: '' }
-  const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? nobody })
+  const anonymous = { userid: '' }
+  const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? anonymous })
+  // Simulate slow responses. A `protected` endpoint needs an API worker, and those may all be stuck in LVM commands.
   if (facts.protected && areWorkersHeld(context)) await waitForLvm(context)
-  if (call.method === 'GET') await delaySlowRead(context, found.template)
+  if (call.method === 'GET') await delaySlowRead(context, endpoint.template)
 
-  const reply = toReply(await handler(sent.upload ? { ...context, upload: sent.upload } : context))
-  return call.method === 'GET' ? inHashOrder(found.template, reply, sim.hashOrder ?? sim.random) : reply
+  const reply = toReply(await handler(request.upload ? { ...context, upload: request.upload } : context))
+  // Shuffle whatever Proxmox returns in no particular order.
+  return call.method === 'GET' ? inHashOrder(endpoint.template, reply, sim.hashOrder ?? sim.random) : reply
 }
 
+/** Throws a 403 if the caller uses an API token for an endpoint that requires a login ticket. */
 function checkToken(facts: EndpointFacts, { path, credentials }: Call) {
   if (facts.allowToken || tokenFrom(credentials.authorization) === undefined) return
   throw forbidden(`URI '${path}' not available with API token, need proper ticket.\n`)
@@ -113,7 +123,7 @@ function checkRights(
   if (facts.permissions?.user !== 'world') throw forbidden('user != null')
 }
 
-/** The node that handles the call. Throws like pveproxy if it cannot be reached. */
+/** Returns the node that executes the call. Throws the same error as pveproxy if forwarding to it fails. */
 async function findTargetNode(
   sim: SimCluster,
   entry: SimNode,
@@ -130,20 +140,26 @@ async function findTargetNode(
   return node
 }
 
+/**
+ * Returns true for every second call while a node that has just joined still has its old, untrusted pveproxy workers.
+ */
 function reachesOldWorker({ clock }: SimCluster, { oldProxyWorkers }: SimNode): boolean {
   if (oldProxyWorkers?.until === undefined || clock.now() >= oldProxyWorkers.until) return false
   oldProxyWorkers.calls += 1
   return oldProxyWorkers.calls % 2 === 0
 }
 
-/** A name in /etc/hosts that is no member leads to a host whose certificate is not trusted. */
+/**
+ * Returns the error for a node name that isn't a cluster member. If `/etc/hosts` lists the name, the call reaches that
+ * host, but fails because its certificate isn't trusted.
+ */
 async function notAMemberFault(sim: SimCluster, entry: SimNode, name: string): Promise<PveFault> {
   if (!isNodeName(name)) return badParams({ node: 'invalid format - value does not look like a valid node name\n' })
 
   const host = nodeByName(sim, name.toLowerCase())
   if (!host || !entry.hosts.includes(` ${host.name}\n`)) {
-    const why = `failed to get address info for: ${name}: Name or service not known`
-    return new PveFault(500, `hostname lookup '${name}' failed - ${why}`)
+    const reason = `failed to get address info for: ${name}: Name or service not known`
+    return new PveFault(500, `hostname lookup '${name}' failed - ${reason}`)
   }
 
   if (!canReach(entry, host)) return unreachableFault(sim, entry, host)
@@ -154,6 +170,9 @@ const untrustedFault = () => new PveFault(596, 'error:0A000086:SSL routines::cer
 
 const isNodeName = (name: string) => /^[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?$/.test(name)
 
+/**
+ * Returns the 595 error. It takes three seconds unless the node refuses the connection or is known to have shut down.
+ */
 async function unreachableFault(sim: SimCluster, entry: SimNode, node: SimNode): Promise<PveFault> {
   const isConnected = entry.network === 'up' && node.network === 'up'
   if (isConnected && lacksProxy(node)) return new PveFault(595, 'Connection refused', { bare: true })

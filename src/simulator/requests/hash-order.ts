@@ -1,9 +1,9 @@
 /**
- * Perl returns the keys of a hash in a new order in each process, and so does Proxmox wherever it does not sort them.
- * The handlers answer in the order of the model; this file shuffles their answers.
+ * Shuffles the simulator's responses wherever Proxmox's order is arbitrary. Perl returns a hash's keys in a different
+ * order in each process, so anything that Proxmox doesn't explicitly sort comes back in random order.
  *
- * So a client that relies on the order of nodes, of the words in `content`, or of an object's keys fails in tests as it
- * would on a real cluster. The shuffling is seeded, so a failure can be repeated.
+ * As a result, a client that relies on the order of nodes, of the words in `content`, or of an object's keys fails in
+ * tests just as it would on a real cluster. The shuffle is seeded, so such a failure can be reproduced.
  */
 import type { Random } from '../base/random.ts'
 import { type Json, Reply } from '../base/reply.ts'
@@ -16,7 +16,7 @@ const rows: Shuffle = (data, random) => (Array.isArray(data) ? random.shuffle(da
 const commaList: Shuffle = (data, random) =>
   typeof data === 'string' ? random.shuffle(data.split(',')).join(',') : data
 
-/** Shuffles a field of an object, or of each row of a list. */
+/** Builds a shuffle that applies `shuffle` to one field of an object, or to that field in each row of a list. */
 function field(name: string, shuffle: Shuffle): Shuffle {
   const inRow: Shuffle = (data, random) => {
     if (Array.isArray(data)) return data.map((row) => inRow(row, random))
@@ -26,7 +26,7 @@ function field(name: string, shuffle: Shuffle): Shuffle {
   return inRow
 }
 
-/** The matching rows change places with each other, and all other rows stay where they are. */
+/** Builds a shuffle that reorders the matching rows among themselves, and leaves all other rows in place. */
 const rowsWhere =
   (matches: (row: Row) => boolean): Shuffle =>
   (data, random) => {
@@ -38,7 +38,7 @@ const rowsWhere =
 const rowsOfType = (type: string): Shuffle => rowsWhere((row) => row.type === type)
 const snapshots = rowsWhere((row) => row.name !== 'current')
 
-/** The rows of each node stay together and in their order. */
+/** Shuffles the order of the nodes, but keeps each node's rows together and in their original order. */
 const blocksOfNodes: Shuffle = (data, random) => {
   const all = data as Row[]
   const nodes = random.shuffle([...new Set(all.map((row) => row.node))])
@@ -49,8 +49,10 @@ const content = field('content', commaList)
 const nodes = field('nodes', commaList)
 
 /**
- * What Proxmox builds from a hash without sorting it, by the path of the GET call. All other lists are sorted or have an order
- * with a meaning: users, pools, disks, volumes, HA rules, the HA status, backup and replication jobs, tasks, logs and histories.
+ * The shuffles to apply to each GET endpoint whose response Proxmox builds from an unsorted hash.
+ *
+ * All other lists are sorted or have a meaningful order: users, pools, disks, volumes, HA rules, the HA status, backup
+ * and replication jobs, tasks, logs and statistics histories.
  */
 const UNSORTED: Record<string, Shuffle[]> = {
   '/access/acl': [rows],
@@ -99,7 +101,7 @@ const UNSORTED: Record<string, Shuffle[]> = {
   '/storage/{storage}': [content, nodes],
 }
 
-/** The answer to a GET call, with its unsorted lists and the keys of all its objects in a new order. */
+/** Returns the response to a GET call with its unsorted lists, and the keys of all its objects, shuffled. */
 export function inHashOrder(template: string, reply: Reply, random: Random): Reply {
   if (reply.text !== undefined) return reply
 
@@ -109,7 +111,8 @@ export function inHashOrder(template: string, reply: Reply, random: Random): Rep
 }
 
 function shuffleKeys(data: Json, random: Random): Json {
-  // Objects of the same size share one permutation, because a new one for each of 10,000 guests takes several times as long.
+  // Objects with the same number of keys share one permutation. Generating a new one for each of 10,000 guests would
+  // take several times as long.
   const permutationBySize: number[][] = []
 
   function visit(value: Json): Json {

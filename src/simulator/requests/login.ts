@@ -1,12 +1,13 @@
 /**
- * Authentication: API tokens, tickets with their CSRF tokens, passwords. Source: pve-docs "User Management" and
- * test/recordings/auth.jsonl.gz, err.jsonl.gz.
+ * Authenticates callers of the simulated API, by API token, login ticket or password. Based on "User Management" in
+ * pve-docs, and on `auth.jsonl.gz` and `err.jsonl.gz` in `test/recordings`.
  *
- * An API token is sent with each request as `Authorization: PVEAPIToken=USER!NAME=SECRET`. A login with a password
- * gives a ticket instead: a signed cookie that is valid for two hours. With a ticket, every call other than GET also
- * needs the CSRF token.
+ * An API token is sent with each request as `Authorization: PVEAPIToken=USER!NAME=SECRET`. Logging in with a password
+ * yields a ticket instead, which is a signed cookie that is valid for two hours. With a ticket, every call other than
+ * GET also needs a CSRF token.
  *
- * Tickets have Proxmox's format, but are signed with an HMAC of the cluster's `ticketKey` instead of an RSA key.
+ * Tickets have Proxmox's format, `PVE:USER:HEXTIME::SIGNATURE`, but are signed with an HMAC using the cluster's
+ * `ticketKey` instead of with an RSA key.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { PveFault } from '../base/fault.ts'
@@ -15,7 +16,7 @@ import { type ClusterConfig, getVisibleConfig, type NodeContext, type SimNode } 
 import { type Auth, isValid } from './permissions.ts'
 
 const TICKET_LIFETIME_SECONDS = 7200
-/** How far the clock of the node that made a ticket may be ahead. */
+/** How far the clock of the node that issued a ticket may be ahead of ours. */
 const CLOCK_SKEW_SECONDS = 300
 
 const hexTime = (now: number) => Math.floor(now).toString(16).toUpperCase().padStart(8, '0')
@@ -30,6 +31,9 @@ function isSigned(config: ClusterConfig, text: string, signature: string) {
   return expected.length === actual.length && timingSafeEqual(expected, actual)
 }
 
+/**
+ * Returns whether a hex timestamp is neither expired, in the future, nor older than the key, allowing for clock skew.
+ */
 function isFresh(config: ClusterConfig, hex: string, now: number) {
   const time = Number.parseInt(hex, 16)
   const age = now - time
@@ -41,7 +45,10 @@ export function makeTicket(config: ClusterConfig, userid: string, now: number): 
   return `${plain}::${sign(config, plain)}`
 }
 
-/** The user of a ticket, unless it is forged, too old or of another cluster, or the user is disabled. */
+/**
+ * Returns the ticket's user ID. Returns `undefined` if the ticket is forged, expired or from another cluster, or if the
+ * user is disabled or expired.
+ */
 export function userOfTicket(config: ClusterConfig, ticket: string, now: number): string | undefined {
   const [, plain = '', userid = '', hex = '', signature = ''] = /^(PVE:(\S+):([0-9A-F]{8}))::(\S+)$/.exec(ticket) ?? []
   if (!isSigned(config, plain, signature) || !isFresh(config, hex, now)) return undefined
@@ -49,7 +56,10 @@ export function userOfTicket(config: ClusterConfig, ticket: string, now: number)
   return user && isValid(user, now) ? userid : undefined
 }
 
-/** The ticket of a login that still lacks its second factor. It names the kinds of factors, and opens nothing else. */
+/**
+ * Builds the partial ticket for a login that still needs its second factor. It lists the available kinds of factor, and
+ * can't be used for anything else.
+ */
 export function makeTfaChallenge(config: ClusterConfig, userid: string, now: number): string {
   const plain = `PVE:!tfa!${encodeURIComponent('{"totp":true}')}:${hexTime(now)}`
   return `${plain}::${sign(config, `${plain}:${userid}`)}`
@@ -69,7 +79,9 @@ function isCsrfToken(config: ClusterConfig, userid: string, token: string, now: 
   return isSigned(config, `csrf:${hex}:${userid}`, signature) && isFresh(config, hex, now)
 }
 
-/** Passwords of the realm pam are on the node, the others in the cluster's configuration. */
+/**
+ * Checks a password. Those of the `pam` realm are stored on the node, and all others in the cluster's configuration.
+ */
 export function isPassword(node: SimNode, user: User, password: string): boolean {
   const expected = user.userid.endsWith('@pam') ? node.shadow.get(user.userid) : user.password
   return expected !== undefined && expected === password
@@ -81,32 +93,32 @@ export interface Credentials {
   csrf?: string | undefined
 }
 
-/** `No ticket`, `Authentication failed!`…: the reason phrase alone, the body is empty. */
+/** Builds a 401 error with an empty body. The reason, such as `No ticket`, is only in the status line. */
 const unauthorised = (reason: string) => new PveFault(401, reason, { bare: true })
 
-/** Throws 401. */
+/** Returns the user or token that the credentials belong to. Throws a 401 if they are missing or invalid. */
 export function authenticate({ sim, node }: NodeContext, method: string, credentials: Credentials): Auth {
   const config = getVisibleConfig(node)
   const now = sim.clock.now()
 
-  // Since 9.1.5, and in late releases of 8.4, the text does not say what is wrong with the login.
-  const refuse = (text: string) => unauthorised(sim.pve.version === '7.2' ? text : 'Authentication failed!')
+  // Since 9.1.5, and in late 8.4 releases, the message no longer reveals what is wrong with the credentials.
+  const loginError = (text: string) => unauthorised(sim.pve.version === '7.2' ? text : 'Authentication failed!')
   if (node.restarting) throw unauthorised('Authentication failed!')
 
   const token = tokenFrom(credentials.authorization)
-  if (token !== undefined) return authenticateToken(config, token, now, refuse)
+  if (token !== undefined) return authenticateToken(config, token, now, loginError)
 
   const ticket = ticketFrom(credentials.cookie)
   if (ticket === undefined) throw unauthorised('No ticket')
   const userid = userOfTicket(config, ticket, now)
-  if (userid === undefined) throw refuse('permission denied - invalid PVE ticket')
+  if (userid === undefined) throw loginError('permission denied - invalid PVE ticket')
   if (method !== 'GET' && !isCsrfToken(config, userid, credentials.csrf ?? '', now)) {
     throw unauthorised('Permission denied - invalid csrf token')
   }
   return { userid }
 }
 
-/** The token in an Authorization header. Proxmox also accepts a space instead of the first `=`. */
+/** Extracts the API token from an `Authorization` header. Proxmox also accepts a space instead of the first `=`. */
 export function tokenFrom(authorization: string | undefined): string | undefined {
   return /^PVEAPIToken[= ](.*)$/.exec(authorization ?? '')?.[1]
 }
@@ -125,19 +137,20 @@ function authenticateToken(
   config: ClusterConfig,
   value: string,
   now: number,
-  refuse: (text: string) => PveFault,
+  loginError: (text: string) => PveFault,
 ): Auth {
+  // The value looks like `root@pam!bot=SECRET`.
   const [, userid = '', tokenid = '', secret = ''] = /^([^!]+)!([^=]+)=(.+)$/.exec(value) ?? []
 
   const user = config.access.users.get(userid)
-  if (!user) throw refuse(`no such user ('${userid}')`)
+  if (!user) throw loginError(`no such user ('${userid}')`)
   if (!isValid(user, now)) {
-    throw refuse(user.enable ? `user '${userid}' access expired` : `user '${userid}' is disabled`)
+    throw loginError(user.enable ? `user '${userid}' access expired` : `user '${userid}' is disabled`)
   }
 
   const token = user.tokens.get(tokenid)
-  if (!token) throw refuse(`no such token '${tokenid}' for user '${userid}'`)
-  if (!isValid(token, now)) throw refuse(`user '${userid}', token '${tokenid}' access expired`)
-  if (token.secret !== secret) throw refuse('invalid token value!')
+  if (!token) throw loginError(`no such token '${tokenid}' for user '${userid}'`)
+  if (!isValid(token, now)) throw loginError(`user '${userid}', token '${tokenid}' access expired`)
+  if (token.secret !== secret) throw loginError('invalid token value!')
   return { userid, tokenid }
 }

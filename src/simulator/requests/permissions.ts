@@ -1,13 +1,13 @@
 /**
- * What a user or token may do: ACLs with propagation, roles, pools, tokens with separated privileges. Rules: pve-docs,
- * chapter "User Management", section "Permission Management"; texts: test/recordings/limited.jsonl.gz.
+ * Decides what a user or API token may do in the simulator. The first half of the file computes privileges from the
+ * access control list (ACL), and the second half evaluates the check that the API schema declares for each endpoint.
  *
- * An entry of the access control list (ACL) gives a role, which is a set of privileges, on a path. Roles are inherited
- * down the path, but an entry further down replaces them instead of adding to them. For example, somebody with
- * Administrator on / and PVEAuditor on /vms/100 can only read that VM.
+ * An ACL entry grants a role, which is a set of privileges, on a path. Roles are inherited down the path, but an entry
+ * further down replaces them instead of adding to them. For example, a user with `Administrator` on `/` and
+ * `PVEAuditor` on `/vms/100` can only read that VM.
  *
- * The first half of the file computes privileges. The second evaluates the check that the API schema declares for each
- * endpoint.
+ * The rules are from "User Management" > "Permission Management" in pve-docs, and the messages from
+ * `test/recordings/limited.jsonl.gz`.
  */
 
 import { badParams, forbidden } from '../base/fault.ts'
@@ -17,7 +17,7 @@ import type { ClusterConfig } from '../model/model.ts'
 import type { EndpointFacts } from '../schema/facts.ts'
 import { taskOwner } from '../system/tasks.ts'
 
-/** The caller: a user with a ticket, or one of the user's tokens. */
+/** The caller, which is either a logged-in user or one of the user's API tokens. */
 export interface Auth {
   userid: string
   tokenid?: string | undefined
@@ -25,48 +25,51 @@ export interface Auth {
 
 const ROOT = 'root@pam'
 
-/** `root@pam` or `root@pam!bot`. */
+/** Returns the caller's full ID, such as `root@pam`, or `root@pam!bot` for a token. */
 export const authId = ({ userid, tokenid }: Auth) => taskOwner({ user: userid, tokenid })
 
-/** Privileges on a path; the value says whether they also apply below it. */
+/** The privileges on a path, each mapped to whether it also applies to the paths below. */
 export type Privileges = Map<string, boolean>
 
-/** The path as ACLs spell it; undefined if it cannot be one. */
+/** Removes duplicate and trailing slashes. Returns `undefined` if the result isn't a valid ACL path. */
 export function normalizePath(path: string): string | undefined {
   const clean = path.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '')
   return /^\/([\w.\-@]+(\/[\w.\-@]+)*)?$/.test(clean) ? clean : undefined
 }
 
-/** One of these privileges allows to change the ACL of a path. */
+/** Returns the privileges that allow changing the ACL of a path. Any one of them is enough. */
 export function privilegesToModify(path: string): string[] {
   const [, area = ''] = /^\/(storage|vms|pool)\/./.exec(path) ?? []
   const areaPrivilege = { storage: 'Datastore.Allocate', vms: 'VM.Allocate', pool: 'Pool.Allocate' }[area]
   return areaPrivilege ? ['Permissions.Modify', areaPrivilege] : ['Permissions.Modify']
 }
 
-/** `/vms/100` → `/`, `/vms`, `/vms/100`. */
+/** Returns a path with its ancestors, from the top. For `/vms/100`, these are `/`, `/vms` and `/vms/100`. */
 const withParents = (path: string) => {
   const parts = path.split('/').filter((part) => part !== '')
   return ['/', ...parts.map((_, i) => `/${parts.slice(0, i + 1).join('/')}`)]
 }
 
-/** Role → whether it also applies below the path. */
+/** The roles on a path, each mapped to whether it also applies to the paths below. */
 type RoleMap = Map<string, boolean>
 
-/** A user or token in the ACL. Tokens are in no group. */
+/** A user or token whose ACL entries we look up. Tokens don't belong to any group. */
 interface Subject {
   type: 'user' | 'token'
   id: string
   groups: string[]
 }
 
-/** The role NoAccess cancels all others. */
+/** Collects the roles of some ACL entries. `NoAccess` cancels all other roles. */
 function toRoleMap(entries: AclEntry[]): RoleMap {
   const roles: RoleMap = new Map(entries.map((entry) => [entry.roleid, entry.propagate]))
   return roles.has('NoAccess') ? new Map([['NoAccess', true]]) : roles
 }
 
-/** Entries of a deeper path replace inherited ones, and a user's own entries replace those of the groups. */
+/**
+ * Returns the subject's roles on a path. Entries on a deeper path replace inherited ones, and on the same path, a
+ * user's own entries replace those of their groups.
+ */
 function rolesOn(config: ClusterConfig, path: string, { type, id, groups }: Subject): RoleMap {
   let roles: RoleMap = new Map()
   for (const parent of withParents(path)) {
@@ -80,7 +83,9 @@ function rolesOn(config: ClusterConfig, path: string, { type, id, groups }: Subj
   return roles
 }
 
-/** The pool of a guest or storage: permissions on the pool apply to its members. */
+/**
+ * Returns the path of the pool that a guest or storage belongs to, if any. A pool's permissions apply to its members.
+ */
 function poolPath(config: ClusterConfig, path: string): string | undefined {
   const [, kind, id = ''] = /^\/(vms|storage)\/([^/]+)$/.exec(path) ?? []
   if (kind === undefined) return undefined
@@ -93,6 +98,7 @@ function subjectPrivileges(config: ClusterConfig, path: string, subject: Subject
   let roles = rolesOn(config, path, subject)
   const pool = poolPath(config, path)
   const poolRoles: RoleMap = pool === undefined ? new Map() : rolesOn(config, pool, subject)
+  // Add the roles on the pool. They override a `NoAccess` on the member's own path.
   if (poolRoles.size > 0) roles = roles.has('NoAccess') ? poolRoles : new Map([...roles, ...poolRoles])
 
   const privileges: Privileges = new Map()
@@ -109,39 +115,44 @@ function userPrivileges(config: ClusterConfig, { userid, groups }: User, path: s
   return new Map([...(config.access.roles.get('Administrator') ?? [])].map((priv) => [priv, true]))
 }
 
-/** Privileges on one path; none for disabled or expired users and tokens. */
+/**
+ * Returns the caller's privileges on a path. A disabled or expired user has none, and neither do that user's tokens.
+ */
 export function privilegesOn(config: ClusterConfig, auth: Auth, now: number, path: string): Privileges {
   const user = config.access.users.get(auth.userid)
   if (path === '' || !user || !isValid(user, now)) return new Map()
 
-  const ofUser = userPrivileges(config, user, path)
-  if (auth.tokenid === undefined) return ofUser
+  const userPrivs = userPrivileges(config, user, path)
+  if (auth.tokenid === undefined) return userPrivs
 
   const token = user.tokens.get(auth.tokenid)
   if (!token) return new Map()
-  if (!token.privsep) return ofUser
+  if (!token.privsep) return userPrivs
 
-  // A token with separated privileges has only those that its user has too.
-  const ofToken = subjectPrivileges(config, path, { type: 'token', id: authId(auth), groups: [] })
+  // A token with privilege separation has only the privileges that both it and its user have been granted.
+  const tokenPrivs = subjectPrivileges(config, path, { type: 'token', id: authId(auth), groups: [] })
   const common: Privileges = new Map()
-  for (const [priv, propagatesForToken] of ofToken) {
-    const propagatesForUser = ofUser.get(priv)
+  for (const [priv, propagatesForToken] of tokenPrivs) {
+    const propagatesForUser = userPrivs.get(priv)
     if (propagatesForUser !== undefined) common.set(priv, propagatesForToken && propagatesForUser)
   }
   return common
 }
 
-/** Whether a user or token is enabled and has not expired. */
+/** Returns whether a user or token is enabled and hasn't expired. An `expire` of 0 means never. */
 export const isValid = ({ expire, enable }: { expire: number; enable?: boolean }, now: number) =>
   enable !== false && (expire === 0 || expire > now)
 
-/** True if the caller has all the privileges on the path. */
+/** Returns whether the caller has all of the privileges on the path. */
 export function hasPrivileges(config: ClusterConfig, auth: Auth, now: number, path: string, privs: string[]): boolean {
   const granted = privilegesOn(config, auth, now, path)
   return privs.every((priv) => granted.has(priv))
 }
 
-/** Throws 403 `Permission check failed (PATH, PRIV)`. */
+/**
+ * Throws a 403, `Permission check failed (PATH, PRIV)`, unless the caller has all of `privs` on the path, or at least
+ * one of them with `any`.
+ */
 export function authorise(
   config: ClusterConfig,
   auth: Auth,
@@ -158,7 +169,10 @@ export function authorise(
 
 type RawParams = Record<string, unknown>
 
-/** Applies the permissions that the schema gives for an endpoint, before its parameters are verified. Throws 403. */
+/**
+ * Runs the permission check that the schema declares for an endpoint, and throws a 403 if it fails. The parameters
+ * haven't been validated at this point.
+ */
 export function authoriseEndpoint(
   config: ClusterConfig,
   auth: Auth,
@@ -166,6 +180,8 @@ export function authoriseEndpoint(
   facts: EndpointFacts['permissions'],
   params: RawParams,
 ) {
+  // `root@pam` passes every check. `user` marks an endpoint that is open to all users, and an endpoint that declares
+  // nothing is for root only.
   if (authId(auth) === ROOT || facts?.user !== undefined) return
   if (!facts?.check) throw forbidden('user != root@pam')
   runCheck({ config, auth, now, params }, facts.check)
@@ -178,7 +194,10 @@ interface CheckScope {
   params: RawParams
 }
 
-/** The schema writes a check as a list of its kind and its arguments, such as `['perm', '/vms/{vmid}', ['VM.Audit']]`. */
+/**
+ * Throws if a check fails. The schema writes a check as an array of its kind and its arguments, such as
+ * `['perm', '/vms/{vmid}', ['VM.Audit']]`.
+ */
 function runCheck(scope: CheckScope, [kind, ...args]: readonly unknown[]): void {
   switch (kind) {
     case 'and':
@@ -213,10 +232,11 @@ function passes(scope: CheckScope, check: unknown[]): boolean {
   }
 }
 
-/** `['any', 1]` → `{ any: 1 }` */
+/** Converts a flat list of keys and values, such as `['any', 1]`, to an object such as `{ any: 1 }`. */
 const parseOptionPairs = (pairs: unknown[]): Record<string, unknown> =>
   Object.fromEntries(pairs.flatMap((key, i) => (i % 2 === 0 ? [[String(key), pairs[i + 1]]] : [])))
 
+/** Fills in a path template such as `/vms/{vmid}`. Returns an empty string if the result isn't a valid path. */
 const resolvePath = (template: string, params: RawParams) =>
   normalizePath(template.replace(/\{(\w+)\}/g, (_, name: string) => String(params[name] ?? ''))) ?? ''
 
@@ -231,6 +251,9 @@ function checkAclPath({ config, auth, now }: CheckScope, path: string) {
   authorise(config, auth, now, path, privilegesToModify(path), { any: true })
 }
 
+/**
+ * Checks the `userid` parameter. `requirement` is either `self`, or a privilege that is needed on that user's realm.
+ */
 function checkUserParam({ config, auth, now, params }: CheckScope, requirement: string) {
   const userid = String(params.userid ?? '')
   if (requirement === 'self') {
@@ -245,7 +268,11 @@ function checkUserParam({ config, auth, now, params }: CheckScope, requirement: 
   authorise(config, auth, now, `/access/realm/${realm}`, [requirement])
 }
 
-/** Passes with one of `privs` on all groups, or on a group that the user in `userid` is in or will be in. */
+/**
+ * Checks that the caller may manage the user in `userid`. It needs one of `privs` either on all groups, or on:
+ * - every group that the request assigns, if the check has `groups_param`, and
+ * - one of the user's current groups, unless the user is being created.
+ */
 function checkUserGroups({ config, auth, now, params }: CheckScope, privs: string[], options: Record<string, unknown>) {
   const hasAnyOn = (path: string) => privs.some((priv) => hasPrivileges(config, auth, now, path, [priv]))
   if (hasAnyOn('/access/groups')) return
