@@ -1,13 +1,14 @@
 /**
- * The HTTPS server of a node.
+ * The HTTPS server of one simulated node, which imitates Proxmox's web server, pveproxy. Its port follows the node's
+ * state:
  *
- * Only a machine that is on refuses a connection, so the port is closed only while the node boots or its pveproxy has
- * ended. A real node that is off lets connections time out. Here they are dropped without a byte, so that nobody has to
- * wait.
+ * - `serving`: the node is running.
+ * - `closed`: the machine is on but pveproxy isn't running, for example during boot, so connections are refused.
+ * - `dropping`: the node is off. Connections to a real node would time out, but we close them immediately without
+ *   sending anything, so that nobody has to wait.
  *
- * Each node has its own server, which follows the node's power and certificate, as Proxmox's web server pveproxy would.
- * A request passes through requests/wire.ts, which parses it, and requests/dispatch.ts, which runs its handler.
- * `sim.intercept` lets a test delay, refuse or lose it in between.
+ * `requests/wire.ts` parses each request and `requests/dispatch.ts` runs its handler. In between, a test can use
+ * `sim.intercept` to delay, reject or lose the request.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, Server } from 'node:https'
@@ -23,19 +24,19 @@ import type { Credentials } from './requests/login.ts'
 import { checkMethod, type Format, parseTarget, readParams, sendFault, sendReply } from './requests/wire.ts'
 import { findWaitingConsole } from './terminal/waiting-consoles.ts'
 
-/** pveproxy closes idle connections after this long. */
+/** How long pveproxy keeps an idle connection open. */
 const IDLE_MS = 5000
-/** Pause between attempts while another process uses the node's port. */
+/** How long we wait before trying to listen again while another process is using the node's port. */
 const RETRY_MS = 200
 
-/** `host:port` of all nodes in this process. A node that boots does not listen, but will need its port again. */
+/** The `host:port` of every node in this process. A booting node isn't listening, but will need its port again. */
 const reservedAddresses = new Set<string>()
 
 export interface NodeServer {
   port: number
-  /** Opens or closes the port as the node's power requires, and restarts for a new certificate, as pveproxy does. */
+  /** Opens or closes the port to match the node's state. Like pveproxy, it also restarts for a new certificate. */
   update(): Promise<void>
-  /** Connects a client of this process without a socket. Undefined while the node has no API. */
+  /** Opens an in-memory connection for a client in this process. Returns `undefined` while the API is down. */
   connect(): Duplex | undefined
   close(): Promise<void>
 }
@@ -49,13 +50,13 @@ function findPortState(node: SimNode): PortState {
 
 const makeDroppingServer = (): TcpServer => createTcpServer((socket) => socket.destroy())
 
-/** Serves the node `sim.nodes[index]` on `port`, or on the next free one. */
+/** Starts the server for `sim.nodes[index]` on `port`, or on the next free port after it. */
 export async function startNodeServer(
   api: Api,
   index: number,
   { host, port: firstPort }: { host: string; port: number },
 ): Promise<NodeServer> {
-  // A reset replaces the node.
+  // Look up the node each time, because a reset replaces the object.
   const currentNode = () => api.sim.nodes[index]!
   const createNodeServer = () => makeServer(api, currentNode)
 
@@ -79,6 +80,7 @@ export async function startNodeServer(
     if (!server) await reopen()
   }
 
+  /** Listens again unless the port should stay closed. Retries for as long as another process has the port. */
   async function reopen() {
     while (!isClosed) {
       portState = findPortState(currentNode())
@@ -98,6 +100,7 @@ export async function startNodeServer(
   return {
     port,
     update() {
+      // Chain the updates so that they never overlap.
       lastUpdate = lastUpdate.then(followNode)
       return lastUpdate
     },
@@ -112,16 +115,20 @@ export async function startNodeServer(
   }
 }
 
-/** `closeAllConnections` misses WebSockets, and connections in their TLS handshake, on which a node that is off would go on answering. */
+/**
+ * Each server's open sockets. We track them ourselves because `closeAllConnections` misses WebSockets and connections
+ * that are in their TLS handshake, on which a powered-off node would keep responding.
+ */
 const openSockets = new WeakMap<Server, Set<Duplex>>()
 
 function makeServer(api: Api, node: () => SimNode): Server {
   const server = createServer(
     { keepAliveTimeout: IDLE_MS },
-    (request, response) => void answer(api, node(), request, response),
+    (request, response) => void handleRequest(api, node(), request, response),
   )
 
-  // Reading the key takes longer than the rest of a start, and a server that is reached only by pipes never needs it.
+  // Load the key on the first connection. That takes longer than the rest of startup, and in-memory connections don't
+  // need it.
   const identity = { key: node().certificate.key, cert: certificateChain(node()) }
   server.prependOnceListener('connection', () => server.setSecureContext(identity))
 
@@ -129,7 +136,7 @@ function makeServer(api: Api, node: () => SimNode): Server {
   server.on('connection', (socket) => trackSocket(server, socket))
   server.on('upgrade', (request, socket, head) => void acceptWebSocket(api, node(), request, socket, head))
 
-  // A client may end the connection during the handshake.
+  // Ignore clients that disconnect during the handshake.
   server.on('tlsClientError', () => {})
   return server
 }
@@ -143,13 +150,14 @@ function trackSocket(server: Server, socket: Duplex): void {
 function connectByPipe(server: Server): Duplex {
   const [clientEnd, serverEnd] = openPipe()
   trackSocket(server, serverEnd)
-  // An HTTPS server begins to read HTTP with this event, which otherwise follows the handshake.
+  // Skip the TLS handshake by emitting the event that normally follows it, which makes the server start reading HTTP.
   server.emit('secureConnection', serverEnd)
   return clientEnd
 }
 
 const certificateChain = ({ certificate, config }: SimNode) => `${certificate.pem}${config.authority.pem}`
 
+/** Listens on the first free port from `port` upwards, and gives up after about 200. Port 0 lets the system choose. */
 async function listenOnFreePort(make: () => TcpServer, host: string, port: number): Promise<TcpServer> {
   for (let candidate = port; ; candidate += 1) {
     if (reservedAddresses.has(`${host}:${candidate}`)) continue
@@ -185,7 +193,7 @@ function stop(server: TcpServer | undefined): Promise<void> {
 
 const isAddressInUse = (error: unknown) => (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
 
-async function answer(api: Api, node: SimNode, request: IncomingMessage, response: ServerResponse) {
+async function handleRequest(api: Api, node: SimNode, request: IncomingMessage, response: ServerResponse) {
   let format: Format = 'json'
   try {
     const method = checkMethod(request)
@@ -196,34 +204,41 @@ async function answer(api: Api, node: SimNode, request: IncomingMessage, respons
     const auth = await identify(api, node, call)
     const sent = await readParams(request, method, target.query)
 
-    const carryOut = () => dispatch(api, node, call, auth, sent)
+    const runHandler = () => dispatch(api, node, call, auth, sent)
     const { intercept } = api.sim
     const intercepted = { ...call, params: sent.params, socket: request.socket }
-    const reply = await (intercept ? intercept(intercepted, carryOut) : carryOut())
-    await holdBackAnswer(api)
+    const reply = await (intercept ? intercept(intercepted, runHandler) : runHandler())
+    await delayResponse(api)
     sendReply(response, format, reply)
   } catch (error) {
-    await holdBackAnswer(api)
+    await delayResponse(api)
     sendFault(response, format, error instanceof PveFault ? error : simulatorFault(error))
   } finally {
-    // An unread body would block the connection.
+    // Drain any unread body, which would otherwise block the connection.
     request.resume()
   }
 }
 
-/** The call has been carried out by now, so a client that gives up has still changed the cluster. */
-async function holdBackAnswer({ sim }: Api): Promise<void> {
+/**
+ * Applies the configured response delay. The handler has already run, so a client that times out has still made its
+ * change.
+ */
+async function delayResponse({ sim }: Api): Promise<void> {
   if (sim.answerDelayMs) await sleep(sim.answerDelayMs, undefined, { ref: false })
 }
 
-/** pveproxy tries the port of a console for this long, and then drops the client without an answer. */
+/** How long pveproxy tries to reach a console's port before it drops the client without a response. */
 const CONSOLE_PORT_SECONDS = 5
 
 const webSockets = new WebSocketServer({ noServer: true, clientTracking: false })
 
-/** Only consoles are served by WebSocket. */
+/** Closes a WebSocket that isn't for a console, since consoles are the only ones that we simulate. */
 const hangUp = (client: WebSocket): void => client.terminate()
 
+/**
+ * Authenticates and runs an upgrade request like a normal `GET`, then connects it to the console that its ticket is
+ * for.
+ */
 async function acceptWebSocket(
   api: Api,
   node: SimNode,
@@ -248,7 +263,7 @@ async function acceptWebSocket(
   }
 }
 
-/** Without double and trailing slashes. */
+/** Removes duplicate and trailing slashes. */
 const cleanPath = (path: string) => path.replace(/\/+/g, '/').replace(/\/$/, '')
 
 const readCredentials = ({ headers }: IncomingMessage): Credentials => ({
@@ -257,7 +272,7 @@ const readCredentials = ({ headers }: IncomingMessage): Credentials => ({
   csrf: [headers.csrfpreventiontoken].flat()[0],
 })
 
-/** An error in the simulator itself. */
+/** Converts an unexpected error, which is a bug in the simulator itself, into a 500 response with its stack trace. */
 function simulatorFault(error: unknown): PveFault {
   const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
   return new PveFault(500, `simulator fault: ${text}`)

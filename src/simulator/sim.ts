@@ -1,11 +1,12 @@
 /**
- * Starts a simulated Proxmox cluster: nodes with HTTPS servers, and an API that controls power, network and time.
+ * The entry point of the Proxmox simulator. It starts a simulated cluster with an HTTPS server per node, and a control
+ * API for power, network and time.
  *
- * This is the simulator's entry point. The cluster lives in memory, but its nodes speak Proxmox's API over real TLS, so
- * a client needs no special mode. It imitates release 7.2, 8.4 or 9.2, and runs no guests or Proxmox code.
+ * The cluster only exists in memory, but its nodes serve Proxmox's API over real TLS, so clients need no special mode.
+ * It imitates Proxmox VE 7.2, 8.4 or 9.2, without running any guests or Proxmox code.
  *
- * For example, `startSim({ port: 0, speed: 10 })` gives three clustered nodes on free ports, whose time runs ten times
- * as fast. The result has their addresses and tokens, and the state itself as `cluster`.
+ * For example, `startSim({ port: 0, speed: 10 })` starts three clustered nodes on free ports, with time running ten
+ * times as fast. The result has their addresses and tokens, and the cluster's state as `cluster`.
  */
 
 import { randomInt } from 'node:crypto'
@@ -37,54 +38,60 @@ import { killTasks } from './system/tasks.ts'
 import { runUps } from './ups/battery.ts'
 
 export interface SimOptions {
-  /** @default 9.2 */
+  /** The Proxmox VE version to imitate. @default 9.2 */
   pve?: SchemaVersion
   /** A predefined scenario, or your own nodes. @default cluster */
   scenario?: Scenario | ScenarioSetup
-  /** The privileges of `token` in a predefined scenario. @default setup */
+  /** The privileges of `RunningSim.token` in a predefined scenario. @default setup */
   grant?: TokenGrant
-  /** Port of the first node; the others get the next free ones. 0: any free port. @default 8006 */
+  /** The first node's port. The others get the next free ones, and 0 means any free ports. @default 8006 */
   port?: number
-  /** Loopback addresses of the nodes, each with `port`. Absent: all nodes listen on 127.0.0.1. */
+  /** A loopback address for each node, all of which then use `port`. If omitted, every node listens on 127.0.0.1. */
   ips?: readonly string[]
   /** Determines passwords, secrets, addresses and the order of unsorted lists. @default random */
   seed?: number
-  /** One for each node. Clusters that get the same array also share the certificates of their nodes. @default new ones */
+  /**
+   * One certificate authority per node. Clusters that are given the same array also share their node certificates. By
+   * default, new ones are generated.
+   */
   authorities?: NodeCertificate[]
-  /** Simulated seconds per real second, 0 to 1000. */
+  /** Simulated seconds per real second, from 0 to 1000. @default 1 */
   speed?: number
-  /** Real milliseconds for which each answer is held back. `cluster.answerDelayMs` changes it later. @default 0 */
+  /** Delays each response by this many real milliseconds. Set `cluster.answerDelayMs` to change it later. @default 0 */
   delayMs?: number
 }
 
 export interface RunningSim {
-  /** One per node: `https://127.0.0.1:PORT`, or with the addresses of `ips`. */
+  /** Each node's URL: `https://127.0.0.1:PORT`, or with its address from `ips`. */
   endpoints: string[]
-  /** The acting token, with the privileges of `SimOptions.grant`. */
+  /** The API token for making changes, which has the privileges selected by `SimOptions.grant`. */
   token: { id: string; secret: string }
-  /** PVEAuditor and Sys.Syslog. */
+  /** A read-only token with the `PVEAuditor` role and the `Sys.Syslog` privilege. */
   readToken: { id: string; secret: string }
-  /** Can only change permissions. */
+  /** A token that can only change permissions. */
   accessToken: { id: string; secret: string }
   root: { password: string }
-  /** SHA-256 of the nodes' present certificates, "AB:CD:…", in the order of `endpoints`. */
+  /** The SHA-256 fingerprints of the nodes' current certificates (`AB:CD:…`), in the order of `endpoints`. */
   readonly fingerprints: string[]
-  /** PEM with the certificates of all authorities that sign the nodes' certificates. */
+  /** The certificates of all authorities that sign node certificates, in PEM format. */
   ca: string
-  /** Address of the control API, `http://127.0.0.1:PORT`. */
+  /** The control API's URL, `http://127.0.0.1:PORT`. */
   control: string
   seed: number
   cluster: SimCluster
-  /** TCP ports that answer while a guest runs, to measure downtimes. */
+  /** TCP ports that accept connections while a guest is running, for measuring downtime. */
   listeners: GuestListeners
-  /** Connects a client of this process to one of `endpoints` without a socket. Undefined while no node listens there. */
+  /** Opens an in-memory connection to one of `endpoints`. Returns `undefined` while no node is serving there. */
   connect(endpoint: string): Duplex | undefined
-  /** Restarts with a scenario. Addresses, secrets and authorities stay the same, running tasks end. */
+  /**
+   * Reloads the cluster from a scenario. Addresses, secrets and authorities stay the same, and running tasks are
+   * killed.
+   */
   reset(scenario: Scenario | ScenarioSetup): Promise<void>
   close(): Promise<void>
 }
 
-/** Resolves when every node answers. */
+/** Starts the simulator, and resolves once every node is accepting requests. */
 export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   const version = options.pve ?? '9.2'
   const seed = options.seed ?? randomInt(2 ** 31)
@@ -103,7 +110,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   const setup = toSetup(scenario)
 
   const nowMs = Date.now()
-  // The ids are drawn in any case, so that a seed gives the same cluster with and without `authorities`.
+  // Generate the IDs even if they go unused, so that a seed produces the same cluster with and without `authorities`.
   const authorityIds = setup.hosts.map(() => random.uuid())
   const authorities = options.authorities ?? (await Promise.all(authorityIds.map((id) => makeAuthority(id, nowMs))))
   const issueIdentities = createIdentityIssuer(authorities, nowMs)
@@ -162,7 +169,10 @@ type IssueIdentities = (setup: ScenarioSetup) => Promise<HostIdentity[]>
 
 const identitiesByAuthorities = new WeakMap<NodeCertificate[], Map<string, Promise<HostIdentity>>>()
 
-/** Makes a certificate for each host, signed by its own authority or all by the first one. A reset gets the same ones. */
+/**
+ * Returns a function that issues a certificate for each host. A standalone host's is signed by its own authority, and a
+ * cluster's are all signed by the first. They are cached, so a reset gets the same certificates.
+ */
 function createIdentityIssuer(authorities: NodeCertificate[], nowMs: number): IssueIdentities {
   const issued = identitiesByAuthorities.get(authorities) ?? new Map<string, Promise<HostIdentity>>()
   identitiesByAuthorities.set(authorities, issued)
@@ -197,6 +207,7 @@ async function startServers(api: Api, hosts: readonly string[], firstPort: numbe
   const isAnyPort = firstPort === 0
   const servers: NodeServer[] = []
   for (const [index, host] of hosts.entries()) {
+    // Nodes that share an address get consecutive ports.
     const previousOnHost = host === hosts[index - 1] ? servers.at(-1) : undefined
     const port = previousOnHost && !isAnyPort ? previousOnHost.port + 1 : firstPort
     servers.push(await startNodeServer(api, index, { host, port }))

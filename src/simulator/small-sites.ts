@@ -1,8 +1,8 @@
 /**
- * The guests and storages of the scenarios `single` and `pair`, which are the commonest small sites.
+ * Populates the simulator's `single` and `pair` scenarios, which represent the most common small sites.
  *
- * `single` is a host in no cluster, with mostly containers on LVM-thin. `pair` has two nodes and a QDevice. It has no
- * shared disks, so its HA guests are replicated with ZFS. Both are healthy, and back up to the NAS every night.
+ * `single` is a standalone host that mostly runs containers on LVM-thin. `pair` has two nodes and a QDevice. It has no
+ * shared disks, so its HA guests are replicated with ZFS. Both are healthy and back up to the NAS every night.
  */
 
 import { GIB } from './base/sizes.ts'
@@ -12,7 +12,7 @@ import { syncReplicas } from './model/replication.ts'
 import { findBacking, type StorageEntry, type Volume } from './model/storages.ts'
 import { addGuest } from './odd/add-guest.ts'
 
-/** The container of `pair` that stands for the one in which Quorum runs. */
+/** The VMID of the container in `pair` that represents the one in which Quorum itself runs. */
 export const QUORUM_GUEST = 103
 
 const POOL_BYTES = 888 * GIB
@@ -46,7 +46,7 @@ const GUESTS_OF_PAIR: SiteGuest[] = [
 
 export function fillSingle(sim: SimCluster, backupStorage: StorageEntry): void {
   for (const guest of GUESTS_OF_SINGLE) addSiteGuest(sim, guest, 'local-lvm')
-  addUpkeep(sim, backupStorage)
+  addRepositoryAndBackups(sim, backupStorage)
 }
 
 export function fillPair(sim: SimCluster, backupStorage: StorageEntry): void {
@@ -63,7 +63,7 @@ export function fillPair(sim: SimCluster, backupStorage: StorageEntry): void {
     config.replication.set(`${guest.vmid}-0`, { guest: guest.vmid, target })
     syncReplicas(sim, config, guest)
   }
-  addUpkeep(sim, backupStorage)
+  addRepositoryAndBackups(sim, backupStorage)
 }
 
 function addMirroredPools({ nodes }: SimCluster): void {
@@ -99,8 +99,10 @@ function addSiteGuest(sim: SimCluster, { type, ...guest }: SiteGuest, storage: '
   return addGuest(sim, { ...guest, keys })
 }
 
-/** What a careful owner has set up: a repository that needs no subscription, and a backup job that ran last night. */
-function addUpkeep(sim: SimCluster, backupStorage: StorageEntry): void {
+/**
+ * Adds what a careful admin would have set up: the no-subscription repository, and a backup job that ran last night.
+ */
+function addRepositoryAndBackups(sim: SimCluster, backupStorage: StorageEntry): void {
   for (const node of sim.nodes) node.repositories = { 'no-subscription': true }
 
   const first = sim.nodes[0]!
@@ -112,6 +114,7 @@ function addUpkeep(sim: SimCluster, backupStorage: StorageEntry): void {
 
 function makeBackup({ clock }: SimCluster, { type, vmid, keys }: GuestConfig): Volume {
   const ctime = Math.floor(clock.now()) - BACKUP_AGE_SECONDS
+  // Format the time as vzdump does, such as `2025_01_31-02_30_00`.
   const stamp = new Date(ctime * 1000).toISOString().replace('.000Z', '').replace(/[-:]/g, '_').replace('T', '-')
   const format = type === 'qemu' ? 'vma.zst' : 'tar.zst'
   return {

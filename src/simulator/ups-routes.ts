@@ -1,4 +1,7 @@
-/** The route of the control API that switches the mains and causes faults of the UPS. */
+/**
+ * The route of the simulator's control API for the UPS. It switches mains power on or off, sets the remaining runtime,
+ * and makes the UPS report stale data or stop responding.
+ */
 import { Hono } from 'hono'
 import { z } from 'zod'
 import { type ApiError, readBody } from './control-input.ts'

@@ -1,13 +1,13 @@
 /**
- * Simulated time. It starts at real time and runs `speed` times as fast. All times of the simulated Proxmox come from
- * it. Pending timers follow a change of speed immediately.
+ * The simulator's clock, from which the simulated Proxmox gets all of its times. It starts at the real time and runs
+ * `speed` times as fast. A change of speed applies to pending timers immediately.
  *
- * It is a queue of timers sorted by simulated time, with one real timer armed for the earliest. At speed 10, a task
- * that sleeps 30 simulated seconds ends after 3 real ones. `advance` jumps from timer to timer, so a test can pass
- * through minutes of a failover without waiting.
+ * We keep a queue of timers sorted by simulated time, and arm one real timer for the earliest. At speed 10, a task that
+ * sleeps for 30 simulated seconds finishes after 3 real ones. `advance` jumps from timer to timer, so a test can get
+ * through a failover of several minutes without waiting.
  */
 
-/** Real time: Node's timers, or those of a test. `now`: milliseconds. */
+/** The source of real time, which tests can replace. `now` returns milliseconds. */
 export interface WallClock {
   now(): number
   setTimeout(fn: () => void, ms: number): unknown
@@ -15,33 +15,33 @@ export interface WallClock {
 }
 
 export interface Timer {
-  /** Simulated seconds. */
+  /** When the timer fires, in simulated seconds since the epoch. */
   readonly at: number
   cancel(): void
 }
 
 export interface Clock {
-  /** Simulated seconds since the epoch, with fractions. */
+  /** Returns the simulated time in seconds since the epoch, including fractions. */
   now(): number
-  /** The first value of `now`. */
+  /** The simulated time when the clock was created. */
   readonly startedAt: number
   readonly speed: number
-  /** From 0 (paused) to 1000; 1 is real time. Throws `RangeError` for other values. */
+  /** Sets the speed, from 0 (paused) to 1000, where 1 is real time. Throws a `RangeError` for other values. */
   setSpeed(speed: number): void
-  /** Calls `fn` once when simulated time has reached `time` (seconds); never before `at` returns. */
+  /** Calls `fn` once when the simulated time reaches `time`, in seconds. It is never called synchronously. */
   at(time: number, fn: () => void): Timer
   after(seconds: number, fn: () => void): Timer
-  /** Rejects with the signal's reason when aborted. */
+  /** Waits for simulated seconds. Rejects with the signal's reason if it is aborted. */
   sleep(seconds: number, signal?: AbortSignal): Promise<void>
-  /** Like `sleep`, but ends after that many seconds of real time at the latest, even if the clock is slow or paused. */
+  /** Like `sleep`, but resolves after at most that many real seconds, even if the clock is slow or paused. */
   pause(seconds: number): Promise<void>
-  /** Jumps ahead. Runs the timers on the way in their order, and lets code that awaits them run in between. */
+  /** Jumps ahead, running the timers on the way in order. Code that awaits a timer gets to run before the next one. */
   advance(seconds: number): Promise<void>
-  /** Cancels all pending timers. Code that awaits `sleep` never continues. */
+  /** Cancels all pending timers. Any pending `sleep` never resolves. */
   clear(): void
-  /** Cancels all timers, including later ones; `now` continues. */
+  /** Cancels all timers and ignores any that are added later. `now` keeps advancing. */
   stop(): void
-  /** Calls `changed` after each change of speed. */
+  /** Registers a listener that is called after each change of speed. */
   follow(changed: () => void): void
 }
 
@@ -53,24 +53,26 @@ const nodeTimers: WallClock = {
   clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout),
 }
 
-/** Node's setTimeout overflows beyond this many milliseconds. */
+/** The longest delay that Node's `setTimeout` supports. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
 
-interface Pending extends Timer {
+interface PendingTimer extends Timer {
   fn: () => void
+  /** The timer's sequence number, in order of creation. */
   order: number
 }
 
-export function createClock(o: { wall?: WallClock; speed?: number } = {}): Clock {
-  const wall = o.wall ?? nodeTimers
-  let speed = validSpeed(o.speed ?? 1)
+export function createClock(options: { wall?: WallClock; speed?: number } = {}): Clock {
+  const wall = options.wall ?? nodeTimers
+  let speed = validSpeed(options.speed ?? 1)
+  // The anchor pairs a real time with a simulated one. `now` extrapolates from it at the current speed.
   let anchorWallMs = wall.now()
   let anchorTime = anchorWallMs / 1000
-  let pending: Pending[] = []
-  let armed: unknown
-  let order = 0
+  let pending: PendingTimer[] = []
+  let realTimer: unknown
+  let lastOrder = 0
   let stopped = false
-  const followers = new Set<() => void>()
+  const speedListeners = new Set<() => void>()
 
   const now = () => anchorTime + ((wall.now() - anchorWallMs) / 1000) * speed
 
@@ -79,19 +81,20 @@ export function createClock(o: { wall?: WallClock; speed?: number } = {}): Clock
     anchorWallMs = wall.now()
   }
 
+  /** Sets the real timer for the earliest pending timer, replacing any previous one. */
   function arm() {
-    if (armed !== undefined) wall.clearTimeout(armed)
-    armed = undefined
+    if (realTimer !== undefined) wall.clearTimeout(realTimer)
+    realTimer = undefined
     const next = pending[0]
     if (!next || speed === 0 || stopped) return
     const ms = Math.ceil(((next.at - now()) / speed) * 1000)
-    armed = wall.setTimeout(fire, Math.min(Math.max(ms, 0), LONGEST_TIMEOUT_MS))
+    realTimer = wall.setTimeout(fire, Math.min(Math.max(ms, 0), LONGEST_TIMEOUT_MS))
   }
 
   function fire() {
-    armed = undefined
-    // Timers that a callback adds run in the next turn, so a callback that adds itself again cannot block the process.
-    const newest = order
+    realTimer = undefined
+    // Leave timers that a callback adds for the next turn, so that one that reschedules itself can't block the process.
+    const newest = lastOrder
     for (let next = pending[0]; next && next.at <= now() && next.order <= newest; next = pending[0]) {
       pending.shift()
       next.fn()
@@ -100,14 +103,14 @@ export function createClock(o: { wall?: WallClock; speed?: number } = {}): Clock
   }
 
   function at(time: number, fn: () => void): Timer {
-    const timer: Pending = { at: time, fn, order: ++order, cancel: () => remove(timer) }
+    const timer: PendingTimer = { at: time, fn, order: ++lastOrder, cancel: () => remove(timer) }
     if (stopped) return timer
-    pending.splice(placeFor(pending, time), 0, timer)
+    pending.splice(findInsertIndex(pending, time), 0, timer)
     if (pending[0] === timer) arm()
     return timer
   }
 
-  function remove(timer: Pending) {
+  function remove(timer: PendingTimer) {
     const i = pending.indexOf(timer)
     if (i === -1) return
     pending.splice(i, 1)
@@ -133,10 +136,10 @@ export function createClock(o: { wall?: WallClock; speed?: number } = {}): Clock
 
   function pause(seconds: number) {
     return new Promise<void>((resolve) => {
-      const longest = wall.setTimeout(() => end(), seconds * 1000)
+      const realTimeLimit = wall.setTimeout(() => end(), seconds * 1000)
       const timer = after(seconds, () => end())
       function end() {
-        wall.clearTimeout(longest)
+        wall.clearTimeout(realTimeLimit)
         timer.cancel()
         resolve()
       }
@@ -171,7 +174,7 @@ export function createClock(o: { wall?: WallClock; speed?: number } = {}): Clock
       jumpTo(now())
       speed = valid
       arm()
-      for (const changed of followers) changed()
+      for (const changed of speedListeners) changed()
     },
     at,
     after,
@@ -183,11 +186,12 @@ export function createClock(o: { wall?: WallClock; speed?: number } = {}): Clock
       stopped = true
       clear()
     },
-    follow: (changed) => void followers.add(changed),
+    follow: (changed) => void speedListeners.add(changed),
   }
 }
 
-function placeFor(pending: Pending[], time: number) {
+/** Returns the index at which to insert a timer, by binary search. It goes after any others with the same time. */
+function findInsertIndex(pending: PendingTimer[], time: number) {
   let low = 0
   let high = pending.length
   while (low < high) {

@@ -1,8 +1,9 @@
+/** A seeded random number generator, which makes the simulator repeatable. It isn't cryptographically secure. */
 import { createHash } from 'node:crypto'
 
-/** The same seed gives the same passwords, token secrets and MAC addresses. */
+/** The same seed produces the same passwords, token secrets and MAC addresses. */
 export interface Random {
-  /** 0 ≤ x < 1 */
+  /** Returns a number from 0 (inclusive) to 1 (exclusive). */
   next(): number
   int(below: number): number
   hex(digits: number): string
@@ -16,7 +17,7 @@ const PASSWORD_LETTERS = 'abcdefghijkmnpqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ234567
 export function createRandom(seed: number): Random {
   let state = seed >>> 0
 
-  // mulberry32
+  // The mulberry32 algorithm.
   function next() {
     state = (state + 0x6d2b79f5) >>> 0
     let t = state
@@ -44,5 +45,5 @@ export function createRandom(seed: number): Random {
   }
 }
 
-/** As in Proxmox's `digest` fields. */
+/** Returns a SHA-1 hash in hex, the format of Proxmox's `digest` fields. */
 export const sha1Hex = (text: string) => createHash('sha1').update(text).digest('hex')

@@ -1,14 +1,17 @@
-/** What the handler of an endpoint answers. */
+/** The types that the simulator's endpoint handlers return. */
 
-/** What is sent as JSON. Proxmox's booleans are 0 and 1, those of the guest agent are not. Keys with undefined are left out. */
+/**
+ * A value that is sent as JSON. Keys with `undefined` values are omitted. Proxmox represents booleans as 0 and 1, but
+ * the guest agent uses real ones.
+ */
 export type Json = null | string | number | boolean | Json[] | { [key: string]: Json | undefined }
 
-/** An answer with more than `data`, or one that is not JSON. */
+/** A response that has other top-level keys besides `data`, or that isn't JSON. */
 export class Reply {
   readonly data: Json
-  /** Further keys of the answer: `total` of paged lists, `changes` of the network list. */
+  /** Additional top-level keys, such as `total` for paged lists or `changes` for the network list. */
   readonly extra: Record<string, Json>
-  /** A text file instead of JSON (task log with download=1). */
+  /** A text file to send instead of JSON, as for a task log with `download=1`. */
   readonly text: string | undefined
 
   constructor(data: Json, extra: Record<string, Json> = {}, text?: string) {

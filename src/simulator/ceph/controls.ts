@@ -1,8 +1,9 @@
 /**
- * What happens to Ceph outside of Proxmox's API. Each function throws `RangeError` for something that does not exist.
+ * The hardware faults and conditions that a test or a student can cause in the simulated Ceph, outside of Proxmox's
+ * API: pulling and inserting disks, filling a pool, and blocking a monitor.
  *
- * These are the hardware faults and conditions that a test or a student can cause: pulling and inserting disks, filling
- * a pool, and blocking a monitor. Ceph's state is updated at once where the change affects it.
+ * Ceph's state is updated immediately if the change affects it. The functions throw a `RangeError` for a disk, free
+ * slot or pool that doesn't exist.
  */
 
 import type { DiskDevice } from '../model/hardware.ts'
@@ -15,7 +16,10 @@ function update(sim: SimCluster, { config }: SimNode): void {
   if (config.ceph) updateCeph(sim, config.ceph)
 }
 
-/** The disk keeps its data. The first disk holds the system, whose loss is not simulated. */
+/**
+ * Removes a disk, which keeps its data. The first disk can't be pulled, because we don't simulate losing the system
+ * disk.
+ */
 export function pullDisk(sim: SimCluster, node: SimNode, devpath: string): void {
   const { hardware } = node
   const disk = hardware.disks.slice(1).find((candidate) => candidate.devpath === devpath)
@@ -26,7 +30,7 @@ export function pullDisk(sim: SimCluster, node: SimNode, devpath: string): void 
   update(sim, node)
 }
 
-/** Puts back the disk that was last pulled from there. Its OSD starts again. */
+/** Puts back the disk that was most recently pulled from `devpath`. Its OSD starts again. */
 export function reinsertDisk(sim: SimCluster, node: SimNode, devpath: string): void {
   const { pulledDisks = [] } = node.hardware
   const disk = pulledDisks.findLast((candidate) => candidate.devpath === devpath)
@@ -51,12 +55,16 @@ function attach({ name, hardware }: SimNode, disk: DiskDevice): void {
   hardware.disks.push(disk)
 }
 
-/** Adds or removes data that belongs to no volume. Ceph warns from about 0.9, and at 1 the pool is full. */
+/**
+ * Adds or removes filler data, which belongs to no volume, to reach `usedRatio`. Ceph warns from about 0.9, and at 1
+ * the pool is full.
+ */
 export function fillPool(sim: SimCluster, poolName: string, usedRatio: number): void {
   for (const node of sim.nodes) {
     const backing = node.config.ceph?.pools.find(({ name }) => name === poolName)?.backing
     if (!backing) continue
 
+    // Remove the old filler and recompute the pool's capacity first, because the new amount depends on it.
     backing.baseUsed = 0
     update(sim, node)
     backing.baseUsed = Math.max(0, Math.ceil(usedRatio * backing.total) - getUsedBytes(backing))
@@ -66,7 +74,10 @@ export function fillPool(sim: SimCluster, poolName: string, usedRatio: number): 
   throw new RangeError(`The lab has no Ceph pool ${poolName}.`)
 }
 
-/** Like a firewall on the monitor's ports: a new monitor does not join although its task ends OK, and a member drops out. */
+/**
+ * Simulates a firewall on the monitor's ports. An existing monitor drops out of the quorum, and a new one doesn't join
+ * even though its task succeeds.
+ */
 export function setMonitorBlocked(sim: SimCluster, node: SimNode, isBlocked: boolean): void {
   node.blocksCephMonitor = isBlocked
   update(sim, node)

@@ -1,7 +1,8 @@
 /**
- * Adds the parts of Ceph without any check, for endpoints and scenarios.
+ * Creates the parts of a simulated Ceph cluster, such as daemons, OSDs and pools. The API endpoints and the scenarios
+ * share these functions, which don't validate anything.
  *
- * model/ceph.ts explains the parts. A new pool's groups have no OSDs until placement.ts assigns them.
+ * See `model/ceph.ts` for the data model. A new pool's placement groups have no OSDs until `placement.ts` assigns them.
  */
 
 import { MIB } from '../base/sizes.ts'
@@ -37,7 +38,7 @@ export function newDaemon({ sim, node }: NodeContext, name: string): CephDaemon 
   return { name, node: node.name, command: 'start', commandAt: now, lastSeenAt: now }
 }
 
-/** The OSD gets the lowest free id, so a replacement has the id of the one that was destroyed. */
+/** Creates an OSD on the disk. It gets the lowest free ID, so a replacement reuses the ID of a destroyed OSD. */
 export function addOsd(place: NodeContext, ceph: Ceph, disk: DiskDevice): Osd {
   const takenIds = new Set(ceph.osds.map(({ id }) => id))
   let id = 0
@@ -60,7 +61,7 @@ export function addOsd(place: NodeContext, ceph: Ceph, disk: DiskDevice): Osd {
   ceph.osds.push(osd)
   ceph.osds.sort((a, b) => a.id - b.id)
 
-  // The manager makes a pool for itself as soon as there are enough OSDs.
+  // Ceph's manager creates a pool for itself as soon as there are enough OSDs.
   const hasManagerPool = ceph.pools.some(({ name }) => name === '.mgr')
   if (ceph.osds.length >= ceph.defaultSize && !hasManagerPool) {
     const pool = addPool(place.sim, ceph, '.mgr', 1)
@@ -99,7 +100,9 @@ export function addPool(sim: SimCluster, ceph: Ceph, name: string, groupCount: n
   return pool
 }
 
-/** Sets the number of placement groups. A group that is split off starts on the OSDs of its parent. */
+/**
+ * Sets the number of placement groups. A new group is split off from an existing one, and starts on that parent's OSDs.
+ */
 export function setGroupCount(pool: CephPool, groupCount: number): void {
   const parents = pool.groups
   pool.groups = Array.from({ length: groupCount }, (_, index) => {

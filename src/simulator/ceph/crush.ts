@@ -1,10 +1,10 @@
 /**
- * The CRUSH map: the buckets above the OSDs, and the rules of the pools.
+ * Simulates Ceph's CRUSH map, which determines where data is stored.
  *
- * CRUSH is how Ceph decides where data goes. Its map is a tree of "buckets", by default root → host → OSD (the daemon
- * of one disk). A pool's rule names a failure domain, such as `host`, and puts each copy into a different one.
+ * The map is a tree of "buckets", by default root → host → OSD. Each pool has a rule that specifies a failure domain,
+ * such as `host`, and each copy of the data goes into a different one.
  *
- * The simulator stores no tree. Each OSD carries its path of buckets, and the tree is built from these when it is
+ * We don't store the tree. Each OSD has its own path of buckets, and we build the tree from those paths when it is
  * shown.
  */
 
@@ -15,19 +15,20 @@ export const DEFAULT_RULE: CrushRule = { name: 'replicated_rule', root: 'default
 
 export const ruleOf = (pool: CephPool): CrushRule => pool.rule ?? DEFAULT_RULE
 
-/** The index of a rule is its id. */
+/** Returns the distinct rules, starting with the default one. A rule's index is its ID. */
 export function listRules({ pools }: Ceph): CrushRule[] {
   const rules = [DEFAULT_RULE, ...pools.map(ruleOf)]
   return [...new Map(rules.map((rule) => [rule.name, rule])).values()]
 }
 
+/** Returns the buckets above an OSD, starting with the root. */
 export const bucketsOf = ({ buckets, node }: Osd): Bucket[] =>
   buckets ?? [
     { type: 'root', name: 'default' },
     { type: 'host', name: node },
   ]
 
-/** Undefined if the rule never chooses the OSD. */
+/** Returns the name of the OSD's failure domain under this rule, or `undefined` if the rule never selects the OSD. */
 export function failureDomainOf({ root, deviceClass, failureDomain }: CrushRule, osd: Osd): string | undefined {
   const path = [...bucketsOf(osd), { type: 'osd', name: `osd.${osd.id}` }]
   if (!path.some(({ name }) => name === root)) return undefined
@@ -41,13 +42,14 @@ export interface BucketTree extends Bucket {
   osds: Osd[]
 }
 
-/** The root `default` exists even if it is empty. */
+/** Builds the bucket trees from the OSDs' paths. The `default` root is included even if it is empty. */
 export function listRoots({ osds }: Ceph): BucketTree[] {
   const roots: BucketTree[] = [{ id: -1, type: 'root', name: 'default', buckets: [], osds: [] }]
   let lastId = -1
   function findOrAdd(siblings: BucketTree[], bucket: Bucket): BucketTree {
     const existing = siblings.find(({ name }) => name === bucket.name)
     if (existing) return existing
+    // Bucket IDs are negative: -1, -3, -5 and so on.
     lastId -= 2
     const added = { ...bucket, id: lastId, buckets: [], osds: [] }
     siblings.push(added)
@@ -62,7 +64,7 @@ export function listRoots({ osds }: Ceph): BucketTree[] {
   return roots
 }
 
-/** The text of `crushtool -d`, without its tunables and types. */
+/** Formats the map like `crushtool -d`, but without the tunables and types. */
 export function showCrushMap(ceph: Ceph): string {
   return [
     '# begin crush map\n\n# devices',
@@ -79,10 +81,11 @@ const section = (title: string, lines: string[]): string => `${title} {\n\t${lin
 
 const listOsds = ({ buckets, osds }: BucketTree): Osd[] => [...buckets.flatMap(listOsds), ...osds]
 
+/** Returns the CRUSH weight of these OSDs, which is their total size in TiB. */
 const weightOf = (osds: Osd[]): string =>
   (osds.reduce((bytes, { sizeBytes }) => bytes + sizeBytes, 0) / (1024 * GIB)).toFixed(3)
 
-/** A bucket comes after those that it contains. */
+/** Formats a bucket, preceded by the buckets that it contains. */
 function showBucket({ id, type, name, buckets, osds }: BucketTree): string[] {
   const lines = [
     `id ${id}\t\t# do not change unnecessarily`,

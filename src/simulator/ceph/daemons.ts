@@ -1,13 +1,13 @@
 /**
- * Which daemons run, and when the monitors notice. Durations are Ceph's defaults or those of
- * test/recordings/ceph.jsonl.gz.
+ * Simulates which Ceph daemons are running, and when the monitors notice a change. The durations are Ceph's defaults,
+ * or were taken from a real cluster (`test/recordings/ceph.jsonl.gz`).
  *
- * The monitors decide by majority, and record two things about each OSD (the daemon of one disk): whether it is up, and
- * whether it is "in", so that it is assigned data. For example, after a node loses power its OSDs are marked down in 20
- * s. After 10 minutes they are marked out and their data is rebuilt elsewhere, unless the flag `noout` is set or too
- * few OSDs are still in.
+ * The monitors need a majority, and record two things about each OSD: whether it is up, and whether it is "in", meaning
+ * that it is assigned data. For example, when a node loses power, its OSDs are marked down after 20 seconds. After 10
+ * minutes they are marked out and their data is rebuilt elsewhere, unless the `noout` flag is set or too few OSDs are
+ * still in.
  *
- * No daemon really runs. Each function derives the state from the nodes' power and network and from stored times.
+ * No daemon really runs. We derive the state from the nodes' power and network, and from stored timestamps.
  */
 import type { Ceph, CephDaemon, Osd } from '../model/ceph.ts'
 import type { DiskDevice } from '../model/hardware.ts'
@@ -18,14 +18,14 @@ const MANAGER_GRACE_SECONDS = 30
 const OSD_START_SECONDS = 4
 const OSD_GRACE_SECONDS = 20
 const DOWN_OUT_SECONDS = 600
-/** Not recorded. A real Ceph takes from seconds to minutes. */
+/** How long peering takes after a full stop. This wasn't recorded, and a real Ceph takes from seconds to minutes. */
 const PEERING_SECONDS = 25
-/** With a smaller share of OSDs in, the monitors mark no further one out. */
+/** If less than this fraction of the OSDs is in, the monitors don't mark any more of them out. */
 const MIN_IN_RATIO = 0.75
 
 export const getDaemonNode = (sim: SimCluster, daemon: CephDaemon): SimNode => nodeByName(sim, daemon.node)!
 
-/** Finds the disk of an OSD, unless it is pulled out. */
+/** Returns an OSD's disk, or `undefined` if it has been pulled. */
 export const diskOf = (sim: SimCluster, osd: Osd): DiskDevice | undefined =>
   getDaemonNode(sim, osd).hardware.disks.find(({ serial }) => serial === osd.diskSerial)
 
@@ -34,18 +34,25 @@ export const isIn = (osd: Osd): boolean => osd.placement === 'in'
 export const isMajority = (ceph: Ceph, monitorCount: number): boolean =>
   monitorCount > ceph.monitors.filter(({ membership }) => membership === 'member').length / 2
 
-/** After a full stop no placement group serves data until its OSDs have agreed on its state. */
+/**
+ * Returns whether the OSDs are still agreeing on the placement groups' state after a full stop. No group serves data
+ * until then.
+ */
 export const isPeering = ({ restartedAt, updatedAt }: Ceph): boolean =>
   restartedAt !== undefined && updatedAt < restartedAt + PEERING_SECONDS
 
+/** Returns whether a daemon is running and reachable. */
 export function isAnswering(sim: SimCluster, daemon: CephDaemon): boolean {
+  // `lostWith` is set if the daemon's node has been reinstalled.
   if (daemon.lostWith) return false
 
   const node = getDaemonNode(sim, daemon)
+  // A stopped daemon starts again when its node boots.
   const isStarted = daemon.command === 'start' || daemon.commandAt < node.bootedAt
   return isStarted && isRunning(node) && node.network === 'up'
 }
 
+/** Recomputes the quorum. If it has changed, an election starts. */
 export function updateMonitors(sim: SimCluster, ceph: Ceph): void {
   const reachable = ceph.monitors.filter(
     (monitor) =>
@@ -60,18 +67,21 @@ export function updateMonitors(sim: SimCluster, ceph: Ceph): void {
   for (const monitor of reachable) monitor.membership = 'member'
   const quorum = reachable.map(({ name }) => name)
   if (quorum.join() !== ceph.quorum.join()) ceph.electionEndsAt = ceph.updatedAt + ELECTION_SECONDS
-  if (ceph.quorum.length === 0 && haveAllOsdsEnded(sim, ceph)) restart(ceph)
+  if (ceph.quorum.length === 0 && haveAllOsdsStopped(sim, ceph)) restart(ceph)
   ceph.quorum = quorum
 }
 
-/** Whether the node of each OSD is off, or has booted since the monitors last saw that OSD. */
-function haveAllOsdsEnded(sim: SimCluster, { osds }: Ceph): boolean {
-  const hasEnded = (osd: Osd): boolean =>
+/** Returns whether every OSD's node is off, or has rebooted since the monitors last saw that OSD. */
+function haveAllOsdsStopped(sim: SimCluster, { osds }: Ceph): boolean {
+  const hasStopped = (osd: Osd): boolean =>
     !isRunning(getDaemonNode(sim, osd)) || getDaemonNode(sim, osd).bootedAt > osd.lastSeenAt
-  return osds.length > 0 && osds.every(hasEnded)
+  return osds.length > 0 && osds.every(hasStopped)
 }
 
-/** After a full stop, outdated copies count as current: peering replays the few writes that they have missed. */
+/**
+ * Records a restart after a full stop. Outdated copies become current, because peering replays the few writes they
+ * missed.
+ */
 function restart(ceph: Ceph): void {
   ceph.restartedAt = ceph.updatedAt
   ceph.placementKey = ''
@@ -82,14 +92,14 @@ function restart(ceph: Ceph): void {
   }
 }
 
-/** A dead manager stays listed until its grace period ends. */
+/** Returns the managers that Ceph lists. A dead one stays in the list until its grace period ends. */
 export const listedManagers = (ceph: Ceph): CephDaemon[] =>
   ceph.managers.filter(({ lastSeenAt }) => ceph.updatedAt - lastSeenAt < MANAGER_GRACE_SECONDS)
 
 export function updateManagers(sim: SimCluster, ceph: Ceph): void {
   for (const manager of ceph.managers) if (isAnswering(sim, manager)) manager.lastSeenAt = ceph.updatedAt
 
-  // Those that are gone move to the end, so they return as standbys.
+  // Move dead managers to the end. The first one is active, so they will come back as standbys.
   ceph.managers = [...new Set([...listedManagers(ceph), ...ceph.managers])]
 }
 
@@ -109,15 +119,16 @@ function noticeRunning(ceph: Ceph, osd: Osd): void {
   if (osd.placement === 'auto-out' && !ceph.flags.has('noin')) osd.placement = 'in'
 }
 
+/** Marks a missing OSD as down, and after `DOWN_OUT_SECONDS` as out. */
 function noticeMissing(ceph: Ceph, osd: Osd, node: SimNode): void {
   const missingSeconds = ceph.updatedAt - osd.lastSeenAt
 
-  // A daemon that ends is noticed at once; a silent node only by its missing heartbeats.
+  // A daemon that exits is noticed immediately. If its node loses power or network, that takes missed heartbeats.
   const isSilent = node.offBy === 'cut' || node.network === 'cut'
   if (isSilent && missingSeconds < OSD_GRACE_SECONDS) return
   if (!ceph.flags.has('nodown')) osd.isUp = false
 
-  // The monitors count only the time in which they ran themselves.
+  // Don't count the time before a restart, when the monitors themselves weren't running.
   const downSeconds = ceph.updatedAt - Math.max(osd.lastSeenAt, ceph.restartedAt ?? 0)
   const isDownTooLong = !osd.isUp && downSeconds >= DOWN_OUT_SECONDS
   if (!isDownTooLong || !isIn(osd) || ceph.flags.has('noout')) return

@@ -1,11 +1,9 @@
 /**
- * Ceph's health checks, in its own words.
+ * Computes the simulated Ceph's health checks, with the same wording as the real one.
  *
- * `ceph status` lists each problem under a code such as `OSD_DOWN` or `PG_DEGRADED`, with a summary and a line for each
- * affected thing.
- *
- * The checks are computed from the current state on each call. One whose cause is not simulated can be added through
- * `extraChecks`.
+ * `ceph status` lists each problem under a code such as `OSD_DOWN` or `PG_DEGRADED`, with a summary and one line per
+ * affected item. We compute the checks from the current state on every call. A check whose cause we don't simulate can
+ * be added through `extraChecks`.
  */
 import type { Ceph, HealthCheck } from '../model/ceph.ts'
 import { bucketsOf } from './crush.ts'
@@ -15,6 +13,7 @@ import { stateOfGroup } from './recovery.ts'
 import { type Fullness, fullnessOf, groupCountOn, objectsPerGroup } from './usage.ts'
 
 export const IDEAL_GROUP_COUNT = 32
+/** How old a pool must be before the autoscaler warns about its number of placement groups. */
 const AUTOSCALER_SECONDS = 55
 
 export const healthChecks = (ceph: Ceph): HealthCheck[] => [
@@ -27,7 +26,7 @@ export const healthChecks = (ceph: Ceph): HealthCheck[] => [
   ...ceph.extraChecks,
 ]
 
-/** All copies of objects that there should be, and those that are missing or in the wrong place. */
+/** Counts the object copies that should exist, and how many of them are missing (`degraded`) or on the wrong OSD. */
 export function countCopies(ceph: Ceph): { total: number; degraded: number; misplaced: number } {
   const groups = allGroups(ceph)
   return {
@@ -44,7 +43,7 @@ const warning = (code: string, message: string, details: string[] = []): HealthC
   details,
 })
 
-/** A warning with a line for each affected thing, or none if nothing is affected. */
+/** Returns one warning with a detail line for each affected item, or no warning if there are none. */
 const warnIfAny = (code: string, message: string, details: string[]): HealthCheck[] =>
   details.length > 0 ? [warning(code, message, details)] : []
 
@@ -59,6 +58,7 @@ function clusterChecks(ceph: Ceph): HealthCheck[] {
   return checks
 }
 
+/** Returns the flags as Ceph prints them, where `pause` appears as `pauserd` and `pausewr`. */
 export const flagNames = ({ flags }: Ceph): string[] =>
   [...flags].flatMap((flag) => (flag === 'pause' ? ['pauserd', 'pausewr'] : flag))
 
@@ -71,10 +71,10 @@ function monitorChecks({ monitors, quorum }: Ceph): HealthCheck[] {
   return warnIfAny('MON_DOWN', `${down.length}/${members.length} mons down, quorum ${quorum.join()}`, down)
 }
 
-/** Ceph no longer warns of an OSD once it is out. */
+/** Reports the OSDs and hosts that are down. Ceph stops warning about an OSD once it is out. */
 function osdChecks({ osds }: Ceph): HealthCheck[] {
   const down = osds.filter((osd) => !osd.isUp && isIn(osd))
-  const hosts = [...new Set(down.map(({ node }) => node))].filter(
+  const downHosts = [...new Set(down.map(({ node }) => node))].filter(
     (host) => !osds.some(({ node, isUp }) => node === host && isUp),
   )
 
@@ -87,8 +87,8 @@ function osdChecks({ osds }: Ceph): HealthCheck[] {
     ),
     ...warnIfAny(
       'OSD_HOST_DOWN',
-      `${countNoun(hosts, 'host')} (${sum(hosts.map(countOn))} osds) down`,
-      hosts.map((host) => `host ${host} (root=default) (${countOn(host)} osds) is down`),
+      `${countNoun(downHosts, 'host')} (${sum(downHosts.map(countOn))} osds) down`,
+      downHosts.map((host) => `host ${host} (root=default) (${countOn(host)} osds) is down`),
     ),
   ]
 }
@@ -152,7 +152,10 @@ const SPACE_LEVELS: { level: Fullness; ofOsd: string; ofPool: string; severity: 
   { level: 'nearfull', ofOsd: 'near full', ofPool: 'nearfull', severity: 'HEALTH_WARN' },
 ]
 
-/** A pool is reported once, with the level of its fullest OSD. */
+/**
+ * Reports the OSDs and pools that are running out of space. Each pool is reported once, at the level of its fullest
+ * OSD.
+ */
 function spaceChecks(ceph: Ceph): HealthCheck[] {
   let unreported = ceph.pools
   return SPACE_LEVELS.flatMap(({ level, ofOsd, ofPool, severity }) => {

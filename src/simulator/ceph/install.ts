@@ -1,4 +1,4 @@
-/** The releases of Ceph that Proxmox offers, and the installation of one. No package is simulated, only its version. */
+/** The Ceph releases that the simulated Proxmox offers. Installing one only records its version on the node. */
 import type { SimNode } from '../model/model.ts'
 
 const VERSIONS: Record<string, string> = {
@@ -10,7 +10,7 @@ const VERSIONS: Record<string, string> = {
   tentacle: '20.2.0',
 }
 
-/** The answer of Proxmox VE 9.2 on amd64. */
+/** Returns the list of releases as Proxmox VE 9.2 reports it on amd64. */
 export const listReleases = (): Record<string, string | number>[] =>
   Object.entries(VERSIONS).map(([release, version]) => ({
     release,
@@ -20,7 +20,11 @@ export const listReleases = (): Record<string, string | number>[] =>
     unsupported: 0,
   }))
 
-/** The effect of a successful `pveceph install`. @throws RangeError for an unknown release */
+/**
+ * Applies the result of a successful `pveceph install`.
+ *
+ * @throws RangeError for an unknown release
+ */
 export function installCeph(node: SimNode, release = 'squid'): void {
   const version = VERSIONS[release]
   if (version === undefined) throw new RangeError(`unsupported ceph version: ${release}`)

@@ -1,13 +1,16 @@
 /**
- * Where the copies of each placement group belong, one per failure domain, and the state that follows from where they
- * are.
+ * Decides which OSDs should store each of the simulated Ceph's placement groups, and derives a group's state from where
+ * its copies are.
  *
- * Ceph divides a pool into placement groups and stores each on `size` OSDs (the daemons of disks) in different failure
- * domains, usually nodes. A group serves data while at least `minSize` of its copies are up. Its `targets` are the OSDs
- * that should have it, and its `holders` those with a current copy; recovery.ts closes the gap.
+ * Ceph divides a pool into placement groups, and stores each on `size` OSDs in different failure domains, usually
+ * nodes. A group serves data while at least `minSize` of its copies are up. Each group has three lists of OSDs:
  *
- * Real Ceph chooses the targets with its CRUSH algorithm. Here they are spread by the size of the OSDs, with a hash for
- * the order, which is as repeatable but gives other OSDs.
+ * - `targets` should have a copy. `recovery.ts` copies the data to those that don't.
+ * - `holders` have a current copy.
+ * - `outdated` have a copy that has missed writes.
+ *
+ * Real Ceph chooses the targets with its CRUSH algorithm. We spread them according to OSD size and order them by a
+ * hash, which is just as repeatable but picks different OSDs.
  */
 
 import { sha1Hex } from '../base/random.ts'
@@ -20,7 +23,7 @@ export const sum = (values: number[]): number => values.reduce((total, value) =>
 export const allGroups = (ceph: Ceph): { pool: CephPool; group: PlacementGroup }[] =>
   ceph.pools.flatMap((pool) => pool.groups.map((group) => ({ pool, group })))
 
-/** The OSDs that can serve the group now. */
+/** Returns the OSDs that can serve the group right now. */
 export const actingOsds = (group: PlacementGroup): Osd[] => group.holders.filter(({ isUp }) => isUp)
 
 export const isActive = (pool: CephPool, group: PlacementGroup): boolean => actingOsds(group).length >= pool.minSize
@@ -32,12 +35,13 @@ export function missingCopyCount(pool: CephPool, group: PlacementGroup): number 
 export const misplacedCopyCount = (group: PlacementGroup): number =>
   actingOsds(group).filter((osd) => !group.targets.includes(osd)).length
 
-/** The OSD that gets the next copy, if one that is up needs one. */
+/** Returns the next OSD that is up and needs a current copy, preferring one with an outdated copy. */
 export function nextReceiver(group: PlacementGroup): Osd | undefined {
   const needsCopy = (osd: Osd): boolean => osd.isUp && !group.holders.includes(osd)
   return group.outdated.find(needsCopy) ?? group.targets.find(needsCopy)
 }
 
+/** Assigns every group's targets. Does nothing if the OSDs and pools haven't changed since the last call. */
 export function placeGroups(ceph: Ceph): void {
   const key = JSON.stringify([
     ceph.osds.map((osd) => [osd.id, osd.isUp, osd.placement, osd.deviceClass, bucketsOf(osd)]),
@@ -58,17 +62,21 @@ export function placeGroups(ceph: Ceph): void {
   }
 }
 
-/** The groups are dealt out evenly within a node, as after Ceph's balancer has run, and in another order on each node. */
+/**
+ * Picks one OSD from each failure domain, and keeps `pool.size` of them. Within a domain the groups are spread evenly,
+ * as after Ceph's balancer has run.
+ */
 function chooseTargets(osdsByDomain: Osd[][], pool: CephPool, groupIndex: number): Osd[] {
   const groupCount = pool.groups.length
   const rank = (osd: Osd): string => sha1Hex(`${pool.id} ${groupIndex} ${failureDomainOf(ruleOf(pool), osd)}`)
+  // Multiplying by a different odd number for each domain makes each one distribute the groups in its own order.
   return osdsByDomain
-    .flatMap((osds, nodeIndex) => osdAt(osds, ((groupIndex * (2 * nodeIndex + 1)) % groupCount) / groupCount) ?? [])
+    .flatMap((osds, domainIndex) => osdAt(osds, ((groupIndex * (2 * domainIndex + 1)) % groupCount) / groupCount) ?? [])
     .sort((a, b) => rank(a).localeCompare(rank(b)))
     .slice(0, pool.size)
 }
 
-/** The OSD at a position from 0 to 1, if all are laid end to end by their size. */
+/** Returns the OSD at `position` (0 to 1) on a line along which each OSD takes up a length proportional to its size. */
 function osdAt(osds: Osd[], position: number): Osd | undefined {
   let offsetBytes = position * sum(osds.map(({ sizeBytes }) => sizeBytes))
   for (const osd of osds) {
@@ -78,7 +86,10 @@ function osdAt(osds: Osd[], position: number): Osd | undefined {
   return undefined
 }
 
-/** Decides which copies count. An active group takes writes, which the copies that are down miss. */
+/**
+ * Updates which of the group's copies are current. An active group accepts writes, so its copies that are down become
+ * outdated.
+ */
 export function updateHolders(pool: CephPool, group: PlacementGroup): void {
   if (!group.isCreated) {
     group.holders = group.targets.filter(({ isUp }) => isUp)
@@ -89,6 +100,7 @@ export function updateHolders(pool: CephPool, group: PlacementGroup): void {
   group.outdated.push(...group.holders.filter(({ isUp }) => !isUp))
   const acting = actingOsds(group)
   const placed = acting.filter((osd) => group.targets.includes(osd))
+  // Drop a copy on a non-target OSD, here and in `outdated`, once a target on the same node has a current copy.
   const misplaced = acting.filter((osd) => !placed.some(({ node }) => node === osd.node))
   group.holders = [...placed, ...misplaced].slice(0, pool.size)
 

@@ -1,10 +1,11 @@
 /**
- * Copies placement groups to where they belong, one after the other.
+ * Simulates Ceph copying placement groups to the OSDs that should have them.
  *
- * Ceph calls it "recovery" when an OSD that was down catches up, and "backfill" when an OSD gets a whole new copy.
- * Flags such as `nobackfill`, and a receiver that is too full, hold the copying back.
+ * Ceph calls it "recovery" when an OSD that was down catches up, and "backfill" when an OSD gets a complete new copy.
+ * Flags such as `nobackfill`, or a receiving OSD that is too full, block the copying.
  *
- * Real Ceph copies many groups at once. Here the whole cluster has one budget of bytes per second.
+ * Real Ceph copies many groups at once. We copy one at a time, with a single budget of bytes per second for the whole
+ * cluster.
  */
 import type { Ceph, CephPool, Osd, PlacementGroup } from '../model/ceph.ts'
 import { isPeering } from './daemons.ts'
@@ -19,13 +20,14 @@ import {
 } from './placement.ts'
 import { bytesPerGroup, hasRoomForGroup, OBJECT_BYTES } from './usage.ts'
 
-/** An OSD that returns only gets what was written without it. */
+/** The fraction of a group's data that a returning OSD has to copy, since it only needs the writes that it missed. */
 const MISSED_WRITES_RATIO = 0.05
 
+/** Copies as much data as fits into `seconds`. A partial copy is continued by a later call. */
 export function recover(ceph: Ceph, seconds: number): void {
   let budgetBytes = seconds * ceph.recoveryBytesPerSecond
 
-  // The groups with the fewest copies come first.
+  // Start with the groups that have the fewest copies.
   const waiting = allGroups(ceph)
     .filter(({ group }) => nextReceiver(group))
     .sort((a, b) => actingOsds(a.group).length - actingOsds(b.group).length)
@@ -65,7 +67,7 @@ function canCopy(ceph: Ceph, pool: CephPool, group: PlacementGroup, osd: Osd): b
   return !ceph.flags.has('nobackfill') && hasRoomForGroup(ceph, pool, osd)
 }
 
-/** The state as Ceph writes it, such as `active+undersized+degraded`. */
+/** Returns the group's state as Ceph prints it, such as `active+undersized+degraded`. */
 export function stateOfGroup(ceph: Ceph, pool: CephPool, group: PlacementGroup): string {
   if (!group.isCreated) return 'unknown'
   if (group.holders.length === 0) return 'incomplete'

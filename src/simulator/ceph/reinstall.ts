@@ -1,8 +1,8 @@
 /**
- * Installs a node anew after the loss of its boot disk, and simulates the shell lines that bring it back into Ceph.
+ * Simulates reinstalling a node that has lost its boot disk, and the shell commands that bring it back into Ceph.
  *
- * The host keeps its name and its data disks, and starts alone, with a new certificate and without Ceph. Its cluster
- * still lists it in corosync.conf, and Ceph still lists its monitor and its OSDs.
+ * The host keeps its name and data disks, but starts as a standalone node with a new certificate and without Ceph. Its
+ * old cluster still lists it in `corosync.conf`, and Ceph still lists its monitor and OSDs.
  */
 import { fail } from '../base/fault.ts'
 import type { Ceph } from '../model/ceph.ts'
@@ -11,7 +11,11 @@ import { makeHost } from '../system/hosts.ts'
 import { makeAuthority, makeNodeCertificate } from '../system/pki.ts'
 import { updateCeph } from './run.ts'
 
-/** @throws RangeError unless the node is off */
+/**
+ * Replaces the node with a fresh installation.
+ *
+ * @throws RangeError unless the node is off
+ */
 export async function reinstallNode(sim: SimCluster, node: SimNode): Promise<void> {
   if (node.power !== 'off') throw new RangeError(`${node.name} must be off.`)
 
@@ -30,7 +34,7 @@ export async function reinstallNode(sim: SimCluster, node: SimNode): Promise<voi
   const rootPassword = node.shadow.get('root@pam') ?? ''
   const installed = makeHost(sim, { name, domain, ip, authority, certificate, rootPassword, uptime: 0 })
 
-  // Servers and daemons hold on to the node's object, so its contents are replaced.
+  // Replace the object's contents in place, because servers and daemons hold references to it.
   for (const key of Object.keys(node)) Reflect.deleteProperty(node, key)
   Object.assign(node, installed, { hardware, hosts: `${ip} ${name}.${domain} ${name}\n` })
   emit(sim, { kind: 'certificate', node })
@@ -42,7 +46,7 @@ function requireCeph({ cephPackages, config }: SimNode): Ceph {
   return config.ceph
 }
 
-/** `ceph mon remove NAME`, together with the removal of that monitor from ceph.conf. */
+/** Simulates `ceph mon remove NAME`, together with removing that monitor from `ceph.conf`. */
 export function removeMonitor(sim: SimCluster, node: SimNode, name: string): void {
   const ceph = requireCeph(node)
   if (ceph.quorum.length === 0) throw fail('RADOS timed out (error connecting to the cluster)')
@@ -51,7 +55,7 @@ export function removeMonitor(sim: SimCluster, node: SimNode, name: string): voi
   updateCeph(sim, ceph)
 }
 
-/** `ceph-volume lvm activate --all`, which starts the OSDs that it finds on the node's disks. */
+/** Simulates `ceph-volume lvm activate --all`, which starts the OSDs that it finds on the node's disks. */
 export function activateOsds(sim: SimCluster, node: SimNode): void {
   const ceph = requireCeph(node)
   for (const osd of ceph.osds.filter((candidate) => candidate.node === node.name && candidate.lostWith)) {

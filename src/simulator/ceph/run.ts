@@ -1,9 +1,10 @@
 /**
- * Lets time pass for Ceph. Everything follows from stored times, so a saved cluster goes on where it was.
+ * Advances the simulated Ceph over time. All state is derived from stored timestamps, so a saved cluster continues
+ * where it left off.
  *
- * Every five simulated seconds, and when the API reads or changes Ceph, the steps run in order: monitors, managers,
- * OSDs (the daemons of disks), placement of the data, recovery. Without a majority of monitors, all but the first are
- * skipped. The result is each pool's size and condition, which is how storages and guests notice the state of Ceph.
+ * `updateCeph` runs every five simulated seconds, and whenever the API reads or changes Ceph. It updates the monitors,
+ * the managers, the OSDs, data placement and recovery, in that order. Without a majority of monitors, it skips all but
+ * the first. Finally it sets each pool's capacity and condition, which is how storages and guests notice Ceph's state.
  */
 import type { Ceph, CephPool } from '../model/ceph.ts'
 import type { SimCluster } from '../model/model.ts'
@@ -15,10 +16,10 @@ import { availableBytesOf } from './usage.ts'
 
 const TICK_SECONDS = 5
 
-/** A timer cannot be part of the saved state. */
+/** The Ceph clusters that already have a timer. This is kept outside their state, because timers can't be saved. */
 const ticking = new WeakSet<Ceph>()
 
-/** Keeps each Ceph of the simulation up to date from now on. Without one, no timer runs. */
+/** Starts the periodic update for each Ceph cluster that doesn't have one yet. Without Ceph, no timer runs. */
 export function runCeph(sim: SimCluster): void {
   for (const { config } of sim.nodes) {
     if (!config.ceph || ticking.has(config.ceph)) continue
@@ -41,6 +42,7 @@ export function updateCeph(sim: SimCluster, ceph: Ceph): void {
     updateManagers(sim, ceph)
     updateOsds(sim, ceph)
     placeGroups(ceph)
+    // If no copy was in progress, any that is needed only starts now, so the elapsed time doesn't count.
     recover(ceph, ceph.isRecovering ? elapsedSeconds : 0)
   }
   for (const pool of ceph.pools) {
@@ -49,7 +51,10 @@ export function updateCeph(sim: SimCluster, ceph: Ceph): void {
   }
 }
 
-/** Ceph divides the free raw space by the copies that exist, so a degraded pool seems larger than it is. */
+/**
+ * Returns the fraction of the pool's copies that exist. Ceph divides the free raw space by the existing copies, so a
+ * degraded pool looks larger than it is.
+ */
 function shareOfCopies(pool: CephPool): number {
   const copyCount = pool.size * pool.groups.length
   return Math.max(1, copyCount - sum(pool.groups.map((group) => missingCopyCount(pool, group)))) / copyCount

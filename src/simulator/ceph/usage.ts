@@ -1,8 +1,8 @@
 /**
- * How full OSDs and pools are. The data of a pool is spread evenly over its placement groups.
+ * Computes how full the simulated Ceph's OSDs and pools are. A pool's data is spread evenly over its placement groups.
  *
- * As in Ceph, an OSD is "nearfull" at 85 %, takes no further copies at 90 %, and is full at 95 %. The fullest OSD
- * limits a pool, however much space the others have.
+ * As in Ceph, an OSD is "nearfull" at 85%, accepts no more backfill at 90%, and is full at 95%. The fullest OSD limits
+ * a pool, however much space the others have.
  */
 
 import { MIB } from '../base/sizes.ts'
@@ -17,15 +17,16 @@ export const OBJECT_BYTES = 4 * MIB
 
 export type Fullness = 'ok' | 'nearfull' | 'backfillfull' | 'full'
 
-/** The raw space per byte of data. */
+/** Returns the raw bytes used per byte of data. `dataChunkCount` is only set for erasure-coded pools. */
 export const rawRateOf = ({ size, dataChunkCount = 1 }: CephPool): number => size / dataChunkCount
 
-/** What one copy or chunk of a placement group takes. */
+/** Returns the size of one copy (or erasure-coded chunk) of a placement group. */
 export const bytesPerGroup = ({ backing, groups, dataChunkCount = 1 }: CephPool): number =>
   getUsedBytes(backing) / groups.length / dataChunkCount
 
 export const objectsPerGroup = (pool: CephPool): number => Math.max(1, Math.ceil(bytesPerGroup(pool) / OBJECT_BYTES))
 
+/** Counts the pool's placement groups that have a copy on the OSD, whether current or outdated. */
 export const groupCountOn = (pool: CephPool, osd: Osd): number =>
   pool.groups.filter(({ holders, outdated }) => holders.includes(osd) || outdated.includes(osd)).length
 
@@ -45,9 +46,10 @@ export function fullnessOf(ceph: Ceph, osd: Osd): Fullness {
 export const hasRoomForGroup = (ceph: Ceph, pool: CephPool, osd: Osd): boolean =>
   usedBytesOf(ceph, osd) + bytesPerGroup(pool) < BACKFILL_FULL_RATIO * osd.sizeBytes
 
-/** What the pool can take until the first of its OSDs is full. */
+/** Returns how many more bytes the pool can store before the first of its OSDs is full. */
 export function availableBytesOf(ceph: Ceph, pool: CephPool): number {
   const limits = ceph.osds.flatMap((osd) => {
+    // The fraction of each new byte in the pool that ends up on this OSD.
     const share = groupCountOn(pool, osd) / pool.groups.length / (pool.dataChunkCount ?? 1)
     return share > 0 ? [Math.ceil(freeBytesOf(ceph, osd) / share)] : []
   })
