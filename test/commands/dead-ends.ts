@@ -1,3 +1,10 @@
+/**
+ * Checks that the bot's advice never leads to a dead end.
+ *
+ * Replies often suggest a next command, in a button or in a hint such as "start it with `vm start web1`".
+ * `SuggestionWalk` sends a command, then every command that the reply suggests, and so on. It records a fault if a
+ * command fails, if a reply shows an unfilled placeholder, or if a suggestion is rejected with no way forward.
+ */
 import { type Action, forPeople, type Message, opensForm } from '../../src/core/message.ts'
 import { linesIn } from '../syntax/suggested-lines.ts'
 import { type CommandHarness, catalogue } from './fixtures/harness.ts'
@@ -6,41 +13,50 @@ const commands = catalogue.entries.filter(({ path, file }) => path === file).map
 export const exampleLines = commands.flatMap((command) => command.examples.map(({ input }) => input))
 
 const exampleGuest = /(?<= )(?:web1|db1|app1|dns1|ha1)(?= |$)/
+/** One example for each command that acts on an existing guest. */
 const guestExamples = commands.flatMap((command) => {
   const example = command.examples.find(({ input, refuses }) => !refuses && exampleGuest.test(input))
   return example && !/ create /.test(example.input) ? [example.input] : []
 })
+/** Returns `ha add` and the example of each guest command, rewritten to target this guest. */
 export const examplesAbout = ({ vmid }: { vmid: number }) => [
   `ha add ${vmid}`,
   ...guestExamples.map((line) => line.replace(exampleGuest, String(vmid))),
 ]
 
-/** What a person would put in place of a word in capitals. A line with another such word is not typed. */
+/** What a user would type for placeholders such as `STORAGE`. We skip suggestions that have any other placeholder. */
 const usualPlaceholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+1G', NODES: 'pve1,pve2,pve3' }
 
-/** Their next step is a card from which a person has to choose: a list of snapshots, of failed checks, or a diagnosis. */
+/**
+ * Errors that aren't dead ends, because the user next has to choose from a list of snapshots or failed checks, or from
+ * a diagnosis.
+ */
 const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots', 'checks-failed', 'node-offline']
 
-/** A plan says how to undo it. Its job has not run here, so that line finds nothing to undo. */
+/**
+ * Errors that are expected from the undo command that a plan suggests. The job hasn't run, so there is nothing to undo.
+ */
 const nothingToUndo = ['already-running', 'is-armed', 'host-is-on', 'not-drained']
 
+/** Returns whether the command was accepted, and is now queued or waiting for a decision. */
 const isPlan = ({ state }: Message) => state === 'queued' || state === 'waiting'
 
-/** Types lines, then every line that their cards suggest, and so on. No job runs, so each line meets the same cluster. */
+/** Follows suggested commands recursively. No job is ever run, so every command sees the same cluster. */
 export class SuggestionWalk {
+  /** The reply to each command that we have sent. */
   readonly cards = new Map<string, Message>()
   readonly faults = new Set<string>()
-  /** Each suggestion that is refused, even if that refusal leads on. */
+  /** Every suggestion that was rejected, even if the rejection offered a way forward. */
   readonly refusedOffers = new Set<string>()
   readonly #visited = new Set<string>()
-  readonly #stage: CommandHarness
+  readonly #harness: CommandHarness
   readonly #language: string
   readonly #placeholders: Record<string, string>
 
   constructor(harness: CommandHarness, language: string, placeholders = usualPlaceholders) {
     this.#placeholders = placeholders
     this.#language = language
-    this.#stage = harness
+    this.#harness = harness
   }
 
   async follow(line: string): Promise<void> {
@@ -49,22 +65,23 @@ export class SuggestionWalk {
     const card = await this.#type(line)
     const shownError = forPeople(card).error
     if (shownError && card.state === 'failed') this.faults.add(`${line} fails: ${shownError.says}`)
+    // Look for `{name}`, `undefined` and `NaN` in the text. Placeholders in API paths, like `/{node}`, are fine.
     const unfilled = /(?<!\/)\{[a-z]\w*\}|\bundefined\b|\bNaN\b/.exec(textsOf(card).join(' '))
     if (unfilled) this.faults.add(`${line} shows ${unfilled[0]}`)
-    // These cards list the names and the syntax of commands, which are no advice.
+    // These replies list the names and syntax of commands, which aren't suggestions.
     if (/^(?:help|doctor show:all)/.test(line)) return
-    // The table of the doctor names the commands that it has checked. Its advice is in the fields.
+    // Ignore the table of `doctor`, which lists the commands that it has checked. Its advice is in the fields.
     const advice = line === 'doctor' ? { ...card, table: { columns: [], rows: [] } } : card
     for (const next of suggestionsOf(advice, this.#placeholders)) {
       const { error } = await this.#type(next)
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
-      // The form of a group begins with its present settings, which the person then changes.
+      // A button that opens an HA group's form submits the current settings, which the user is then meant to change.
       if (
         error?.code === 'ha-nothing-to-change' &&
         card.actions?.some((button) => button.line === next && opensForm(button.id))
       )
         continue
-      // A corrected line can have a second fault, which was in the typed line too.
+      // Don't blame a corrected command for a second, different error, which the original command had too.
       const isSecondFault = card.error && card.error.code !== error?.code && commandOf(next) === commandOf(line)
       if (error && !isSecondFault) this.refusedOffers.add(`${line} → ${next}: ${error.code}`)
       if (error && !isSecondFault && !(await this.#leadsToChange(next, [])))
@@ -73,7 +90,10 @@ export class SuggestionWalk {
     }
   }
 
-  /** A suggested line may be refused only if that refusal leads on to a change that is accepted. */
+  /**
+   * Returns whether the command, or a chain of suggestions starting from it, leads to an accepted change, a form or a
+   * choice. `trail` has the commands on the way here, to avoid cycles.
+   */
   async #leadsToChange(line: string, trail: string[]): Promise<boolean> {
     if (trail.includes(line)) return false
     const card = await this.#type(line)
@@ -86,9 +106,9 @@ export class SuggestionWalk {
 
   async #type(line: string): Promise<Message> {
     if (!this.cards.has(line)) {
-      this.cards.set(line, await this.#stage.say(line, 'admin', this.#language))
-      this.#stage.forgetLanguages()
-      this.#stage.outbox.cards.clear()
+      this.cards.set(line, await this.#harness.say(line, 'admin', this.#language))
+      this.#harness.forgetLanguages()
+      this.#harness.outbox.cards.clear()
     }
     return this.cards.get(line)!
   }
@@ -105,9 +125,10 @@ export const textsOf = ({ title, text = '', fields = [], table, error }: Message
   error?.hint ?? '',
 ]
 
+/** Collects the commands that a reply suggests in its buttons, error and text, with placeholders filled in. */
 function suggestionsOf(card: Message, placeholders: Record<string, string>): string[] {
   const inTexts = textsOf(card).flatMap((text) => linesIn({ text, isHint: text === card.error?.hint }, catalogue))
-  // Edit on a refusal opens a form, in which the person adds the value that its line lacks.
+  // Skip the Edit button on an error. It opens a form in which the user adds the missing value.
   const isEdit = ({ id, label }: Action) => card.error !== undefined && opensForm(id) && label.startsWith('Edit')
   const lines = [
     ...(card.actions ?? []).filter((action) => !isEdit(action)).flatMap(({ line }) => line ?? []),
@@ -121,5 +142,8 @@ function suggestionsOf(card: Message, placeholders: Record<string, string>): str
   return [...new Set(filled)].filter((line) => !notForTyping.test(line) && !isEndOfAnother(line))
 }
 
-/** A line with a place to fill, one for a shell, and a status that begins like a command. */
+/**
+ * Matches suggestions that we can't send: those with an unfilled placeholder, shell commands, and the status text
+ * `node offline`, which only looks like a command.
+ */
 const notForTyping = /[ :][A-Z]{2,}\b|…|^quorum \w|^node offline$/

@@ -1,9 +1,10 @@
+/** Helpers for testing the configuration loader: they write YAML to a temporary file and load it. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Config, ConfigFaults, loadConfig, type ProcessRole } from '../../src/config.ts'
 
-/** Configuration files for the tests, in a folder that goes with the process: several test files share it. */
+/** A temporary folder that several test files share. It is deleted when the process exits. */
 export const folder = mkdtempSync(join(tmpdir(), 'quorum-config-'))
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
 
@@ -25,9 +26,9 @@ export const secrets = {
 }
 export const roles: ProcessRole[] = ['bot', 'worker', 'root-worker', 'lab', 'tool']
 
-let files = 0
+let fileCount = 0
 export function fileOf(text: string): string {
-  const path = join(folder, `${files++}.yaml`)
+  const path = join(folder, `${fileCount++}.yaml`)
   writeFileSync(path, text)
   return path
 }
@@ -36,6 +37,7 @@ export function load(text: string, role: ProcessRole = 'bot', env: Record<string
   return loadConfig({ path: fileOf(text), role, env })
 }
 
+/** Runs `act` and returns the `ConfigFaults` that it throws. Throws if it succeeds. */
 export function refusal(act: () => unknown): ConfigFaults {
   try {
     act()
@@ -49,8 +51,9 @@ export function refusal(act: () => unknown): ConfigFaults {
 export const faultsOf = (text: string, role: ProcessRole = 'bot', env: Record<string, string> = {}) =>
   refusal(() => load(text, role, env)).faults
 
-/** A whole file from the part that a test is about. */
+/** Builds a complete file from a minimal cluster and the top-level sections in `rest`. */
 export const withCluster = (rest: string): string =>
   `clusters: [{ name: main, endpoints: [https://10.0.0.1:8006], token: { id: q@pve!bot, secret: s3cret } }]\n${rest}`
+/** Builds a complete file whose only cluster has the additional settings in `rest`. */
 export const clusterWith = (rest: string): string =>
   `clusters:\n  - name: main\n    endpoints: [https://10.0.0.1]\n    token: { id: q@pve!bot, secret: s3cret }\n    ${rest}\n`

@@ -1,4 +1,5 @@
-// The tests of who may do what. `npm test` runs them for one command of each class, and `test:long` for all commands.
+// Shared tests of who may run which command and press which button. `npm test` runs them for one command of each class,
+// and `test:long` for all commands.
 
 import { createHash, randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
@@ -51,49 +52,54 @@ export const account = (platform: Platform, who: keyof (typeof ids)['web']): Ide
 const everywhere = (who: keyof (typeof ids)['web']) => platforms.map((platform) => account(platform, who))
 
 const grants: Grant[] = [
-  // The second account of each human is named in `people`, and nowhere here.
+  // Each role is also granted by name. `people` links such a name to accounts that aren't listed here.
   ...roles.map((role) => ({ role, who: [...everywhere(role), `human ${role}`] })),
   { role: 'admin', who: everywhere('pool'), pools: ['web'] },
   { role: 'admin', who: ['web:main-only'], clusters: ['main'] },
 ]
-/** Somebody who operates in Slack and Discord under two accounts. */
+/** One operator who has an account on each platform. */
 const people = [{ name: 'human operator', ids: ['slack:U2', 'discord:14', 'web:se'] }]
 
-/** A line that the command can take. */
+/** Returns a valid example of the command, preferably one that doesn't ask the user for more input. */
 export function exampleLine({ command, path, file }: Entry): string {
   const examples = command.examples.filter(({ refuses }) => refuses === undefined)
   return (examples.find(({ asks }) => !asks) ?? examples[0])?.input.replace(file, path) ?? path
 }
 
-/** The real dispatch over all commands, with a cluster that refuses every call with the code `reached`. */
+/**
+ * Creates the real dispatcher with all commands, on stub services. Every call to the cluster fails with the error code
+ * `reached`, which shows that the command got past the permission check.
+ */
 export function startDispatch() {
   const reached = UserError.unchecked('reached')
-  const touch = () => Promise.reject(reached)
+  const rejectAsReached = () => Promise.reject(reached)
   const proxmox = new Proxy({ pace: new Pace() } as ProxmoxPort, {
-    get: (own, name) => (name === 'nodeReadWithoutQuorum' || name === 'pace' ? own[name] : touch),
+    get: (target, name) => (name === 'nodeReadWithoutQuorum' || name === 'pace' ? target[name] : rejectAsReached),
   })
   const cards = new Map<string, Card>()
   const pendingOrders = new Map<string, PendingOrder>()
   const audited: AuditEntry[] = []
   const orders: OrderedJob[] = []
   const done: string[] = []
-  const acted = <T>(what: string, result: T): T => {
+  const recordAction = <T>(what: string, result: T): T => {
     done.push(what)
     return result
   }
   const log = new MemoryLog(new Chain(randomBytes(32), 'matrix'))
-  const known: Partial<DispatchServices> = {
+  const stubs: Partial<DispatchServices> = {
     cardClicks: [drillClicks, incidentClicks],
     clustersWithRootEntry: [],
     clusterNames: ['main'],
-    oncall: new Proxy({ now: Date.now } as Oncall, { get: (own, name) => own[name as keyof Oncall] ?? touch }),
+    oncall: new Proxy({ now: Date.now } as Oncall, {
+      get: (target, name) => target[name as keyof Oncall] ?? rejectAsReached,
+    }),
     health: new Proxy({ now: Date.now } as HealthStore, {
-      get: (own, name) => own[name as keyof HealthStore] ?? touch,
+      get: (target, name) => target[name as keyof HealthStore] ?? rejectAsReached,
     }),
     counters: new MemoryCounters(),
     restoreTests: new MemoryRestoreTests(),
     student: undefined as never,
-    // This hook is synchronous, so the rejected promise of the other services would pass for a plan.
+    // This hook is synchronous, so it has to throw. A rejected promise would be mistaken for a plan.
     amendPlan() {
       throw reached
     },
@@ -118,8 +124,8 @@ export function startDispatch() {
       get: async () => undefined,
       ofCard: async () => undefined,
       log: async () => [],
-      cancel: async () => acted('cancel', 'ended' as const),
-      retry: async () => acted('retry', undefined),
+      cancel: async () => recordAction('cancel', 'ended' as const),
+      retry: async () => recordAction('retry', undefined),
     },
     work: {
       find: async () => undefined,
@@ -134,16 +140,16 @@ export function startDispatch() {
     },
     enqueue: async (job) => ({ added: orders.push(job) > 0, position: 1 }),
     incidents: new Proxy({} as DispatchServices['incidents'], {
-      get: (_, name) => (name === 'ofCard' ? async () => undefined : touch),
+      get: (_, name) => (name === 'ofCard' ? async () => undefined : rejectAsReached),
     }),
-    doctor: { examine: async () => acted('doctor', []) },
+    doctor: { examine: async () => recordAction('doctor', []) },
     audit: async (entry) => void audited.push(entry),
     trail: new Trail(new Chain(randomBytes(32), 'matrix'), log, () => []),
     outbox: { put: async (card) => Boolean(cards.set(card.key, card)), find: async (key) => cards.get(key) },
     volumes: () => ({
-      storageContents: async () => acted('volumes', []),
+      storageContents: async () => recordAction('volumes', []),
       permissions: async () => ({}),
-      backupConfig: async () => acted('volumes', ''),
+      backupConfig: async () => recordAction('volumes', ''),
     }),
     pendingOrders: {
       find: async (card) => pendingOrders.get(card),
@@ -166,21 +172,24 @@ export function startDispatch() {
     defaultTz: 'UTC',
     decisionTimeoutMs: 60_000,
   }
-  // Whatever else the installation has: to have got there is to have passed.
-  const rest = new Proxy(touch, { get: () => touch })
-  const ports = new Proxy(known, { get: (own, name) => (name in own ? own[name as keyof DispatchServices] : rest) })
+  // All other services also fail with `reached`, since getting that far means that the permission check passed.
+  const fallbackService = new Proxy(rejectAsReached, { get: () => rejectAsReached })
+  const ports = new Proxy(stubs, {
+    get: (target, name) => (name in target ? target[name as keyof DispatchServices] : fallbackService),
+  })
   const dispatch = new Dispatch(ports as DispatchServices)
   let events = 0
-  async function say(identity: Identity, text: string, more: Partial<TypedLine> = {}) {
+  async function say(identity: Identity, text: string, overrides: Partial<TypedLine> = {}) {
     cards.clear()
     const target = targets[identity.split(':')[0] as Platform]
-    await dispatch.handleLine({ event: `e${++events}`, identity, target, text, locales: ['en'], ...more })
+    await dispatch.handleLine({ event: `e${++events}`, identity, target, text, locales: ['en'], ...overrides })
     return [...cards.values()].at(-1)!
   }
-  async function click(identity: Identity, card: string, action: ActionId, more: Partial<Click> = {}) {
+  /** Presses a button, and returns the error code of the reply, if any. */
+  async function click(identity: Identity, card: string, action: ActionId, overrides: Partial<Click> = {}) {
     cards.clear()
     const target = targets[identity.split(':')[0] as Platform]
-    await dispatch.click({ event: `e${++events}`, identity, target, card, action, locales: ['en'], ...more })
+    await dispatch.click({ event: `e${++events}`, identity, target, card, action, locales: ['en'], ...overrides })
     return [...cards.values()].find(({ key }) => key.startsWith('r-'))?.message.error?.code
   }
   return { say, click, cards, pendingOrders, audited, orders, done }
@@ -190,26 +199,26 @@ export const denied = ['not-allowed', 'no-roles']
 
 export const commandsWithApproval = catalogue.entries.filter(({ command }) => approvalClasses(command).length > 0)
 
-/** Every role types each of these commands on every platform. */
+/** Defines tests that send each of these commands with every role on every platform. */
 export function testRoles(entries: readonly Entry[]): void {
   describe.each(platforms)('on %s', (platform) => {
     test('each command needs its role, and a refused one changes nothing', async () => {
       const { say, audited, orders, done, pendingOrders } = startDispatch()
       for (const entry of entries) {
         for (const who of ['none', ...roles] as const) {
-          const mark = `${entry.path} by ${who}`
+          const label = `${entry.path} by ${who}`
           audited.splice(0)
           done.splice(0)
           const card = await say(account(platform, who), exampleLine(entry))
           const code = card.message.error?.code
-          expect(code, mark).not.toBe('internal')
+          expect(code, label).not.toBe('internal')
           if (isRoleAtLeast(who === 'none' ? undefined : who, roleToRequest(entry.command))) {
-            expect(denied, mark).not.toContain(code)
+            expect(denied, label).not.toContain(code)
           } else {
-            expect(denied, mark).toContain(code)
-            expect(card.onlyTo, mark).toBe(account(platform, who))
-            expect(audited, mark).toMatchObject([{ kind: 'refused', who: account(platform, who), result: code }])
-            expect([...done, ...orders, ...pendingOrders.values()], mark).toEqual([])
+            expect(denied, label).toContain(code)
+            expect(card.onlyTo, label).toBe(account(platform, who))
+            expect(audited, label).toMatchObject([{ kind: 'refused', who: account(platform, who), result: code }])
+            expect([...done, ...orders, ...pendingOrders.values()], label).toEqual([])
           }
           pendingOrders.clear()
         }
@@ -220,8 +229,8 @@ export function testRoles(entries: readonly Entry[]): void {
       const { say, done, orders, pendingOrders } = startDispatch()
       for (const entry of entries) {
         const card = await say(account(platform, 'pool'), exampleLine(entry))
-        const isFor = entry.command.role === 'anyone' || entry.command.pools !== undefined
-        if (isFor) expect(denied, entry.path).not.toContain(card.message.error?.code)
+        const isAllowed = entry.command.role === 'anyone' || entry.command.pools !== undefined
+        if (isAllowed) expect(denied, entry.path).not.toContain(card.message.error?.code)
         else {
           expect(denied, entry.path).toContain(card.message.error?.code)
           expect([...done, ...orders, ...pendingOrders.values()], entry.path).toEqual([])
@@ -233,7 +242,7 @@ export function testRoles(entries: readonly Entry[]): void {
   })
 }
 
-/** Everybody presses every button on a waiting order of each of these commands. */
+/** Defines tests in which every user presses every button on a pending request for each of these commands. */
 export function testDecisions(entries: readonly Entry[]): void {
   describe('an order that waits for a decision', () => {
     const clicks: ActionId[] = [
@@ -268,18 +277,21 @@ export function testDecisions(entries: readonly Entry[]): void {
       version: 1,
     })
 
-    /** States the rules independently of the code: people decide their own orders, and others with the role approve. */
-    function may({ command }: Entry, kind: PendingOrder['kind'], action: ActionId, who: Identity): boolean {
+    /**
+     * Restates the rules independently of the implementation: users decide on their own requests, and other users with
+     * the required role approve them.
+     */
+    function isAllowed({ command }: Entry, kind: PendingOrder['kind'], action: ActionId, who: Identity): boolean {
       const isOwn = ['slack:U2', 'discord:14', 'web:se'].includes(who)
-      const role: Role | undefined = isOwn ? 'operator' : roles.find((one) => everywhere(one).includes(who))
+      const role: Role | undefined = isOwn ? 'operator' : roles.find((candidate) => everywhere(candidate).includes(who))
       if (!isRoleAtLeast(role, command.role)) return false
       if (action === 'cancel') return kind !== 'form' && (isOwn || role === 'admin')
       if (action === 'form.cancel') return kind === 'form' && (isOwn || role === 'admin')
       if (action === 'form.submit') return kind === 'form' && isOwn
       if (action === 'confirm') return kind !== 'form' && isOwn
       if (action === 'reject') return kind === 'approve'
-      // An approval lends no role: who asked for it must hold that one too. Nobody has said whose the accounts of other
-      // platforms are.
+      // An approval doesn't grant a role, so the requester (an operator) needs the command's role too. The approver
+      // must be on Slack, because an unlinked account on another platform could be the requester's own.
       const isOther = who.startsWith('slack:') && !isOwn
       return action === 'approve' && kind === 'approve' && isOther && isRoleAtLeast('operator', command.role)
     }
@@ -292,29 +304,29 @@ export function testDecisions(entries: readonly Entry[]): void {
       for (const entry of entries) {
         for (const who of everybody) {
           for (const action of clicks) {
-            const mark = `${entry.path}: ${action} by ${who}`
+            const label = `${entry.path}: ${action} by ${who}`
             const before = waiting(entry, kind)
             pendingOrders.set('c-1', before)
             audited.splice(0)
             const code = await click(who, 'c-1', action)
-            expect(code, mark).not.toBe('internal')
-            if (may(entry, kind, action, who)) {
-              // As far as the cluster, or done: dropped and rejected.
+            expect(code, label).not.toBe('internal')
+            if (isAllowed(entry, kind, action, who)) {
+              // An allowed click either reaches the cluster or, for cancel and reject, completes without an error.
               expect(
                 code === undefined || !['not-yours', 'own-approval', 'not-a-decision', ...denied].includes(code),
-                mark,
+                label,
               ).toBe(true)
             } else {
-              expect(['not-yours', 'own-approval', 'perhaps-one-person', 'not-a-decision', ...denied], mark).toContain(
+              expect(['not-yours', 'own-approval', 'perhaps-one-person', 'not-a-decision', ...denied], label).toContain(
                 code,
               )
-              expect(pendingOrders.get('c-1'), mark).toBe(before)
+              expect(pendingOrders.get('c-1'), label).toBe(before)
               expect(
-                audited.map((one) => one.kind),
-                mark,
+                audited.map((auditEntry) => auditEntry.kind),
+                label,
               ).toEqual(['refused'])
             }
-            expect([...orders, ...done], mark).toEqual([])
+            expect([...orders, ...done], label).toEqual([])
           }
         }
       }

@@ -1,12 +1,17 @@
-/** Types the catalogue's examples on a small site, follows what their cards suggest, and lists what does not fit the site. */
+/**
+ * Checks that the bot gives sensible advice on a small site, meaning a single host or a pair of nodes.
+ *
+ * We send the example of every command and follow the commands that the replies suggest. Besides dead ends, we report
+ * advice that doesn't apply to the site, such as talk of quorum on a single host.
+ */
 import type { Language } from '../../../src/core/language.ts'
 import { forPeople, type Message } from '../../../src/core/message.ts'
 import type { Tried } from '../../proof/scenario.ts'
 import { SuggestionWalk, textsOf } from '../dead-ends.ts'
 import { listSiteLines, namesByScenario, openSmallSite, type SiteName, smallSites } from './small-sites.ts'
 
-/** A card has `words` only if its line asks about them. */
-const unfitTopics = {
+/** Topics that don't apply to each kind of site. A reply may only match `words` if the command matches `askedBy`. */
+const irrelevantTopics = {
   single: {
     words:
       /(?:no|has|loses?|cost|keeps?|without|lost|check) quorum|quorate|quórum|\bvot[eo]s?\b|fenc|failover|(?<!VM\.)migra|drain|drill|simulacro|\br[eé]plicas?\b|shared storage|not shared|\bha (?:add|group create|prefer)/i,
@@ -19,16 +24,19 @@ const unfitTopics = {
   },
 }
 
-/** These cards are the same on every site, or repeat earlier lines. */
+/** Commands that we don't check, because their replies are the same on every site or repeat earlier commands. */
 const referenceLine = /^(?:help |glossary|learn|doctor|audit)/
 
 /**
- * This does not depend on the site: the harness's new host has no mail address.
- * The walk still reports it unless the refusal leads on to a change that is accepted.
+ * A rejected suggestion that has nothing to do with the site: the harness's new host has no email address. The walk
+ * still reports it as a fault if it is a dead end.
  */
 const refusalOnAnySite = /→ node prepare .*: install-missing$/
 
-/** @param choose takes a sample of the lines */
+/**
+ * Runs the check on one site. Returns the number of commands sent and the failures.
+ * @param choose selects a sample of the example commands
+ */
 export async function findSiteFaults(
   name: SiteName,
   language: Language,
@@ -44,7 +52,7 @@ export async function findSiteFaults(
     const failures = [
       ...walk.faults,
       ...[...walk.refusedOffers].filter((offer) => !refusalOnAnySite.test(offer)),
-      ...[...walk.cards].flatMap(([line, card]) => findUnfitTexts(line, card, unfitTopics[scenario])),
+      ...[...walk.cards].flatMap(([line, card]) => findIrrelevantTexts(line, card, irrelevantTopics[scenario])),
       ...harness.reported.map(String),
     ]
     return { points: walk.cards.size, failures: [...new Set(failures)] }
@@ -53,11 +61,15 @@ export async function findSiteFaults(
   }
 }
 
-function findUnfitTexts(line: string, card: Message, { words, askedBy }: { words: RegExp; askedBy: RegExp }): string[] {
+function findIrrelevantTexts(
+  line: string,
+  card: Message,
+  { words, askedBy }: { words: RegExp; askedBy: RegExp },
+): string[] {
   if (referenceLine.test(line) || askedBy.test(line)) return []
 
   const shown = forPeople(card)
-  // The advice of `help` is its choice of commands. Their summaries and the topics are the same on every site.
+  // For `help`, only check which commands it offers. Their summaries and the topics are the same on every site.
   if (line === 'help')
     return shown.actions!.flatMap((button) => (words.test(button.line!) ? `help: ${button.line}` : []))
 

@@ -1,8 +1,9 @@
 /**
- * Types lines on a quick cluster, and again while it takes 3 s for each answer. The verdicts must be the same.
+ * Checks that a slow cluster doesn't change what the bot decides. We send each command to a fast cluster, and again
+ * while every Proxmox response takes 3 seconds, and compare the outcomes.
  *
- * Each line has a bot of its own, so the lines wait at the same time without queueing behind each other. That is also the
- * hardest case: no client has learnt yet that the cluster is slow.
+ * Each command gets its own bot, so that the slow commands wait in parallel. That is also the hardest case, because no
+ * client has learned yet that the cluster is slow.
  */
 import { STATS_INTERVAL_SECONDS } from '../../../src/simulator/model/stats.ts'
 import type { RunningSim } from '../../../src/simulator/sim.ts'
@@ -32,7 +33,10 @@ export async function compareSlowVerdicts(lines: readonly string[]): Promise<Tri
   }
 }
 
-/** A warning more or less, or a table that lacks rows, is another verdict too. */
+/**
+ * Runs a command and summarizes its outcome. Field names and the row count are included, so that a missing warning or
+ * table row shows up as a difference.
+ */
 async function readVerdict(sim: RunningSim, line: string): Promise<string> {
   const harness = new CommandHarness(sim)
   try {

@@ -1,4 +1,4 @@
-/** A lone host or a pair of nodes for one test. */
+/** Opens a simulated small site (a single host or a pair of nodes) that is closed when the current test finishes. */
 import { onTestFinished } from 'vitest'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { CommandHarness } from '../fixtures/harness.ts'

@@ -1,8 +1,8 @@
 /**
- * The small sites on which the catalogue's examples are typed.
+ * Defines the small sites (a single host or a pair of nodes) on which we test the commands' built-in examples.
  *
- * The examples name the nodes, guests and storages of a cluster of three. Each site replaces those names with its own,
- * so that a line gets as far as it would for the site's owner.
+ * The examples refer to the nodes, guests and storages of a three-node cluster. We replace those names with the site's
+ * own, so that each command gets as far as it would for the site's owner.
  */
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
@@ -34,7 +34,7 @@ export type SiteName = keyof typeof smallSites
 
 const commonNames = { web1: 'web', db1: 'spare', app1: 'spare', ha1: 'web', ha2: 'dns' }
 
-/** The words in capitals are those that a card leaves to its reader. */
+/** Maps the names in the examples to each site's names. Uppercase keys are placeholders in the bot's suggestions. */
 export const namesByScenario: Record<SmallSite['scenario'], Record<string, string>> = {
   single: { ...commonNames, dns1: 'dns', pve2: 'pve1', pve3: 'pve1', Storage: 'local-lvm', NODES: 'pve1' },
   pair: { ...commonNames, dns1: 'chatops', pve3: 'pve2', Storage: 'tank', NODES: 'pve1,pve2' },
@@ -47,7 +47,7 @@ export async function openSmallSite(name: SiteName): Promise<CommandHarness> {
   const { scenario, pve = '9.2', change }: SmallSite = smallSites[name]
   const harness = await CommandHarness.open({ scenario, pve, speed: 0, grant: 'setup-with-screens' })
   const { cluster } = harness.sim
-  addWhatExamplesName(cluster)
+  addExampleObjects(cluster)
   harness.hasRootWorker = true
   if (scenario === 'pair') harness.power.ownPlace = { kind: 'guest', vmid: QUORUM_GUEST }
   harness.incidents.begin('i-4f2a9c', { kind: 'storage.lost', storage: 'NASAccess', node: 'pve1' })
@@ -61,8 +61,8 @@ export async function openSmallSite(name: SiteName): Promise<CommandHarness> {
   return harness
 }
 
-/** Adds a user, a tag, a stopped VM with a snapshot, and on two nodes an HA group. */
-function addWhatExamplesName(cluster: SimCluster): void {
+/** Adds what the examples need: a user, a tag and a snapshot, and on a pair also a stopped VM and an HA group. */
+function addExampleObjects(cluster: SimCluster): void {
   const { guests, ha } = cluster.nodes[0]!.config
   addPeople(cluster)
 
@@ -82,7 +82,9 @@ function addWhatExamplesName(cluster: SimCluster): void {
   for (const { keys } of [spare, guests.get(100)!]) keys.tags = 'lab'
 }
 
-/** Every example in the names of the site, and those about a node or a guest for each one that it has. */
+/**
+ * Returns all examples with the site's names. Examples about a node or a guest are repeated for each one on the site.
+ */
 export function listSiteLines(name: SiteName, { nodes }: SimCluster): string[] {
   const names = namesByScenario[smallSites[name].scenario]
   const renamed = exampleLines.map((line) => line.replace(/\w+/g, (word) => names[word] ?? word))

@@ -1,4 +1,7 @@
-/** The small cluster that the conversations are about, and a way to type one into the real dispatch. */
+/**
+ * A fixture for testing multi-message conversations with the bot: a small office cluster, and `play`, which sends a
+ * series of messages through the real dispatcher.
+ */
 import type { Message } from '../../../src/core/message.ts'
 import { AlertThreads } from '../../../src/features/incidents/cards/alert-threads.ts'
 import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
@@ -9,7 +12,7 @@ import { freezeCluster } from '../../commands/fixtures/read-each-once.ts'
 
 const vmids = { web1: 100, db1: 101, files: 102, web2: 103, test1: 104, dns: 200 }
 
-/** A guest is the same by its VMID and by its name, and several are the same in any order. */
+/** Normalizes a command for comparison, by replacing VMIDs with guest names and sorting any `vmids:` list. */
 export function withNames(line: string): string {
   const sorted = line.replace(/(?<=vmids:)\S+/, (list) => list.split(',').sort().join())
   return Object.entries(vmids).reduce(
@@ -18,7 +21,10 @@ export function withNames(line: string): string {
   )
 }
 
-/** web1 has the snapshot `before-update` and db1 a backup, both from today. Only test1 is stopped. Nobody must approve. */
+/**
+ * Opens the cluster. `web1` has the snapshot `before-update` and `db1` has a backup, both from today. Only `test1` is
+ * stopped. No command needs approval.
+ */
 export async function openOffice(): Promise<CommandHarness> {
   const harness = await CommandHarness.open({ scenario: 'ceph' })
   const { proxmox, services, ended } = harness
@@ -52,7 +58,7 @@ export async function openOffice(): Promise<CommandHarness> {
   return harness
 }
 
-/** Opens the incident of a crash, pages the admin, and returns the thread below its card. */
+/** Opens an incident for a crashed VM as if the admin had been paged, and returns the thread under its alert. */
 export function alertAbout({ services, sim }: CommandHarness, vmid: number): string {
   const incidents = new MemoryIncidents((a, b) => a === b)
   const at = new Date(sim.cluster.clock.now() * 1000).toISOString()
@@ -82,11 +88,14 @@ export function alertAbout({ services, sim }: CommandHarness, vmid: number): str
 
 export interface Played {
   cards: (Message & { key: string })[]
-  /** The exact lines that were carried out, without `at:`. */
+  /** The commands that were carried out, without their `at:` argument. `dueAtMs` is the scheduled time, if any. */
   changes: { line: string; dueAtMs: number | undefined }[]
 }
 
-/** Begins a new conversation as the admin. */
+/**
+ * Sends `lines` as the admin, in a new conversation.
+ * @param alert the name of a guest. If given, the lines are sent in the thread of an alert that this guest has crashed.
+ */
 export async function play(harness: CommandHarness, lines: readonly string[], alert?: string): Promise<Played> {
   const played: Played = { cards: [], changes: [] }
   harness.conversations.forget()

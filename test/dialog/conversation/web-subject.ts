@@ -1,4 +1,4 @@
-/** What a conversation remembers after "is web in ha?". */
+/** Test data: the context that a conversation remembers after the user has asked "is web in ha?". */
 
 export const subject = {
   guests: ['web'],

@@ -1,10 +1,16 @@
-/** What a person who wants `ends` enters into the form of a command. */
+/**
+ * Fills in a command's form the way a user with a given goal would. The goal is an `Ends`, which describes the desired
+ * end state of the cluster, such as which hosts have joined and which VMs exist.
+ */
 import type { Form } from '../../../src/core/message.ts'
 import type { Ends } from './state.ts'
 
 type Wishes = Record<string, string | number | undefined>
 
-/** The values by field, for the first part of `ends` that is not `done`. There are none if the command is about something else. */
+/**
+ * Returns the values that the user would enter in the form of the command `path`, for the first part of the goal `ends`
+ * that isn't `done` yet. Returns `undefined` if the command doesn't help with the goal.
+ */
 export function listWishes(path: string, ends: Ends, done: Ends): Wishes | undefined {
   const host = ends.joined?.find((node) => !done.joined?.includes(node))
   const [name, vm] = Object.entries(ends.created ?? {}).find(([key]) => !done.created?.[key]) ?? []
@@ -32,14 +38,17 @@ export function listWishes(path: string, ends: Ends, done: Ends): Wishes | undef
   return undefined
 }
 
-/** Fills only the fields that the form has, and a selection only with one of its options. The rest stays as it is shown. */
+/**
+ * Applies the wanted values to the fields that the form has. A select field only takes one of its own options, and
+ * other fields keep the value that they show.
+ */
 export function fillForm({ fields }: Form, wishes: Wishes): Record<string, string> {
   const values: Record<string, string> = {}
   for (const { name, options, isMultiple, value: shown } of fields) {
     const wish = wishes[name]?.toString()
-    const choose = (item: string) =>
+    const findOption = (item: string) =>
       options!.find(({ value, label }) => `${value} ${label}`.split(/[\s/(),]/).includes(item))?.value
-    const entered = wish && options ? (isMultiple ? wish.split(',').map(choose).join() : choose(wish)) : wish
+    const entered = wish && options ? (isMultiple ? wish.split(',').map(findOption).join() : findOption(wish)) : wish
     values[name] = entered ?? shown ?? ''
   }
   return values
