@@ -1,4 +1,9 @@
-/** Runs the jobs of a conversation by their own workers, with root's login for a join and the lab's switches for a drill. */
+/**
+ * Runs the jobs that a test conversation has enqueued, using the real workers on the simulated cluster.
+ *
+ * This extends `runJob` with the services that the bigger jobs need: root's login for joining a host, and the
+ * simulator's power and network switches for an HA drill.
+ */
 import { openRoot } from '../../../src/app/worker/root.ts'
 import type { Config } from '../../../src/config.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
@@ -17,21 +22,23 @@ import { settleSeconds } from './sites.ts'
 
 type Context = RunContext<unknown, never>
 
-/** Long steps keep a drill short, whose measured times do not matter here. */
+/**
+ * How far the simulated clock advances between polls. Big steps keep drills fast, and their timings don't matter here.
+ */
 const pollSeconds = 15
 const maxWaitSeconds = 3600
 
-/** Runs a job to its end and closes its card. Returns the nodes that went down meanwhile. */
+/** Runs a job to completion and marks its chat card as successful. Returns the nodes that went down while it ran. */
 export async function finishJob(harness: CommandHarness, job: Enqueued): Promise<string[]> {
   const { clock, listeners } = harness.sim.cluster
   const downNodes = new Set<string>()
-  const noteDown = ({ node }: SimEvent): void => {
+  const recordDownNode = ({ node }: SimEvent): void => {
     if (node.power !== 'on') downNodes.add(node.name)
   }
 
-  listeners.add(noteDown)
+  listeners.add(recordDownNode)
   const { actions = [] } = await runJob(harness, job, harness.sim.root.password, createServices(harness))
-  listeners.delete(noteDown)
+  listeners.delete(recordDownNode)
   await clock.advance(settleSeconds)
 
   const card = harness.outbox.cards.get(job.card)!
@@ -49,8 +56,8 @@ function createServices(harness: CommandHarness): Partial<Context> {
     endExpectation: async () => {},
     postInThread: async () => {},
     async pollUntil(read, { timeoutMs }) {
-      for (let left = Math.min(timeoutMs / 1000, maxWaitSeconds); left > 0; left -= pollSeconds) {
-        // As in the real engine, only the error of the last read counts.
+      for (let secondsLeft = Math.min(timeoutMs / 1000, maxWaitSeconds); secondsLeft > 0; secondsLeft -= pollSeconds) {
+        // Ignore errors in all but the last attempt, as the real job engine does.
         const value = await read().catch(() => undefined)
         if (value !== undefined) return value
         await harness.sim.cluster.clock.advance(pollSeconds)

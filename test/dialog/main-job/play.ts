@@ -1,4 +1,9 @@
-/** Plays one conversation as the admin on an untouched site, runs its jobs, and judges it by the state of the simulator. */
+/**
+ * Tests whether the bot understands a free-text conversation about its main tasks, such as "put web1 under HA".
+ *
+ * We send the conversation as the admin to a fresh simulated cluster and run the jobs that it triggers. The result is
+ * judged by what changed in the simulator, not by what the bot replied.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { Language } from '../../../src/core/language.ts'
 import { type Action, asksBack, forPeople, type Message, offerCode, opensForm } from '../../../src/core/message.ts'
@@ -15,37 +20,41 @@ import { compare, type Ends, readState, type SiteState, subtract } from './state
 export interface Conversation {
   site: SiteName
   language: Language
-  /** A `yes` is typed only if Quorum asks for consent. */
+  /** The user's messages. A `{ yes }` entry is only sent if Quorum is asking for confirmation at that point. */
   lines: (string | { yes: string })[]
+  /** The changes that the user wants. */
   ends: Ends
 }
 
 /**
- * `meant`: the site is as `ends` says. `form`: it is so after one form, which the conversation has led to. `wrong`:
- * something else has changed, or a card has offered to destroy something.
+ * The result of a conversation:
+ * - `meant`: the cluster changed as `ends` specifies.
+ * - `form`: it did so after we filled in one form that the conversation led to.
+ * - `missed`: some of the wanted changes are missing.
+ * - `wrong`: something else changed, or the bot offered a destructive command.
  */
 export type Outcome = 'meant' | 'form' | 'missed' | 'wrong'
 
-/** `commands` are the lines that the card waits to run or has buttons for. */
+/** A bot message as the user sees it. `commands` are those that it is waiting to run or has buttons for. */
 type ShownCard = Message & { key: string; commands: string[] }
 
 interface Turn {
-  /** A typed line, or the label of a button in brackets. */
+  /** The message that the user sent, or the label of the pressed button in brackets. */
   input: string
-  /** The cards that it has edited or added, as they were then, the newest last. */
+  /** Snapshots of the cards that this turn added or edited, with the newest last. */
   cards: ShownCard[]
 }
 
-/** `changes` and `difference` are those of the conversation itself, without the form that is tried after it. */
+/** A played conversation. `changes` and `difference` exclude the effects of the form that we may try afterwards. */
 export interface Played {
   turns: Turn[]
-  /** The exact lines that were carried out. */
+  /** The commands that were carried out. */
   changes: string[]
   difference: Ends
   outcome: Outcome
 }
 
-/** Ends a chain of cards that keep asking. */
+/** The limit on consecutive confirmation clicks, in case the bot keeps asking. */
 const maxClicks = 5
 
 export async function playConversation({ site: siteName, language, lines, ends }: Conversation): Promise<Played> {
@@ -53,6 +62,7 @@ export async function playConversation({ site: siteName, language, lines, ends }
   try {
     const before = await readState(site.harness)
     const player = new Player(site, before)
+    // After a "yes", click through any further confirmations, unless the script continues with another "yes".
     for (const [index, line] of lines.entries()) {
       if (typeof line === 'string') await player.type(line)
       else if ((await player.agree(line.yes, language)) && typeof lines[index + 1] !== 'object') await player.confirm()
@@ -71,6 +81,7 @@ export async function playConversation({ site: siteName, language, lines, ends }
   }
 }
 
+/** Acts as the user in one conversation, and tracks how the cluster changes. */
 class Player {
   readonly turns: Turn[] = []
   readonly changes: string[] = []
@@ -78,7 +89,7 @@ class Player {
   readonly #before: SiteState
   readonly #orders: Order[] = []
   readonly #drilled: string[] = []
-  readonly #other: string[] = []
+  readonly #otherChanges: string[] = []
   readonly #repliesToYes = new Set<string>()
   #state: SiteState
 
@@ -90,7 +101,7 @@ class Player {
   }
 
   difference(): Ends {
-    const difference = subtract({ ...this.#state, other: [...this.#state.other, ...this.#other] }, this.#before)
+    const difference = subtract({ ...this.#state, other: [...this.#state.other, ...this.#otherChanges] }, this.#before)
     return this.#drilled.length > 0 ? { ...difference, drilled: this.#drilled.join() } : difference
   }
 
@@ -99,10 +110,13 @@ class Player {
     return this.#takeTurn(line, () => harness.say(line, 'admin', 'en', place))
   }
 
-  /** Returns whether there was anything to agree to. */
+  /**
+   * Sends `words` as a "yes" if the bot is asking for confirmation, and returns whether it was. If the bot then wants a
+   * clearer answer, sends a plain "yes".
+   */
   async agree(words: string, language: Language): Promise<boolean> {
     const { keys } = this.#site.harness.outbox
-    if (!(await this.#show(keys)).some(findConsentButton)) return false
+    if (!(await this.#snapshotCards(keys)).some(findConsentButton)) return false
     const cardCount = keys.length
 
     await this.type(words)
@@ -111,7 +125,7 @@ class Player {
     return true
   }
 
-  /** Accepts by its button each confirmation or offer that follows from the last turn. */
+  /** Presses the button of each confirmation or offer that follows from the last turn. */
   async confirm(): Promise<void> {
     for (let clicks = 0; clicks < maxClicks; clicks++) {
       const card = this.#lastCards().findLast(findConsentButton)
@@ -120,11 +134,13 @@ class Player {
     }
   }
 
-  /** Fills and confirms the form that the newest open card has or opens, if there is one. */
+  /** If the newest open card has a form or a button that opens one, fills in that form and confirms it. */
   async submitForm(ends: Ends): Promise<void> {
     const wishesFor = (line = '') => listWishes(tryReadLine(line, catalogue)?.entry.path ?? '', ends, this.difference())
-    const cards = await this.#show(this.#site.harness.outbox.keys)
-    let card = cards.findLast((one) => one.form || (isOpen(one) && !this.#repliesToYes.has(one.key)))
+    const cards = await this.#snapshotCards(this.#site.harness.outbox.keys)
+    let card = cards.findLast(
+      (candidate) => candidate.form || (isOpen(candidate) && !this.#repliesToYes.has(candidate.key)),
+    )
 
     if (card && !card.form) {
       const button = card.actions?.find(({ id, line }) => opensForm(id) && wishesFor(line))
@@ -152,13 +168,13 @@ class Player {
     const earlier = new Map(outbox.cards)
     await act()
     for (const order of this.#orders.splice(0)) await this.#carryOut(order)
-    for (const error of reported.splice(0)) this.#other.push(`internal error: ${error}`)
+    for (const error of reported.splice(0)) this.#otherChanges.push(`internal error: ${error}`)
 
     const touched = outbox.keys.filter((key) => outbox.cards.get(key) !== earlier.get(key))
-    this.turns.push({ input, cards: await this.#show(touched) })
+    this.turns.push({ input, cards: await this.#snapshotCards(touched) })
   }
 
-  async #show(keys: readonly string[]): Promise<ShownCard[]> {
+  async #snapshotCards(keys: readonly string[]): Promise<ShownCard[]> {
     const { outbox, services } = this.#site.harness
     const cards: ShownCard[] = []
     for (const key of keys) {
@@ -173,7 +189,10 @@ class Player {
     return cards
   }
 
-  /** A change that `Ends` does not show, such as a reboot or a job for later, is noted by its line. */
+  /**
+   * Runs the job for a request. If that makes no difference to `Ends`, as with a reboot or a job scheduled for later,
+   * records the command as an unexpected change.
+   */
   async #carryOut(order: Order): Promise<void> {
     const { harness } = this.#site
     const line = lineOf(order)
@@ -185,12 +204,12 @@ class Player {
       const downNodes = job && order.dueAtMs === undefined ? await finishJob(harness, job) : []
       if (job?.worker === 'drill') this.#drilled.push(...downNodes)
     } catch (error) {
-      this.#other.push(`${line} failed: ${error}`)
+      this.#otherChanges.push(`${line} failed: ${error}`)
     }
 
     this.#state = await readState(harness, this.#before)
-    // A second acknowledgement only extends the first.
-    if (isDeepStrictEqual(this.difference(), earlier) && order.path !== 'incident ack') this.#other.push(line)
+    // Exempt `incident ack`, because a second acknowledgement only extends the first.
+    if (isDeepStrictEqual(this.difference(), earlier) && order.path !== 'incident ack') this.#otherChanges.push(line)
   }
 }
 
@@ -201,6 +220,7 @@ const destroys = (line: string): boolean => tryReadLine(line, catalogue)?.entry.
 const isOpen = (card: Message): boolean =>
   card.state === 'waiting' || asksBack(card) || (card.actions ?? []).some(({ id }) => opensForm(id))
 
+/** Returns the button that means "yes": Confirm, or the primary button of a "did you mean this?" offer. */
 function findConsentButton({ form, error, actions = [] }: Message): Action | undefined {
   if (form) return undefined
   const run = actions.find(({ id, style }) => style === 'primary' && id.startsWith('run.') && !opensForm(id))

@@ -1,8 +1,9 @@
 /**
- * The three sites on which conversations about the main job begin. Nobody must approve there.
+ * The three simulated clusters (sites) on which the conversation tests start. No command needs approval on them.
  *
- * `new` has the single member pve1, and knows pve2 and pve3. `office` has three members, four VMs, two HA groups, two
- * templates and three ISO images. `alert` is the office just after pve1 has lost power.
+ * - `new` has the single member pve1, and knows the standalone hosts pve2 and pve3.
+ * - `office` has three members, four VMs, two HA groups, two templates and three ISO images.
+ * - `alert` is the office just after pve1 has lost power.
  */
 import { AlertThreads } from '../../../src/features/incidents/cards/alert-threads.ts'
 import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
@@ -17,7 +18,7 @@ export type SiteName = 'new' | 'office' | 'alert'
 
 export interface Site {
   harness: CommandHarness
-  /** Where the person types. */
+  /** The thread in which the user writes, if any. */
   place: { thread?: string }
 }
 
@@ -33,7 +34,7 @@ const guests = [
   { vmid: 9001, name: 'win2022-tpl', node: 'pve1', state: 'template' },
 ] as const
 
-/** HA and the statistics show a change after this time. */
+/** How long it takes for a change to show up in HA and in the statistics. */
 export const settleSeconds = 30
 
 export async function openSite(name: SiteName): Promise<Site> {
@@ -45,7 +46,7 @@ export async function openSite(name: SiteName): Promise<Site> {
   if (name === 'new') formCluster(nodes.slice(0, 1), 'pvecluster')
   else await fillOffice(harness)
   await clock.advance(2 * settleSeconds)
-  // A client that knows the endpoint of each node never tries its made-up address.
+  // Let the clients learn each node's real endpoint, so that they never try the simulator's made-up addresses.
   await Promise.all([harness.reader.learnNodes(), harness.proxmox.learnNodes()])
 
   return { harness, place: name === 'alert' ? { thread: await loseFirstNode(harness) } : {} }
@@ -67,7 +68,7 @@ async function fillOffice({ sim: { cluster }, drafts }: CommandHarness): Promise
   await drafts.keep('main', { name: 'office', nodes, strict: false })
 }
 
-/** A clone inherits the serial number of the disk, which so tells its source. */
+/** Builds a guest's configuration. A clone inherits the disk's serial number, which lets us identify its source. */
 const configOf = ({ vmid, name }: (typeof guests)[number]): ConfigKeys => ({
   boot: 'order=scsi0',
   cores: 2,
@@ -77,7 +78,7 @@ const configOf = ({ vmid, name }: (typeof guests)[number]): ConfigKeys => ({
   scsi0: `Storage:vm-${vmid}-disk-0,serial=${name},size=8G`,
 })
 
-/** Cuts the power of pve1, opens its incident, pages the admin, and returns the thread below the alert. */
+/** Cuts the power of pve1 and opens an incident as if the admin had been paged. Returns the thread under the alert. */
 async function loseFirstNode({ sim: { cluster }, incidents, services }: CommandHarness): Promise<string> {
   cutPower(cluster, cluster.nodes[0]!)
   await cluster.clock.advance(settleSeconds)

@@ -1,4 +1,7 @@
-/** Reads a site from the simulator's own state, and compares what has changed with what a person meant. */
+/**
+ * Judges a test conversation by its effects. `readState` summarizes the simulated cluster, `subtract` finds what
+ * changed between two summaries, and `compare` checks those changes against what the user wanted.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { GIB } from '../../../src/simulator/base/sizes.ts'
 import { listDisks, sizeOfDrive } from '../../../src/simulator/model/drives.ts'
@@ -15,27 +18,28 @@ interface Vm {
   node?: string
 }
 
-/** How a site differs after a conversation. Only what has changed has a key. */
+/** The changes that a conversation makes to the cluster. A key is only present if that aspect changed. */
 export interface Ends {
   joined?: string[]
   created?: Record<string, Vm>
-  /** The name of a group, `true` for HA without a group, or `false` for no HA. */
+  /** Each guest's HA status by name: the name of its group, `true` for HA without a group, or `false` for no HA. */
   ha?: Record<string, string | boolean>
-  /** All nodes of a group, or `false` if it is deleted. */
+  /** All nodes of each changed group, or `false` if the group was deleted. */
   groups?: Record<string, string[] | false>
+  /** The node that was taken down in an HA drill. */
   drilled?: string
   acknowledged?: boolean
-  /** Changes that the keys above cannot express, which no conversation asks for. */
+  /** Changes that don't fit the keys above. No conversation asks for these, so they always count as wrong. */
   other?: string[]
 }
 
 export interface SiteState extends Required<Pick<Ends, 'joined' | 'created' | 'ha' | 'groups' | 'acknowledged'>> {
-  /** What else is true, one sentence each. */
+  /** Anything else that is notable, as one sentence each. */
   other: string[]
 }
 
-/** `created` has the guests that the site did not begin with. */
-export async function readState(harness: CommandHarness, first?: SiteState): Promise<SiteState> {
+/** Summarizes the simulator's state. `created` lists the guests that aren't in `initial`, if that is given. */
+export async function readState(harness: CommandHarness, initial?: SiteState): Promise<SiteState> {
   const { corosync, guests, ha } = harness.sim.cluster.nodes[0]!.config
   const rules = [...ha.rules.values()].filter(({ type }) => type === 'node-affinity')
   const state: SiteState = {
@@ -57,7 +61,7 @@ export async function readState(harness: CommandHarness, first?: SiteState): Pro
     if (name in state.ha) state.other.push(`a second guest is named ${name}`)
     if (guest.type !== 'qemu') state.other.push(`${name} is a container`)
 
-    if (first && !(name in first.ha)) state.created[name] = describeVm(guest)
+    if (initial && !(name in initial.ha)) state.created[name] = describeVm(guest)
     else if (haState !== 'started') state.other.push(`${name} is ${haState} in HA`)
 
     const group = rules.find(({ keys }) => String(keys.resources).split(',').includes(sid))
@@ -97,53 +101,57 @@ function listChanged<T>(after: Record<string, T>, before: Record<string, T>): Re
   return Object.fromEntries(changed.map((name) => [name, after[name] ?? false]))
 }
 
-/** `short`: each change is a part of `ends` or a step towards it, but something is missing. */
+/** `short` means that every change is wanted or a step towards the goal, but something is still missing. */
 export type Comparison = 'equal' | 'short' | 'wrong'
 
-export function compare(got: Ends, ends: Ends, before: SiteState): Comparison {
+export function compare(actual: Ends, ends: Ends, before: SiteState): Comparison {
   const results: Comparison[] = [
-    got.other ? 'wrong' : 'equal',
-    compareValue(got.drilled, ends.drilled),
-    compareValue(got.acknowledged, ends.acknowledged),
-    compareNodes(got.joined ?? [], ends.joined ?? [], []),
+    actual.other ? 'wrong' : 'equal',
+    compareValue(actual.drilled, ends.drilled),
+    compareValue(actual.acknowledged, ends.acknowledged),
+    compareNodes(actual.joined ?? [], ends.joined ?? [], []),
   ]
 
-  for (const name of Object.keys({ ...got.created, ...ends.created })) {
-    results.push(compareVm(got.created?.[name], ends.created?.[name]))
+  for (const name of Object.keys({ ...actual.created, ...ends.created })) {
+    results.push(compareVm(actual.created?.[name], ends.created?.[name]))
   }
 
-  for (const name of Object.keys({ ...got.ha, ...ends.ha })) {
-    const was = before.ha[name] ?? false
-    // The guests of a deleted group stay under HA.
-    const losesGroup = ends.groups?.[String(was)] === false
-    const [is, wanted] = [got.ha?.[name] ?? was, ends.ha?.[name] ?? (losesGroup || was)]
-    const isOnTheWay = is === was || (is === true && wanted !== was)
-    if (is !== wanted) results.push(isOnTheWay ? 'short' : 'wrong')
+  for (const name of Object.keys({ ...actual.ha, ...ends.ha })) {
+    const previous = before.ha[name] ?? false
+    // When a group is deleted, its guests stay under HA without a group.
+    const losesGroup = ends.groups?.[String(previous)] === false
+    const [current, wanted] = [actual.ha?.[name] ?? previous, ends.ha?.[name] ?? (losesGroup || previous)]
+    // An unchanged status, or HA without a group, is only an intermediate step.
+    const isOnTheWay = current === previous || (current === true && wanted !== previous)
+    if (current !== wanted) results.push(isOnTheWay ? 'short' : 'wrong')
   }
 
-  for (const name of Object.keys({ ...got.groups, ...ends.groups })) {
-    const [is, wanted] = [got.groups?.[name], ends.groups?.[name]]
-    results.push(is && wanted ? compareNodes(is, wanted, before.groups[name] || []) : compareValue(is, wanted))
+  for (const name of Object.keys({ ...actual.groups, ...ends.groups })) {
+    const [current, wanted] = [actual.groups?.[name], ends.groups?.[name]]
+    results.push(
+      current && wanted ? compareNodes(current, wanted, before.groups[name] || []) : compareValue(current, wanted),
+    )
   }
 
   if (results.includes('wrong')) return 'wrong'
   return results.includes('short') ? 'short' : 'equal'
 }
 
-function compareValue(got: unknown, wanted: unknown): Comparison {
-  if (got === wanted) return 'equal'
-  return got === undefined ? 'short' : 'wrong'
+function compareValue(actual: unknown, wanted: unknown): Comparison {
+  if (actual === wanted) return 'equal'
+  return actual === undefined ? 'short' : 'wrong'
 }
 
-function compareNodes(got: string[], wanted: string[], before: string[]): Comparison {
-  const differing = [...got, ...wanted].filter((node) => got.includes(node) !== wanted.includes(node))
+/** Compares two node lists. The result is `short` if each node that differs is still as it was before. */
+function compareNodes(actual: string[], wanted: string[], before: string[]): Comparison {
+  const differing = [...actual, ...wanted].filter((node) => actual.includes(node) !== wanted.includes(node))
   if (differing.length === 0) return 'equal'
-  return differing.every((node) => got.includes(node) === before.includes(node)) ? 'short' : 'wrong'
+  return differing.every((node) => actual.includes(node) === before.includes(node)) ? 'short' : 'wrong'
 }
 
-/** What was not asked for is free, except for the source. */
-function compareVm(got: Vm | undefined, wanted: Vm | undefined): Comparison {
-  if (!got || !wanted) return compareValue(got, wanted)
+/** Compares the properties that the user asked for. The source (ISO image or template) must always match. */
+function compareVm(actual: Vm | undefined, wanted: Vm | undefined): Comparison {
+  if (!actual || !wanted) return compareValue(actual, wanted)
   const properties = ['iso', 'template', ...Object.keys(wanted)] as (keyof Vm)[]
-  return properties.every((property) => got[property] === wanted[property]) ? 'equal' : 'wrong'
+  return properties.every((property) => actual[property] === wanted[property]) ? 'equal' : 'wrong'
 }

@@ -1,10 +1,14 @@
-/** Conversations in which no job runs, so that all tests of a file can share their sites. */
+/** Sends test conversations without running their jobs. The clusters never change, so a file's tests can share them. */
 import { afterAll, beforeAll } from 'vitest'
 import { openSite, type Site } from './sites.ts'
 
 export let office: Site
 export let fresh: Site
 
+/**
+ * Starts a new conversation from messages separated by ` / `. Returns the last reply, along with the number of replies
+ * that haven't been replaced by another.
+ */
 export async function talk(conversation: string, { harness, place } = office) {
   harness.conversations.forget()
   harness.enqueued.length = 0
@@ -14,7 +18,7 @@ export async function talk(conversation: string, { harness, place } = office) {
   return { ...cards.at(-1)!, shownCount: shown.length }
 }
 
-/** Call it at the top of a test file. Its hooks set the variables above, and close what they have opened. */
+/** Registers the hooks that open and close `office` and `fresh`. Call it at the top of a test file. */
 export function useSites(): void {
   beforeAll(async () => {
     ;[office, fresh] = await Promise.all([openSite('office'), openSite('new')])

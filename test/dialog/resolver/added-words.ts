@@ -1,4 +1,8 @@
-/** Adds random words to sentences that ask for a change. The resolver must not drop them silently. */
+/**
+ * A property test for the resolver, which turns free text into commands. We append random words, such as "but not db"
+ * or "tomorrow", to a sentence that asks for a change. The resolver must not ignore them and offer the same thing as
+ * before.
+ */
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { expect } from 'vitest'
@@ -7,7 +11,7 @@ import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 import { fillPlaces, orders } from './phrases.ts'
 
-/** What the card would offer. Empty if it asks or refuses instead. */
+/** Returns the changes that the resolver would offer, each with its unused words. Empty if it would ask or refuse. */
 function listOffers(typed: string): string[] {
   const { verdict, candidates } = interpret(typed, catalogue, inventory, ['ana'])
   const [first] = candidates
@@ -15,6 +19,7 @@ function listOffers(typed: string): string[] {
   return candidates.filter(({ isChange }) => isChange).map(({ line, unused }) => `${line} ${unused}`)
 }
 
+/** The sentences in `tuned.tsv` that are labelled with a `vm`, `ct`, `node`, `backup` or `ha` command. */
 const tunedLines = readFileSync('test/dialog/resolver/tuned.tsv', 'utf8')
   .split('\n')
   .flatMap((row) => /^([^#\t][^\t]*)\t(?:vm|ct|node|backup|ha) /.exec(row)?.[1] ?? [])

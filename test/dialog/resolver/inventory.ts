@@ -1,6 +1,7 @@
+/** A small fixed cluster whose names the tests of the free-text resolver can refer to. */
 import type { Inventory, NamedGuest } from '../../../src/core/conversation.ts'
 
-const guest = (vmid: number, name: string, node: string, more: Partial<NamedGuest> = {}): NamedGuest => ({
+const guest = (vmid: number, name: string, node: string, overrides: Partial<NamedGuest> = {}): NamedGuest => ({
   vmid,
   name,
   node,
@@ -8,7 +9,7 @@ const guest = (vmid: number, name: string, node: string, more: Partial<NamedGues
   template: false,
   maxMemory: 2 * 1024 ** 3,
   cpus: 2,
-  ...more,
+  ...overrides,
 })
 
 export const inventory: Inventory = {

@@ -1,9 +1,13 @@
-/** Compares what Quorum has answered or offered with the commands that a line is labelled with. */
+/**
+ * Helpers for scoring the bot against labelled test data, in which each free-text message lists the commands that would
+ * be a correct interpretation.
+ */
 import type { Message } from '../../../src/core/message.ts'
 import { tryReadLine } from '../../../src/orders/read-order.ts'
 import { readArguments } from '../../../src/syntax/parse.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 
+/** Parses a command line. Returns `undefined` if it isn't a command or its arguments can't be read. */
 export function parse(line: string) {
   const read = tryReadLine(line, catalogue)
   if (!read || read.isGroupAlone) return undefined
@@ -11,7 +15,10 @@ export function parse(line: string) {
   return faults.length === 0 ? { ...read.entry, values: given.values } : undefined
 }
 
-/** The line may have more arguments than its label, and `4096` is the same memory as `4G`. */
+/**
+ * Returns whether the command `line` matches one of the `labels`. It may have more arguments than the label, and values
+ * are compared after parsing, so a memory of `4096` equals `4G`.
+ */
 export function isMeant(line: string, labels: string[]): boolean {
   const order = parse(line)
   if (!order) return false
@@ -24,14 +31,17 @@ export function isMeant(line: string, labels: string[]): boolean {
   return labels.map(parse).some((label) => label?.path === order.path && Object.entries(label.values).every(hasValue))
 }
 
-/** The line that the card answers: the one it teaches, the one that it refuses, or the typed one. */
+/**
+ * Works out from the bot's reply which command it took the message for. That is the command that the reply shows, the
+ * one that it rejects, or else the message itself. Returns an empty string if the bot didn't understand.
+ */
 export function answeredLine(typed: string, card: Message): string {
-  const taught = /`\/pve ([^`]+)`$/.exec(card.text ?? '')?.[1]
+  const shownCommand = /`\/pve ([^`]+)`$/.exec(card.text ?? '')?.[1]
   if (/^(?:Hi|Hola)\b/.test(card.title)) return 'hello'
   if (/^(?:You're welcome|De nada)/.test(card.title)) return 'hello thanks'
   if (card.title === 'Te respondo en español') return 'language es'
   if (card.title === 'I answer you in English') return 'language en'
-  if (/^(?:Command|Comando):/m.test(card.text ?? '') && taught) return taught
+  if (/^(?:Command|Comando):/m.test(card.text ?? '') && shownCommand) return shownCommand
   if (/^(?:unknown-command|unknown-meaning|left-over|bad-argument)/.test(card.error?.code ?? '')) return ''
   return card.error ? card.title : typed
 }

@@ -1,3 +1,8 @@
+/**
+ * Helpers for testing the phrases that commands declare for the free-text resolver. A phrase is a sentence with
+ * placeholders, such as `restart {guest}`. It must resolve to its own command, but not when it is negated or
+ * hypothetical.
+ */
 import { interpret } from '../../../src/dialog/resolver/interpret.ts'
 import { type Wording, wordingsOf } from '../../../src/dialog/resolver/phrase-index.ts'
 import { readLine } from '../../../src/orders/read-order.ts'
@@ -5,6 +10,7 @@ import { argumentFaults, assignArguments } from '../../../src/syntax/parse.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 
+/** A sample value for each placeholder. */
 const samples: Record<string, string> = {
   guest: 'web',
   template: 'debian-12-template',
@@ -40,25 +46,25 @@ export const fillPlaces = (text: string) => text.replace(/\{(\w+)\}/g, (_, place
 
 export const withPhrases = catalogue.entries.filter(({ path, file, command }) => path === file && command.phrases)
 
-/** The phrases that ask for a change. */
+/** The phrases that ask for a change, as opposed to questions and read-only commands. */
 export const orders = withPhrases
   .filter(({ command }) => command.risk !== 'reads')
   .flatMap(wordingsOf)
   .filter(({ text }) => !text.endsWith('?'))
 
-/** One for each command and language. */
+/** The first such phrase for each command and language. */
 export const firstOrders = orders.filter((order, index) => {
   const previous = orders[index - 1]
   return previous?.entry !== order.entry || previous.language !== order.language
 })
 
-/** Sentences that contain an order and do not give it. */
+/** Sentences that mention a change (`{}`) without asking for it. */
 const frames = {
   en: ["don't {}", 'please do not {}', 'what if we {}', 'maybe {}', 'did anyone {}?', 'why did you {}'],
   es: ['no {}', 'nunca {}', 'qué pasa si {}', '¿quién fue a {}?'],
 }
 
-/** The changes that the resolver offers for the order in any of these sentences. */
+/** Puts the phrase into each of the `frames`, and lists any changes that the resolver wrongly offers. */
 export function findChangesOfferedFor({ text, language }: (typeof orders)[number]): string[] {
   return frames[language].flatMap((frame) => {
     const typed = fillPlaces(frame.replace('{}', text))
@@ -67,13 +73,13 @@ export function findChangesOfferedFor({ text, language }: (typeof orders)[number
   })
 }
 
-/** Empty if the phrase leads to its own command, with valid arguments. */
+/** Lists the problems with resolving a phrase. Empty if it leads to its own command, with valid arguments. */
 export function listMisreadings({ text, entry }: Wording): string[] {
   const typed = fillPlaces(text)
   const { verdict, candidates } = interpret(typed, catalogue, inventory)
-  const own = candidates.find((candidate) => candidate.entry.file === entry.file)
-  if (verdict !== 'sure' || !own) return [`${typed}: ${verdict} ${candidates.map(({ line }) => line)}`]
+  const match = candidates.find((candidate) => candidate.entry.file === entry.file)
+  if (verdict !== 'sure' || !match) return [`${typed}: ${verdict} ${candidates.map(({ line }) => line)}`]
 
-  const faults = argumentFaults(assignArguments(readLine(own.line, catalogue).rest, entry.command), entry.command)
+  const faults = argumentFaults(assignArguments(readLine(match.line, catalogue).rest, entry.command), entry.command)
   return faults.filter(({ code }) => code !== 'missing-argument').map(({ message }) => `${typed}: ${message}`)
 }

@@ -1,3 +1,4 @@
+/** Helpers for testing the archiving of the audit trail, which moves old entries from Redis into gzip files. */
 import { randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -8,10 +9,10 @@ import type { TestRedis } from '../../fixtures/test-redis.ts'
 
 export const dayMs = 24 * 3600_000
 export const now = Date.UTC(2026, 8, 20)
-/** What is older goes to the files. */
+/** Entries older than this are archived. */
 const before = now - 30 * dayMs
 
-/** An installation whose trail has an entry every ten days, the newest from today. */
+/** Creates an audit trail with an entry every ten days, the newest of which is from `now`. */
 export async function createTrail(testRedis: TestRedis, { entries = 12 } = {}) {
   const { redis, prefix } = testRedis.newKeyspace()
   const key = randomBytes(32)
@@ -23,6 +24,7 @@ export async function createTrail(testRedis: TestRedis, { entries = 12 } = {}) {
   const main = host('main')
   const stream = `${prefix}:audit`
   for (let i = 1; i <= entries; i++) await main.log.append({ kind: 'asked', who: 'web:ana', line: `entry ${i}` })
+  // Redis timestamps each entry in its ID, so write the entries again with backdated IDs.
   const rows = await redis.xrange(stream, '-', '+')
   await redis.del(stream)
   for (const [i, [, fields]] of rows.entries()) {
@@ -33,10 +35,12 @@ export async function createTrail(testRedis: TestRedis, { entries = 12 } = {}) {
 
 export const move = ({ trail }: Audit) => trail.moveToFiles({ before, limit: 1000 })
 
-/** The checksum of gzip does not cover its header, whose time stamp and system say nothing about the trail. */
+/**
+ * We don't corrupt the gzip header. The checksum doesn't cover it, and its timestamp and OS aren't part of the trail.
+ */
 const gzipHeaderBytes = 10
 
-/** Changes one byte of an archive file at a time, every `step` bytes, and expects a fault each time. */
+/** Corrupts one byte of an archive file at a time, every `step` bytes, and expects verification to detect it. */
 export async function expectChangedBytesToBeFound(testRedis: TestRedis, step: number): Promise<void> {
   const { main } = await createTrail(testRedis)
   main.file.add('2026-07-20', (await readHead(main, 5))!)
@@ -44,15 +48,16 @@ export async function expectChangedBytesToBeFound(testRedis: TestRedis, step: nu
   const july = join(main.files, '2026-07.1.gz')
   const original = await readFile(july)
 
-  for (let at = gzipHeaderBytes; at < original.length; at += step) {
+  for (let offset = gzipHeaderBytes; offset < original.length; offset += step) {
     const changed = Buffer.from(original)
-    changed[at] = changed[at]! ^ 0x21
+    changed[offset] = changed[offset]! ^ 0x21
     await writeFile(july, changed)
 
-    // Now and then a changed byte decompresses to the same entries, as when it makes a copy from equal text elsewhere.
+    // A changed byte occasionally decompresses to the same data, such as when a back-reference now points to identical
+    // text. That isn't a fault.
     const hasSameEntries = tryGunzip(changed)?.equals(gunzipSync(original)) === true
     const { faults } = await main.trail.verify()
-    expect(faults.length === 0, `byte ${at}`).toBe(hasSameEntries)
+    expect(faults.length === 0, `byte ${offset}`).toBe(hasSameEntries)
   }
 
   await writeFile(july, original)
@@ -67,6 +72,7 @@ function tryGunzip(bytes: Buffer): Buffer | undefined {
   }
 }
 
+/** Returns the entry with this sequence number as `seq.mac`, which is the format of the hash chain's head. */
 export const readHead = async ({ trail }: Audit, number: number) => {
   const [entry] = await trail.list(({ seq }) => seq === number, 1)
   return entry && `${entry.seq}.${entry.mac}`

@@ -1,4 +1,4 @@
-/** Real Redis servers on ports of 127.0.0.1, for failovers. */
+/** Starts real Redis servers on 127.0.0.1, for testing what happens when a replica takes over from the primary. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, writeFile } from 'node:fs/promises'
@@ -23,6 +23,7 @@ export class RedisServers {
     this.#folder = folder
   }
 
+  /** Starts `redis-server` or `valkey-server` on a free port, with `config` as additional lines of redis.conf. */
   async start(config: string[], ...flags: string[]): Promise<Server> {
     const port = await findFreePort()
     const cwd = await mkdtemp(join(this.#folder, 'server-'))
@@ -47,7 +48,10 @@ export class RedisServers {
     return [primary, replica]
   }
 
-  /** An address whose new connections go to `server`, which may be replaced. Open ones stay where they are. */
+  /**
+   * Opens a TCP proxy with a fixed URL. Assign to the result's `server` to send new connections elsewhere. Existing
+   * connections aren't affected.
+   */
   async openAddress(server: Server): Promise<{ url: string; server: Server }> {
     const forwarder = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
       pipeline(socket, connect({ port: address.server.port, host: '127.0.0.1', noDelay: true }), socket, () => {})
@@ -64,12 +68,13 @@ export class RedisServers {
   }
 }
 
+/** Writes a marker to the primary and waits until it has reached the replica. */
 export async function untilReplicated(primary: Server, replica: Server): Promise<void> {
   const mark = await primary.redis.incr('mark')
   await until(async () => Number(await replica.redis.get('mark').catch(() => 0)) === mark, 'the replica')
 }
 
-/** The old primary stays up as a replica, and keeps its clients. */
+/** Promotes the replica. The old primary keeps running as a replica, and its clients stay connected. */
 export async function swapRoles(primary: Server, replica: Server): Promise<void> {
   await primary.redis.replicaof('127.0.0.1', replica.port)
   await replica.redis.replicaof('NO', 'ONE')

@@ -1,8 +1,12 @@
+/** A helper for tests that expect a chart in the bot's reply. */
 import { draw } from '../../../src/features/charts/draw.ts'
 import type { UsageSample } from '../../../src/proxmox/port.ts'
 import { en } from '../../../src/text/en.ts'
 
-/** A card does without a chart that takes long, as the first one of a process can: its thread has to load and compile. */
+/**
+ * Draws one chart in advance. The bot omits a chart that takes too long, which can happen to the first one in a process
+ * because the drawing thread has to load and compile its code.
+ */
 export async function warmUpCharts(samples: UsageSample[] = []): Promise<void> {
   await draw({ kind: 'usage', period: 'day', samples, labels: en.guests.chart })
 }

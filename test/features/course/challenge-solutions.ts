@@ -1,11 +1,16 @@
-/** How a student who has understood the lessons solves each challenge in Spanish, from the text of the cards alone. */
+/**
+ * A model solution for each challenge of the built-in Proxmox course, for end-to-end tests.
+ *
+ * Each solution acts like a student who has understood the lessons: it only uses what the bot's messages say, and sends
+ * its commands in Spanish.
+ */
 import type { Reader } from './reader.ts'
 
 interface Solution {
-  /** Reads the drawn names and numbers from the goal. */
+  /** Matches the challenge's goal. Its groups capture the randomly chosen names and numbers, which `solve` receives. */
   goal: RegExp
   solve(student: Reader, ...drawn: string[]): Promise<void>
-  /** A pattern for the beginning of the right answer. */
+  /** A regular expression source for the start of the right answer to the challenge's question. */
   answer: string | ((...drawn: string[]) => string)
 }
 
@@ -34,8 +39,8 @@ async function startStopped(student: Reader, node?: string) {
 export const solutions: Solution[] = [
   {
     goal: /Lleva (\w+) a (\w+) y (\w+) a (\w+);/,
-    async solve(student, one, left, two, right) {
-      await student.run(`vm migrar ${one} ${left}`, `vm migrar ${two} ${right}`)
+    async solve(student, firstVm, firstNode, secondVm, secondNode) {
+      await student.run(`vm migrar ${firstVm} ${firstNode}`, `vm migrar ${secondVm} ${secondNode}`)
       await startStopped(student)
     },
     answer: 'Solo de',
@@ -55,8 +60,8 @@ export const solutions: Solution[] = [
     goal: /adecuado para (\w+),/,
     async solve(student, vm) {
       const checks = await Promise.all(nodes.map((node) => student.say(`nodo revisar ${node}`)))
-      const fit = nodes[checks.findIndex(({ message }) => !JSON.stringify(message).includes('(usb'))]
-      await student.run(`vm migrar ${vm} ${fit}`, `nodo ajustar ${fit} repositorio:no-subscription`)
+      const suitableNode = nodes[checks.findIndex(({ message }) => !JSON.stringify(message).includes('(usb'))]
+      await student.run(`vm migrar ${vm} ${suitableNode}`, `nodo ajustar ${suitableNode} repositorio:no-subscription`)
     },
     answer: '2 \\+ \\d+ \\+ ',
   },

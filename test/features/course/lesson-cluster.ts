@@ -1,3 +1,4 @@
+/** A fixture for testing how the course checks a lesson's task, directly on a simulated cluster and without a chat. */
 import { onTestFinished } from 'vitest'
 import { readHistory, recordHistory } from '../../../src/app/classroom/cluster-history.ts'
 import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
@@ -10,7 +11,10 @@ import { waitForStatistics } from '../../../src/features/course/starting-steps.t
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { createPipedNodes } from '../../simulator/piped-nodes.ts'
 
-/** The starting state of a task. `after` changes it through the simulator's API and returns what the check finds missing. */
+/**
+ * Starts a cluster in the task's initial state. `after` applies steps to it and returns what the check still finds
+ * missing, or `passed`. `solution` returns the commands that the check suggests.
+ */
 export async function openTask(task: LessonTask, askedNodeIndex = 0) {
   const sim = await startSimulation(task.start)
   recordHistory(sim.cluster)

@@ -1,18 +1,22 @@
 /**
- * Where today's answer differs from that of a release. A new difference is accepted only if the old answer was wrong. Repair any
- * other: `abridged`, `forPrograms` and the mark `short` change what people see, and leave the JSON as it was.
+ * The known exceptions for the backward compatibility test, which compares the bot's replies with those recorded from
+ * earlier releases, because scripts may parse their JSON.
+ *
+ * Only add an exception if the old reply was wrong, and fix any other difference. To change what users see without
+ * changing the JSON, use `abridged`, `forPrograms` or a `short` mark.
  */
 import { recordedVersions } from './versions.ts'
 
 export interface AcceptedDifference {
-  /** The newest release that answered in the earlier way. */
+  /** The newest release that still replied in the old way. */
   until: string
-  /** How the typed lines begin. CHANGELOG.md must name each. Absent: all commands. */
+  /** The prefixes of the affected commands, each of which CHANGELOG.md must mention. If omitted, all commands. */
   commands?: string[]
+  /** Matches the difference as `compareAnswers` describes it. */
   difference: RegExp
 }
 
-/** The oldest first. */
+/** The recorded releases by commit or version, oldest first. */
 export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a', ...recordedVersions]
 
 export const wrongAnswers: (AcceptedDifference & { wrongBecause: string })[] = [
@@ -42,9 +46,12 @@ export const wrongAnswers: (AcceptedDifference & { wrongBecause: string })[] = [
   },
 ]
 
-const asksFirst = /^state: "(?:ok|queued)" is now "waiting"|^key (?:job|incident) is missing/
+const nowAsksForConfirmation = /^state: "(?:ok|queued)" is now "waiting"|^key (?:job|incident) is missing/
 
-/** A later release has put another value in the same place, so no answer serves both. The test looks that up in its recording. */
+/**
+ * Cases in which a later release put a different value in the same place, so that no reply can match both. The test
+ * verifies this against the later release's recording.
+ */
 export const contradictions: AcceptedDifference[] = [
   { until: '3ba1838', commands: ['class cut'], difference: /^risk: "changes" is now "endangers"/ },
   { until: '3ba1838', commands: ['cluster info'], difference: /^cell Links: "(.+)" is now "link0: \1"/ },
@@ -53,23 +60,23 @@ export const contradictions: AcceptedDifference[] = [
   { until: '3ba1838', commands: ['vm show'], difference: /^field CPU: "cores: (\d+)" is now "\1 cores?"/ },
   { until: '3ba1838', commands: ['help'], difference: /^code: "unknown-command-near" is now "none"/ },
 
-  { until: 'd245b1b', commands: ['ha unrule', 'node drain', 'host drain'], difference: asksFirst },
+  { until: 'd245b1b', commands: ['ha unrule', 'node drain', 'host drain'], difference: nowAsksForConfirmation },
   { until: 'd245b1b', commands: ['vm snapshot'], difference: /^code: .* is now "no-shared-snapshot-storage"/ },
   { until: 'd245b1b', commands: ['vm show', 'doctor'], difference: /^field (?:Console|Next step: Redis): "/ },
 
-  // d245b1b reworded nearly every column, and many values.
+  // Release d245b1b reworded nearly every column and many values.
   { until: 'd4a7ea5', difference: /^(?:field|column|cell) .*" is now "|^row /s },
   { until: 'd4a7ea5', difference: /^code: "(?:gate-closed|not-paused|storage-in-use)" is now "(?!none)/ },
-  { until: 'd4a7ea5', commands: ['ha relocate', 'incident resolve', 'vm create'], difference: asksFirst },
+  { until: 'd4a7ea5', commands: ['ha relocate', 'incident resolve', 'vm create'], difference: nowAsksForConfirmation },
   { until: 'd4a7ea5', commands: ['incident ack'], difference: /^code: "none" is now "which-incident"/ },
 ]
 
-/** No later release has these among its examples, so the test cannot look up their contradiction. */
+/** Commands that no later release has among its examples, so the test can't verify their contradiction. */
 export const unrecordedLines = ['help vm creat']
 
 /**
- * The fields that the first release always had, by command. This list is closed. Later releases show each only when there is
- * such a thing, so a filler would mislead their programs.
+ * The fields that the first release always included, by command. Don't add to this list. Later releases only include
+ * these fields when they apply, so a filler value would mislead scripts written for those releases.
  */
 const droppedLabels = {
   quorum: 'Offline',

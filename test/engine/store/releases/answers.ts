@@ -1,4 +1,7 @@
-/** Asks a release, or today's code, the same lines on the same cluster, and stores the answers. */
+/**
+ * Records the bot's replies to a list of commands on a reproducible simulated cluster. We store a recording for each
+ * release, and the backward compatibility test compares the current code's replies with it.
+ */
 import { readFile, writeFile } from 'node:fs/promises'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type { Message } from '../../../../src/core/message.ts'
@@ -6,11 +9,11 @@ import { prepareExamples } from '../../../commands/fixtures/example-cluster.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
 
 export interface Recording {
-  /** By the path of each command. */
+  /** The required role and risk class of each command, by its path. */
   rights: Record<string, { role: string; risk: string }>
-  /** The examples of all commands. */
+  /** The example command lines of all commands. */
   lines: string[]
-  /** By the typed line. */
+  /** The replies, by command line. */
   answers: Record<string, Message>
 }
 
@@ -24,20 +27,26 @@ export const readRecording = async (commit: string): Promise<Recording> =>
 
 const startMs = Date.parse('2026-12-16T10:00:00.500Z')
 const secondsPerTaskRead = 5
-/** Long enough for every guest to have booted. */
+/** Long enough for every guest to finish booting. */
 const settleSeconds = 600
 
-/** Releases are recorded with one administrator's token for reading and acting, as `access list` and `doctor` show. */
+/**
+ * Makes the harness read with the acting token. The releases were recorded with a single administrator token for both,
+ * which shows in the output of `access list` and `doctor`.
+ */
 export function readWithActingToken({ reader, proxmox }: CommandHarness): void {
   Object.assign(reader, proxmox, { close: reader.close })
 }
 
 /**
- * Time decides the load of guests, the HA manager and who is on call. So this cluster begins on a fixed date, its clock moves
- * only while somebody waits for a task, and `Date.now` follows it until the cluster is closed.
+ * Opens a cluster that behaves the same on every run.
+ *
+ * Guest load, the HA manager and the on-call rotation all depend on the time. So the cluster starts on a fixed date,
+ * its clock only advances on its own when a task's status is polled, and `Date.now` follows that clock until `close`.
  */
 export async function openExampleCluster(): Promise<{ harness: CommandHarness; close(): Promise<void> }> {
-  // The harness keeps `Date.now` as it finds it, but its certificates need the real date.
+  // Replace `Date.now` up front, because the harness keeps a reference to it. It returns the real time for now, which
+  // the certificates need.
   const readRealMs = Date.now
   let readMs = readRealMs
   Date.now = () => readMs()
@@ -53,7 +62,7 @@ export async function openExampleCluster(): Promise<{ harness: CommandHarness; c
     return carryOut()
   }
   await prepareExamples(cluster, harness.proxmox)
-  // Between equal nodes, the noise in their usage would decide where a new guest goes.
+  // Make one node larger. Between equal nodes, random noise in their usage would decide where a new guest goes.
   cluster.nodes[1]!.hardware.memory *= 2
   await cluster.clock.advance(settleSeconds)
   readMs = () => Math.floor(cluster.clock.now()) * 1000
@@ -67,13 +76,13 @@ export async function openExampleCluster(): Promise<{ harness: CommandHarness; c
   }
 }
 
-/** These have another card while all is well. */
-const calmLines = ['status', 'down', 'incident list']
+/** Commands that reply differently when there are no incidents, so we record them in both situations. */
+const incidentDependentLines = ['status', 'down', 'incident list']
 
-/** Types each line as an admin, and returns the first card that answers it. */
+/** Sends each command as an admin, and returns the first reply to each. */
 export async function askAll(harness: CommandHarness, lines: string[]): Promise<Recording['answers']> {
   const answers: Recording['answers'] = {}
-  for (const line of calmLines.filter((calm) => lines.includes(calm))) {
+  for (const line of incidentDependentLines.filter((candidate) => lines.includes(candidate))) {
     answers[`${line} (without incidents)`] = await ask(harness, line)
   }
 
@@ -87,7 +96,7 @@ export async function askAll(harness: CommandHarness, lines: string[]): Promise<
 async function ask(harness: CommandHarness, line: string): Promise<Message> {
   harness.forgetLanguages()
   const { key: _key, onlyTo: _onlyTo, ...message } = await harness.say(line, 'admin')
-  // Pictures would be most of a recording.
+  // Drop the image data, which would otherwise make up most of a recording.
   if (message.image) message.image = { ...message.image, url: '' }
   return JSON.parse(JSON.stringify(message))
 }

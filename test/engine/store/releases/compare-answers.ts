@@ -1,22 +1,25 @@
 /**
- * Finds what a program that reads a release's answer would miss in today's. Additions break nothing, and sentences may be
- * reworded, so neither counts. A difference reads like `field Links: "a" is now "b"` or `key text is missing`.
+ * Finds the differences between an earlier release's reply and the current one that could break a script that parses
+ * the reply's JSON.
+ *
+ * We ignore additions and reworded sentences, since neither breaks a script. Each difference is described in a string
+ * such as `field Links: "a" is now "b"` or `key text is missing`.
  */
 import type { Field, Message, Table } from '../../../../src/core/message.ts'
 
-/** A value with more words is a sentence for people. */
+/** A value with more words than this counts as a sentence for humans, which we don't compare. */
 const maxValueWords = 3
 
-/** These only say how people see a card. */
+/** Keys that only affect how a message is displayed. */
 const presentationKeys = ['abridged', 'marks', 'leadingColumns', 'isPartlyUnknown', 'isForPrograms']
 
-/** Chance decides their values: keys, load, or which of several equal nodes does a task. */
+/** Fields whose values are random: keys, load, or which of several equal nodes gets a task. */
 const randomFieldPattern = /^(?:Head|Fingerprint of \w+|Load average|Node)$/
 
 export function compareAnswers(before: Message, now: Message): string[] {
-  // Two different outcomes have nothing else in common.
-  const otherCode = compareValue('code', before.error?.code ?? 'none', now.error?.code ?? 'none')
-  if (otherCode.length > 0) return otherCode
+  // If the error codes differ, report only that, since the rest of the replies isn't comparable.
+  const codeDifferences = compareValue('code', before.error?.code ?? 'none', now.error?.code ?? 'none')
+  if (codeDifferences.length > 0) return codeDifferences
 
   const differences = [
     ...compareValue('state', before.state, now.state),
@@ -40,7 +43,7 @@ const listButtons = ({ actions = [] }: Message): string[] => actions.map(({ id }
 const listFormFields = ({ form }: Message): string[] => form?.fields.map(({ name }) => name) ?? []
 const listFiles = ({ files = [] }: Message): string[] => files.map(({ name }) => maskMeasurements(name))
 
-/** Nested keys are joined by dots: `error.hint`. */
+/** Lists an object's keys recursively, joining nested keys with dots, as in `error.hint`. */
 function listKeys(value: unknown): string[] {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return []
   return Object.entries(value)
@@ -52,26 +55,29 @@ function compareFields(before: Field[], now: Field[]): string[] {
   return before.flatMap(({ name, value }) => {
     const values = now.filter((field) => field.name === name).map((field) => field.value)
     if (values.length === 0) return [`field ${name} is missing`]
-    return randomFieldPattern.test(name) ? [] : findStableValue(`field ${name}`, value, values)
+    return randomFieldPattern.test(name) ? [] : compareWithCandidates(`field ${name}`, value, values)
   })
 }
 
-/** A row is an array, so a column must keep its position. Rows are found by their first cell, in any order. */
+/**
+ * Compares two tables. Columns must keep their position, because a row is an array. Rows are matched by their first
+ * cell and may be in any order.
+ */
 function compareTables(before: Table, now: Table): string[] {
-  const otherColumns = before.columns.flatMap((name, index) =>
+  const columnDifferences = before.columns.flatMap((name, index) =>
     compareValue(`column ${index}`, name, now.columns[index] ?? ''),
   )
-  if (otherColumns.length > 0) return otherColumns
+  if (columnDifferences.length > 0) return columnDifferences
 
-  const nameRow = ([first = '']: string[]): string => maskMeasurements(first)
+  const rowKey = ([first = '']: string[]): string => maskMeasurements(first)
   return before.rows
-    .filter((row) => !isSentence(nameRow(row)))
+    .filter((row) => !isSentence(rowKey(row)))
     .flatMap((row) => {
-      const sameRows = now.rows.filter((other) => nameRow(other) === nameRow(row))
-      if (sameRows.length === 0) return [`row ${nameRow(row)} is missing`]
+      const sameRows = now.rows.filter((other) => rowKey(other) === rowKey(row))
+      if (sameRows.length === 0) return [`row ${rowKey(row)} is missing`]
 
       return row.flatMap((cell, index) =>
-        findStableValue(
+        compareWithCandidates(
           `cell ${before.columns[index]}`,
           cell,
           sameRows.map((other) => other[index] ?? ''),
@@ -80,14 +86,15 @@ function compareTables(before: Table, now: Table): string[] {
     })
 }
 
-function findStableValue(what: string, before: string, candidates: string[]): string[] {
+/** Returns a difference unless `before` is a sentence or matches one of the `candidates`, ignoring measurements. */
+function compareWithCandidates(what: string, before: string, candidates: string[]): string[] {
   const wanted = maskMeasurements(before)
   const found = candidates.map(maskMeasurements)
   if (isSentence(wanted) || found.some((value) => hasSameItems(wanted, value))) return []
   return compareValue(what, wanted, found[0]!)
 }
 
-/** Proxmox lists things in any order. A value may also have gained lines. */
+/** Compares two values, allowing list items in any order (as Proxmox returns them) and additional lines in `now`. */
 function hasSameItems(before: string, now: string): boolean {
   const sortItems = (value: string): string => value.split(/[,:] /).sort().join()
   const lines = now.split('\n').map(sortItems)
@@ -96,7 +103,7 @@ function hasSameItems(before: string, now: string): boolean {
 
 const isSentence = (value: string): boolean => value.split(/\s+/).length > maxValueWords || value.endsWith('.')
 
-/** Replaces what differs from run to run: times, durations, usage, ports and generated IDs. */
+/** Masks what differs from run to run: times, durations, usage figures, ports and generated IDs. */
 function maskMeasurements(value: string): string {
   return value
     .replace(/\uFDD0[^\uFDD1]*\uFDD1|\d{4}[-_]\d\d[-_]\d\d(?:[-T ][\d:_.-]+Z?)?/g, 'TIME')

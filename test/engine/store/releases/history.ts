@@ -1,10 +1,17 @@
-/** What was done to the simulated cluster while a release ran, so that a test can bring a new one to the same state. */
+/**
+ * Shared by the recorder and the tests of upgrades from earlier releases.
+ *
+ * To test an upgrade, we record what an old release stored in Redis, along with every change made to the simulated
+ * cluster in the meantime. `replay` applies those changes to a new simulator, so that it matches the stored data. This
+ * file also has the settings and commands that both sides use.
+ */
 import { crashGuest } from '../../../../src/simulator/faults/guest-faults.ts'
 import { nodeByName } from '../../../../src/simulator/model/model.ts'
 import { publishUpdates } from '../../../../src/simulator/model/packages.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
 import { Caller } from '../../../simulator/calls.ts'
 
+/** An API call or a simulated event, with its time on the simulator's clock. */
 export type Change =
   | { atSeconds: number; method: string; path: string; params: Record<string, unknown> }
   | { atSeconds: number; failedNode: string }
@@ -21,7 +28,7 @@ export interface ClusterHistory {
 
 export const prefix = 'quorum'
 
-/** Valid in every release. */
+/** Settings that are valid in every release. */
 export const settings = {
   roles: [{ role: 'admin', who: ['web:admin', 'web:second'] }],
   channels: [{ cluster: 'main', post: ['web:alerts'] }],
@@ -30,7 +37,7 @@ export const settings = {
 
 export const currentSettings = { ...settings, http: { ...settings.http, monitoring: { listen: '127.0.0.1:0' } } }
 
-/** By the channel in which each is typed. */
+/** The commands to leave queued, by the channel in which each is sent. */
 export const queuedLines = {
   schedule: 'drill schedule pve3 every month first tuesday 10:00',
   storage: 'storage remove NASAccess',
@@ -48,7 +55,7 @@ export const maintenanceLines = {
   ceph: 'ceph setup disks:sdb',
 }
 
-/** Each is ordered with `at:`, for `dueInMinutes` later. */
+/** The commands to schedule with `at:`, for `dueInMinutes` later. */
 export const scheduledLines = {
   delete: 'vm delete db1',
   shutdown: 'vm shutdown web1',
@@ -57,7 +64,7 @@ export const scheduledLines = {
 }
 export const dueInMinutes = 3
 
-/** Settings for a cluster that is shut down and started by its UPS. */
+/** Returns the settings for a cluster that is shut down and restarted according to its UPS. */
 export function upsSettings({ endpoints, readToken, token, fingerprints }: RunningSim, upsPort: number): object {
   const ups = { address: `127.0.0.1:${upsPort}`, shutdown: { runtimeLeft: '10m', countdown: '1s', stableFor: '1s' } }
   return {
@@ -65,7 +72,7 @@ export function upsSettings({ endpoints, readToken, token, fingerprints }: Runni
   }
 }
 
-/** Settings for `worker --root`. */
+/** Returns the settings for `worker --root`. */
 export function rootSettings({ endpoints, readToken, token, fingerprints, root }: RunningSim): object {
   const cluster = { name: 'main', endpoints, tokens: { read: readToken, act: token }, tls: { fingerprints }, root }
   return { clusters: [cluster] }
@@ -90,7 +97,7 @@ export async function replay(sim: RunningSim, { changes, endSeconds }: ClusterHi
     else if ('updatedNode' in change) installUpdates(sim, change.updatedNode)
     else if ('crashedVmid' in change) crashGuest(sim.cluster, change.crashedVmid)
     else {
-      // A guest that the release created gets other random IDs here, and so another digest.
+      // Drop the digest. A guest that the release created gets different random IDs here, so it wouldn't match.
       const { digest: _digest, ...params } = change.params
       const { status, reason } = await caller.call(change.method, change.path, params)
       if (status !== 200) throw new Error(`${change.method} ${change.path}: ${reason}`)
@@ -100,7 +107,7 @@ export async function replay(sim: RunningSim, { changes, endSeconds }: ClusterHi
   caller.player.close()
 }
 
-/** What apt did in a terminal, which the calls of the API do not show. */
+/** Marks a node's updates as installed. apt did this in a terminal, so it isn't among the recorded API calls. */
 function installUpdates({ cluster }: RunningSim, name: string): void {
   const node = nodeByName(cluster, name)!
   node.updatedPackages = node.updates!.map((update) => ({ ...update, state: 'Installed' }))

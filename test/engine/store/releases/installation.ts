@@ -1,3 +1,7 @@
+/**
+ * Simulates an upgrade: restores the data that an earlier release left in Redis, recreates the cluster as it was then,
+ * and starts the current bot and worker on top.
+ */
 import { readFile } from 'node:fs/promises'
 import { vi } from 'vitest'
 import { localMembership } from '../../../../src/app/membership.ts'
@@ -16,13 +20,13 @@ const usualDowntimeMs = 60_000
 
 interface UpgradeOptions {
   hasRootWorker?: boolean
-  /** The UPS has mains power again. */
+  /** Whether to start a simulated UPS, which has mains power again. */
   hasUps?: boolean
   settings?: object
   downtimeMs?: number
 }
 
-/** Reads what a release stored, and sets the date to `downtimeMs` after it stopped. */
+/** Loads a release's stored data, and mocks `Date.now` to continue from `downtimeMs` after that release stopped. */
 export async function openFixture(name: string, downtimeMs = usualDowntimeMs) {
   const backup = await readBackupFile(`test/engine/store/releases/${name}.jsonl.gz`)
   const offsetMs = Date.parse(backup.createdAt) + downtimeMs - performance.now()
@@ -31,12 +35,13 @@ export async function openFixture(name: string, downtimeMs = usualDowntimeMs) {
   return { ...backup, key, recordCrypto: new RecordCrypto(key) }
 }
 
-/** Starts today's bot and worker on the data of a release, with the cluster as that release left it. */
+/** Starts the current bot and worker on the data of the recording `name`. */
 export async function upgradeFrom(
   name: string,
   { hasRootWorker = false, hasUps = false, settings = {}, downtimeMs }: UpgradeOptions = {},
 ) {
   const history: ClusterHistory = JSON.parse(await readFile(`test/engine/store/releases/${name}.json`, 'utf8'))
+  // Make the simulator's clock start at the same time as in the recording.
   const origin = vi
     .spyOn(performance, 'timeOrigin', 'get')
     .mockImplementation(() => history.startSeconds * 1000 - performance.now())
@@ -52,7 +57,8 @@ export async function upgradeFrom(
   const env = { ...(await installation.environment(prefix, allSettings)), LOG_LEVEL: 'silent' }
   const environment = readEnvironment(env)
   const redis = await connectOnce(environment.redis!)
-  // An upgrade keeps its Redis server, and this cluster has other certificates than the recorded one.
+  // Skip the `data-loss` key, because a real upgrade keeps its Redis server. Also skip the `nodes/` files, because this
+  // cluster's certificates differ from the recorded ones.
   await writeSnapshot(
     redis,
     prefix,
@@ -82,15 +88,15 @@ export async function upgradeFrom(
     redis,
     recordCrypto,
     storedKeys: keys.map((stored) => stored.key),
-    /** The answer to a command, as JSON. */
+    /** Sends a command and returns the reply as JSON. */
     async ask(line: string): Promise<string> {
       return JSON.stringify(await chat.answerTo('admin', line, `question${questionCount++}`))
     },
-    /** The newest answer in a channel, once its job has ended. */
+    /** Waits for a reply in the channel whose job has finished, and returns the newest such reply. */
     async endOf(channel: string) {
-      const ends = ['ok', 'warning', 'failed', 'refused']
+      const finalStates = ['ok', 'warning', 'failed', 'refused']
       const end = await chat.card(
-        ({ state }, card) => isAnswer(card) && ends.includes(state),
+        ({ state }, card) => isAnswer(card) && finalStates.includes(state),
         'the end',
         channel,
         50_000,

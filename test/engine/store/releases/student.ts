@@ -1,4 +1,4 @@
-/** The chat of the student Ana, before and after an upgrade. */
+/** Sends chat messages as the student Ana, for testing that the built-in course survives an upgrade. */
 import type { Message } from '../../../../src/core/message.ts'
 import type { RecordCrypto } from '../../../../src/engine/store/record-crypto.ts'
 import { until } from '../../../fixtures/test-installation.ts'
@@ -6,7 +6,7 @@ import type { Chat, Listed } from '../../../fixtures/web-chat.ts'
 
 export const isUnderWay = ({ state }: Message): boolean => state === 'queued' || state === 'running'
 
-/** Types a line as the student, and waits for its answer. */
+/** Sends a command as the student, and returns the reply once it is no longer queued or running. */
 export async function askAsStudent(
   { chat, recordCrypto }: { chat: Chat; recordCrypto: RecordCrypto },
   line: string,

@@ -1,3 +1,4 @@
+/** Sample class lists in the formats that learning platforms export, and helpers to load them. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -5,10 +6,10 @@ import { mergeClassList } from '../../../../src/features/course/class-list/merge
 import { type ListEntry, readClassList } from '../../../../src/features/course/class-list/read-list.ts'
 import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 
-/** Four invented students, as a Spanish Moodle downloads its participants. Two are called Luis Vera. */
+/** A participant list from a Spanish Moodle with four fictional students, two of whom are called Luis Vera. */
 export const sampleListPath = 'test/features/course/class-list/moodle-es.csv'
 
-/** A gradebook of Canvas with its two rows of settings and its test student. */
+/** A Canvas gradebook, including the two settings rows and the test student that Canvas adds. */
 export const canvasList = `Student,ID,SIS User ID,SIS Login ID,Section,Quiz (77),Current Score
 ,,,,,Manual Posting,
     Points Possible,,,,,10.00,(read only)
@@ -27,6 +28,6 @@ export function readList(contents: string | Buffer): ListEntry[] {
   }
 }
 
-/** The students of a class after a start with this list. */
+/** Returns the students that a class has after starting with this list, given those that were already `stored`. */
 export const loadList = (text: string, stored: readonly StudentRecord[] = []): StudentRecord[] =>
   mergeClassList(stored, readList(text), 'en').students

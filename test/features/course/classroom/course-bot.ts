@@ -1,3 +1,7 @@
+/**
+ * Starts a bot for testing the built-in Proxmox course, in which each student practises on their own simulated cluster.
+ * `student(name)` returns a web chat client for one student.
+ */
 import { randomBytes } from 'node:crypto'
 import { localMembership } from '../../../../src/app/membership.ts'
 import { type Config, loadConfig } from '../../../../src/config.ts'
@@ -15,7 +19,7 @@ import { until } from '../../../until.ts'
 
 export const anyPort = { host: '127.0.0.1', port: 0 }
 
-/** A simulated cluster that plays the real one of an installation. */
+/** Returns configuration in which a simulated cluster stands in for the installation's real one. */
 export function asRealCluster({ endpoints, fingerprints, token: { id, secret } }: RunningSim): Config['clusters'] {
   const token = { id, secret: new Secret(secret) }
   return [
@@ -30,19 +34,21 @@ export function asRealCluster({ endpoints, fingerprints, token: { id, secret } }
   ]
 }
 
-/** During a slow click, a question keeps its state and gets this note. */
+/** The note that a card gets, without changing its state, while a button click waits for Proxmox. */
 const waitingNotes: string[] = [en, es].map(({ common }) => common.waitingForProxmox)
 
 const isSettled = ({ message: { state, fields = [] } }: ListedMessage) =>
   state !== 'queued' && state !== 'running' && !fields.some(({ value }) => waitingNotes.includes(value))
 
-/** A refused request fails at once with its reason, since no card would follow. */
+/**
+ * Parses a response. Throws with the reason if the request was rejected, rather than wait for a reply that won't come.
+ */
 async function readAnswer(reply: Response) {
   if (!reply.ok) throw new Error(`${reply.url} was refused with ${reply.status}: ${await reply.text()}`)
   return reply.json()
 }
 
-/** A bot with the course and a web chat without sign-in, in this process. `web:admin` teaches. */
+/** Starts the bot in this process, with a web chat that needs no sign-in. `web:admin` is the teacher. */
 export async function startCourseBot(settings: Partial<Config> = {}) {
   const testRedis = await TestRedis.start()
   const key = randomBytes(32)
@@ -73,12 +79,12 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
       await view.update()
       return view.messages.filter(({ author }) => author === 'quorum')
     }
-    const card = (fits: (card: ListedMessage) => unknown) =>
-      until(async () => (await cards()).find(fits), `a card for ${user}: ${fits}`).catch(async (cause) => {
+    const card = (predicate: (card: ListedMessage) => unknown) =>
+      until(async () => (await cards()).find(predicate), `a card for ${user}: ${predicate}`).catch(async (cause) => {
         const newest = (await cards()).slice(-3).map(({ message }) => `${message.state}: ${message.title}`)
         throw new Error(`${cause.message}; the newest cards are:\n${newest.join('\n')}`, { cause })
       })
-    /** Returns the id of the card that will answer. */
+    /** Sends a message and returns the ID that the bot's reply will have. */
     const type = async (text: string) => `c-${recordCrypto.name((await send('messages', { text })).id)}`
     return {
       get,
@@ -86,19 +92,22 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
       cards,
       card,
       type,
-      /** Returns the answer once it is neither queued nor running. */
+      /** Sends a message and returns the reply once it is no longer queued or running. */
       async say(text: string) {
         const id = await type(text)
-        return card((one) => one.id === id && isSettled(one))
+        return card((candidate) => candidate.id === id && isSettled(candidate))
       },
-      /** Returns the changed card, or the new card that answers. */
+      /** Presses a button, and returns the updated card or the new card that responds to it. */
       async click({ id, message }: ListedMessage, actionId: string, values?: Record<string, string>) {
-        const before = new Map((await cards()).map((one) => [one.id, one.revision]))
+        const before = new Map((await cards()).map((listed) => [listed.id, listed.revision]))
         const plan = message.actions?.find((action) => action.id === actionId)?.plan
         await send('actions', { messageId: id, actionId, plan, values })
-        const isChanged = (one: ListedMessage) =>
-          one.id === id && one.revision > before.get(id)! && !actionId.startsWith('run.')
-        return card((one) => isSettled(one) && (isChanged(one) || (!before.has(one.id) && isAnswer(one))))
+        const isChanged = (listed: ListedMessage) =>
+          listed.id === id && listed.revision > before.get(id)! && !actionId.startsWith('run.')
+        return card(
+          (candidate) =>
+            isSettled(candidate) && (isChanged(candidate) || (!before.has(candidate.id) && isAnswer(candidate))),
+        )
       },
       sim: () => bot.registry!.seatOf(`web:${user}`)!.use((lab) => lab.sim),
     }
@@ -110,11 +119,11 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
     student,
     bot: () => bot,
     startSecondBot: () => startLocalBot(env, parts),
-    /** A student's cluster runs until it is removed, and takes processor time from the later tests. */
+    /** Removes a student's cluster. Until then it keeps running and takes CPU time from later tests. */
     remove: (user: string) => bot.registry!.remove(`web:${user}`),
-    async restart(changed: Partial<Config> = {}, meanwhile = async () => {}) {
+    async restart(changed: Partial<Config> = {}, whileStopped = async () => {}) {
       await bot.close()
-      await meanwhile()
+      await whileStopped()
       bot = await startLocalBot(env, { ...parts, config: { ...config, ...changed } })
     },
     async close() {

@@ -1,3 +1,4 @@
+/** Builds student records with ready-made results, for tests of grading. */
 import type { LessonResult, Transcript } from '../../../../src/features/course/classroom/student.ts'
 import { newClusterId, type StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 import type { Lesson } from '../../../../src/features/course/lesson.ts'
@@ -9,7 +10,7 @@ export function studentWith(name: string, progress: Transcript, identity = `web:
   return { identity, name, chatLanguage: 'en', progress, clusterId: newClusterId(), startingState }
 }
 
-/** Its grade is 10, less 2 for each hint. */
+/** Returns a passed lesson whose grade is 10, minus 2 for each hint. */
 export const gradedResult = (hintCount: number, minutes: number): LessonResult => ({
   passedAt,
   checkCount: 2,
@@ -19,7 +20,7 @@ export const gradedResult = (hintCount: number, minutes: number): LessonResult =
   challenge: { seed: 1, hintCount, givenLines: [], isGoalMet: true, firstAnswer: 'right' },
 })
 
-/** A student who has a grade in every lesson and in the exam. */
+/** Returns a student who has a grade for every lesson and for the exam. */
 export function finishedStudent(name: string, lessons: readonly Lesson[]): StudentRecord {
   const results = Object.fromEntries(lessons.map(({ id }, index) => [id, gradedResult(index % 3, 25 + index)]))
   const exams = [{ seed: 1, hintCount: 1, wrongAnswerCount: 0, activeSeconds: 1800, grade: 7.5 }]
