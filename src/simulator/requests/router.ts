@@ -1,12 +1,13 @@
 /**
- * What the handler of an endpoint gets and returns, and how it reads its parameters.
+ * Defines what an endpoint handler of the simulated Proxmox API receives (`Context`) and returns (`Answer`), plus
+ * helpers that many handlers share.
  *
- * dispatch.ts has already checked the login, the endpoint's permissions and the parameters when a handler runs. A
- * handler returns the `data` of the answer, or throws a `PveFault`. Long work goes into `ctx.task`, which returns the
- * task's id (UPID) at once.
+ * By the time a handler runs, `dispatch.ts` has authenticated the caller and checked the endpoint's permissions and
+ * parameters. The handler returns the response's `data` or throws a `PveFault`. Long-running work goes into `ctx.task`,
+ * which immediately returns the task's ID (UPID).
  *
- * The helpers at the end imitate writes to /etc/pve, the file system (pmxcfs) that the nodes share. It is read-only
- * without quorum.
+ * The helpers at the end imitate writes to `/etc/pve`, the file system (pmxcfs) that all nodes share and that is
+ * read-only without quorum.
  */
 import { PveFault } from '../base/fault.ts'
 import { splitList } from '../base/properties.ts'
@@ -16,43 +17,47 @@ import { startTask, type TaskRun, type Worker } from '../system/tasks.ts'
 import { type Auth, authorise, hasPrivileges } from './permissions.ts'
 import type { Upload } from './upload.ts'
 
-/** Verified parameters, those of the path included. Booleans are 0 and 1, arrays only where the schema says array. */
+/**
+ * The validated parameters, including path parameters. Booleans are 0 or 1, and arrays only occur where the schema
+ * declares them.
+ */
 export type Params = Record<string, string | number | string[]>
 
 interface ParamReader {
-  /** A required parameter as text. */
+  /** Returns a required parameter as a string. */
   str(name: string): string
   optStr(name: string): string | undefined
   optNum(name: string): number | undefined
-  /** Absent is false. */
+  /** Returns a boolean parameter, or `false` if it was omitted. */
   flag(name: string): boolean
-  /** A list in one text. Absent is empty. */
+  /** Splits a parameter such as `pve1,pve2` into its items. Returns an empty array if it was omitted. */
   list(name: string): string[]
-  /** The VMID in the path. */
+  /** The `vmid` parameter, or `NaN` if the call has none. */
   vmid: number
 }
 
 export interface Context extends NodeContext, ParamReader {
-  /** The node whose port received the call. `node` executes it. */
+  /** The node that received the call. It may have forwarded the call to `node`, which executes it. */
   entry: SimNode
-  /** /etc/pve as `node` reads it. */
+  /** The contents of `/etc/pve` as `node` sees them. */
   config: ClusterConfig
   params: Params
   auth: Auth
-  /** Simulated seconds. */
+  /** The simulated time at which the handler was called, in seconds. */
   now: number
-  /** Throws 403 unless the caller has all the privileges on the path. */
+  /** Throws a 403 unless the caller has all of the privileges on the path. */
   check(path: string, ...privs: string[]): void
-  /** Throws 403 unless the caller has one of the privileges on the path. */
+  /** Throws a 403 unless the caller has at least one of the privileges on the path. */
   checkAny(path: string, ...privs: string[]): void
+  /** Like `check`, but returns a boolean instead of throwing. */
   can(path: string, ...privs: string[]): boolean
-  /** Whether the caller is root@pam with a ticket. Its tokens are not. */
+  /** Whether the caller is logged in as `root@pam`. This is false for root's API tokens. */
   isRoot: boolean
-  /** The file of a multipart call. */
+  /** The uploaded file, if this is a multipart request. */
   upload?: Upload
   /** Starts a task as the caller and returns its UPID. */
   task(type: string, id: string | number, run: TaskRun): string
-  /** For calls that do without a task what others do in one. */
+  /** A stand-in for a task, for running code that expects one directly in the request. It discards log lines. */
   worker: Worker
 }
 
@@ -60,22 +65,22 @@ export type Handler = (ctx: Context) => Answer | Promise<Answer>
 // biome-ignore lint/suspicious/noConfusingVoidType: handlers that only change something return nothing, which is `data: null`
 export type Answer = Json | Reply | undefined | void
 
-/** JSON that is sent compressed, whatever the client accepts. */
+/** A JSON response that is always gzipped, regardless of which encodings the client accepts. */
 export class GzipReply extends Reply {
   constructor(json: string) {
     super(null, {}, json)
   }
 }
 
-/** Handlers by method and path, written as in the schema: `GET /nodes/{node}/tasks/{upid}/log`. */
+/** The handlers, keyed by method and path template as in the schema, such as `GET /nodes/{node}/tasks/{upid}/log`. */
 export type Routes = Record<string, Handler>
 
-export function makeContext(o: NodeContext & Pick<Context, 'entry' | 'params' | 'auth'>): Context {
-  const { sim, node, params, auth } = o
+export function makeContext(base: NodeContext & Pick<Context, 'entry' | 'params' | 'auth'>): Context {
+  const { sim, node, params, auth } = base
   const config = getVisibleConfig(node)
   const now = sim.clock.now()
   return {
-    ...o,
+    ...base,
     ...createParamReader(params),
     config,
     now,
@@ -105,27 +110,29 @@ function createParamReader(params: Params): ParamReader {
   }
 }
 
-/** The entry of a map; throws `message` if there is none. */
+/** Returns the map's entry for `key`. Throws a 500 with `message` if there is none. */
 export function requireEntry<K, T>(map: ReadonlyMap<K, T>, key: K, message: string): T {
   const entry = map.get(key)
   if (entry === undefined) throw new PveFault(500, message)
   return entry
 }
 
-/** What most changing calls do first: 500 at once if /etc/pve cannot be written. */
+/** Throws a 500 immediately if `/etc/pve` can't be written. Most calls that change something start with this check. */
 export function checkQuorum({ sim, node }: NodeContext) {
   if (!isQuorate(sim, node)) throw new PveFault(500, 'cluster not ready - no quorum?')
 }
 
-/** Throws if the caller sent the digest of an older version of the file. */
+/** Throws if the caller sent a `digest` (a checksum of the file as they last read it) that differs from `current`. */
 export function checkDigest(ctx: Context, current: string) {
   if (ctx.params.digest === undefined || ctx.params.digest === current) return
   throw new PveFault(500, 'detected modified configuration - file changed by other user? Try again.')
 }
 
 /**
- * Runs `change` with one of pmxcfs's locks. Without quorum it fails after about ten seconds with
- * `PREFIXcfs-lock 'NAME' error: no quorum!`. Errors of `change` get the prefix too.
+ * Runs `change` as if under one of pmxcfs's cluster-wide locks. Without quorum, it fails after about ten seconds with
+ * `cfs-lock 'NAME' error: no quorum!`.
+ *
+ * @param prefix Prepended to that error and to any `PveFault` from `change`, such as `create storage failed: `.
  */
 export async function withCfsLock<T>(
   { sim, node }: NodeContext,
@@ -145,12 +152,15 @@ export async function withCfsLock<T>(
   }
 }
 
-/** How Proxmox writes an error inside another one: `400 Rule 'x' is invalid.` and a line for each field. */
+/**
+ * Formats an error as Proxmox does when it embeds it in another, such as `400 Rule 'x' is invalid.` followed by one
+ * line per field.
+ */
 function nestedText(fault: PveFault): string {
   if (fault.status === 500) return fault.message
   const fields = Object.entries(fault.errors ?? {}).map(([name, text]) => `${name}: ${text}`)
   return [`${fault.status} ${fault.message}`, ...fields].join('\n')
 }
 
-/** Proxmox's booleans. */
+/** Converts a boolean to the 1 or 0 that Proxmox uses. */
 export const bit = (value: boolean) => (value ? 1 : 0)

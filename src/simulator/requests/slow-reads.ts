@@ -1,21 +1,23 @@
 /**
- * Delays the reads over which a real node takes long. As in pvedaemon, the work goes on after the client has left.
+ * Delays the GET requests that are slow on a real node when a storage is down. As in Proxmox, the work continues even
+ * if the client has disconnected.
  *
- * Proxmox tries every storage of the node to tell the state of any one (`storage_info` in Storage.pm), so one dead
- * server slows them all. A list of contents touches only its own storage.
+ * To report the status of any one storage, Proxmox checks all storages of the node (`storage_info` in `Storage.pm`), so
+ * one dead server slows down all these requests. Listing a storage's content touches only that storage.
  *
- * pvedaemon has three workers. Each read that waits for LVM on a lost array holds one, and with all three held the node
- * answers only what pveproxy serves by itself.
+ * Proxmox's privileged API daemon, pvedaemon, has three workers. Each request that waits for LVM on a lost disk array
+ * occupies one. Once all three are occupied, the node only responds to calls that the web server (pveproxy) handles by
+ * itself.
  */
 import { PveFault } from '../base/fault.ts'
 import { isStorageOnNode, runsLvm, type StorageEntry } from '../model/storages.ts'
 import type { Context } from './router.ts'
 
-/** NFSPlugin.pm waits this long for a server. Other file servers are given the same time. */
+/** How long Proxmox's `NFSPlugin.pm` waits for a server. We use the same timeout for other file servers. */
 const SERVER_TIMEOUT_SECONDS = 10
-/** After this time pveproxy stops waiting for pvedaemon. */
+/** How long pveproxy waits for pvedaemon before it gives up. */
 const PROXY_TIMEOUT_SECONDS = 30
-/** ISCSIPlugin.pm waits this long for a portal, and the search for a missing volume group takes about as long. */
+/** How long `ISCSIPlugin.pm` waits for a portal. Searching for a missing volume group takes about as long. */
 const PORTAL_TIMEOUT_SECONDS = 2
 const WORKER_COUNT = 3
 
@@ -24,10 +26,11 @@ const DISK_READS_WITH_LVM = ['/nodes/{node}/disks/list', '/nodes/{node}/disks/lv
 const proxyTimeout = (): PveFault => new PveFault(596, 'Connection timed out', { bare: true })
 const isLvmHanging = ({ sim, node }: Context): boolean => sim.clock.now() < (node.lvmHang?.until ?? 0)
 
+/** Returns whether all of pvedaemon's workers are stuck in LVM commands. */
 export const areWorkersHeld = (ctx: Context): boolean =>
   isLvmHanging(ctx) && ctx.node.lvmHang!.heldWorkerCount >= WORKER_COUNT
 
-/** @throws PveFault 596 if LVM hangs for longer than pveproxy waits */
+/** Waits until LVM no longer hangs. Throws a 596 if that takes longer than pveproxy's timeout. */
 export async function waitForLvm(ctx: Context): Promise<void> {
   for (let seconds = 0; isLvmHanging(ctx); seconds++) {
     if (seconds === PROXY_TIMEOUT_SECONDS) throw proxyTimeout()
@@ -35,7 +38,7 @@ export async function waitForLvm(ctx: Context): Promise<void> {
   }
 }
 
-/** @throws PveFault 596 if the read takes longer than pveproxy waits */
+/** Waits as long as a GET of this path template would take. Throws a 596 if that exceeds pveproxy's timeout. */
 export async function delaySlowRead(ctx: Context, template: string): Promise<void> {
   const storages = listTriedStorages(ctx, template).filter((entry) => isStorageOnNode(entry, ctx.node.name))
   if (isLvmHanging(ctx) && (DISK_READS_WITH_LVM.includes(template) || storages.some((entry) => runsLvm(ctx, entry)))) {
@@ -53,13 +56,14 @@ export async function delaySlowRead(ctx: Context, template: string): Promise<voi
   if (seconds > PROXY_TIMEOUT_SECONDS) throw proxyTimeout()
 }
 
+/** Returns the storages that Proxmox contacts in order to respond to this request. */
 function listTriedStorages(ctx: Context, template: string): StorageEntry[] {
   const { storages } = ctx.config
   switch (template) {
     case '/nodes/{node}/storage': {
-      const wanted = ctx.list('content')
+      const contentFilter = ctx.list('content')
       return [...storages.values()].filter(
-        ({ content }) => wanted.length === 0 || wanted.some((type) => content.includes(type)),
+        ({ content }) => contentFilter.length === 0 || contentFilter.some((type) => content.includes(type)),
       )
     }
     case '/nodes/{node}/storage/{storage}/status':
@@ -71,6 +75,7 @@ function listTriedStorages(ctx: Context, template: string): StorageEntry[] {
   }
 }
 
+/** Returns how long it takes to check a storage: its configured delay, a timeout if its network is cut, or else 0. */
 function findStorageSeconds({ node }: Context, { storage, type }: StorageEntry): number {
   const timeoutSeconds = type === 'iscsi' || type === 'lvm' ? PORTAL_TIMEOUT_SECONDS : SERVER_TIMEOUT_SECONDS
   return node.storageSeconds?.[storage] ?? (node.cutStorages?.has(storage) ? timeoutSeconds : 0)

@@ -1,4 +1,7 @@
-/** Reads the multipart/form-data of an upload: fields, and the name and size of the file. */
+/**
+ * Parses a `multipart/form-data` upload to the simulator. It extracts the form fields and the file's name and size, but
+ * discards the file's content.
+ */
 import type { IncomingMessage } from 'node:http'
 
 export interface Upload {
@@ -11,7 +14,7 @@ interface Form {
   upload?: Upload
 }
 
-/** One part of the body: a file if it has a file name, otherwise a field. */
+/** One part of the body. It is a file if it has a `filename`, and otherwise a field. */
 interface Part {
   name: string
   filename: string | undefined
@@ -21,24 +24,28 @@ interface Part {
 
 const HEADERS_END = Buffer.from('\r\n\r\n')
 
-/** Only counts the bytes of the file, so that a large ISO image uses no memory. */
+/**
+ * Reads the form from the request stream. The file's bytes are only counted, so a large ISO image isn't kept in memory.
+ */
 export async function readUpload(request: IncomingMessage, contentType: string): Promise<Form> {
   const boundary = /boundary="?([^";]+)"?/i.exec(contentType)?.[1] ?? ''
   const delimiter = Buffer.from(`\r\n--${boundary}`)
 
   const form: Form = { fields: {} }
   let part: Part | undefined
-  // The first delimiter has no line break before it. With one, it looks like all others.
+  // Unlike the others, the first delimiter isn't preceded by a line break. Add one so that it needs no special case.
   let buffered: Buffer = Buffer.from('\r\n')
 
   for await (const chunk of request) {
     buffered = Buffer.concat([buffered, chunk as Buffer])
 
+    // At each delimiter, finish the current part and start the next. A delimiter followed by `--` ends the form.
     while (buffered.includes(delimiter)) {
       const delimiterAt = buffered.indexOf(delimiter)
       const headersEndAt = buffered.indexOf(HEADERS_END, delimiterAt)
       const hasNextPart = headersEndAt !== -1
       const isEndOfForm = !hasNextPart && startsWithDashes(buffered.subarray(delimiterAt + delimiter.length))
+      // The next part's headers are incomplete, so wait for more data.
       if (!hasNextPart && !isEndOfForm) break
 
       if (part) {
@@ -61,7 +68,10 @@ export async function readUpload(request: IncomingMessage, contentType: string):
 
 const startsWithDashes = (bytes: Buffer) => bytes.toString('latin1', 0, 2) === '--'
 
-/** How many of the bytes are surely content. The last ones may be the start of a delimiter that the next chunk completes. */
+/**
+ * Returns how many leading bytes certainly belong to the current part. The last few may be the start of a delimiter
+ * that the next chunk completes.
+ */
 function measureContent(bytes: Buffer, delimiter: Buffer): number {
   const delimiterAt = bytes.indexOf(delimiter)
   return delimiterAt === -1 ? Math.max(0, bytes.length - delimiter.length) : delimiterAt

@@ -1,10 +1,12 @@
 /**
- * Reads requests and writes answers as Proxmox's HTTP server does, errors of that server included. Recorded in
- * test/recordings/wire.jsonl.gz and err.jsonl.gz.
+ * Parses requests and writes responses the way Proxmox's HTTP server does, including that server's own errors. Based on
+ * `wire.jsonl.gz` and `err.jsonl.gz` in `test/recordings`.
  *
- * A success is `{"data": …}`. An error has its text in the HTTP reason phrase, and most errors repeat it in a JSON
- * body; those of the HTTP server itself have plain text or no body. The server's limits are imitated too, so that a
- * client meets them in tests: no chunked requests, no body for GET or DELETE, and at most 512 KiB except for uploads.
+ * A successful response is `{"data": …}`. An error has its message in the HTTP reason phrase, and usually repeats it in
+ * a JSON body. Errors from the HTTP server itself have a plain text body (`bare: 'text'`) or none (`bare: true`).
+ *
+ * We also enforce the real server's limits, so that clients run into them in tests: no chunked requests, no body for
+ * GET or DELETE, and at most 512 KiB except for uploads.
  */
 
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
@@ -20,7 +22,7 @@ export type Format = 'json' | 'extjs'
 
 export interface Target {
   format: Format
-  /** After /api2/FORMAT, without the query. */
+  /** The path after `/api2/FORMAT`, without the query string. */
   path: string
   query: URLSearchParams
 }
@@ -34,7 +36,10 @@ export interface RequestParams {
 const METHODS = new Set(['GET', 'POST', 'PUT', 'DELETE'])
 const MAX_BODY_BYTES = 512 * 1024
 
-/** Throws for requests that the HTTP server refuses before the login. */
+/**
+ * Returns the request's method. Throws for unsupported methods and chunked requests, which the server rejects even
+ * before authentication.
+ */
 export function checkMethod(request: IncomingMessage): Method {
   const method = request.method ?? ''
   if (!METHODS.has(method)) throw new PveFault(501, `method '${method}' not available`, { bare: true })
@@ -44,6 +49,7 @@ export function checkMethod(request: IncomingMessage): Method {
   return method as Method
 }
 
+/** Splits a URL such as `/api2/json/nodes?full=1` into format, path and query. Throws if it isn't an API URL. */
 export function parseTarget(request: IncomingMessage): Target {
   const url = request.url ?? '/'
   const queryStart = url.indexOf('?')
@@ -56,7 +62,7 @@ export function parseTarget(request: IncomingMessage): Target {
   return { format, path, query }
 }
 
-/** The parameters of query and body. Throws for bodies that the HTTP server refuses. */
+/** Returns the parameters from the query and the body. Throws for a body that the HTTP server would reject. */
 export async function readParams(
   request: IncomingMessage,
   method: Method,
@@ -82,7 +88,7 @@ async function readMultipartBody(request: IncomingMessage, contentType: string):
   const { fields, upload } = await readUpload(request, contentType)
   if (!upload) return { params: fields, encoding: 'form' }
 
-  // Proxmox takes the file's name as the parameter `filename`.
+  // Proxmox uses the uploaded file's name as the `filename` parameter.
   return { params: { ...fields, filename: upload.filename }, encoding: 'form', upload }
 }
 
@@ -99,7 +105,7 @@ async function readTextBody(request: IncomingMessage, contentType: string, bodyB
   return { params: parseForm(new URLSearchParams(text)), encoding: 'form' }
 }
 
-/** A parameter that is given twice becomes a list. */
+/** Converts form data to an object. A parameter that occurs more than once becomes an array. */
 function parseForm(form: URLSearchParams): Record<string, unknown> {
   const params: Record<string, unknown> = {}
   for (const name of new Set(form.keys())) {
@@ -123,7 +129,7 @@ function parseJson(body: string): Record<string, unknown> {
   throw new PveFault(500, `Not a HASH reference ${PERL_LOCATION} 978.\n`, { bare: 'text' })
 }
 
-/** Words the error as Perl's JSON::XS does, with the position from V8's message. */
+/** Formats a JSON syntax error like Perl's JSON::XS, taking the position from V8's error message. */
 function describeJsonErrorAsPerl(body: string, error: unknown): string {
   const message = error instanceof Error ? error.message : ''
   const offset = Number(/position (\d+)/.exec(message)?.[1] ?? body.length)
@@ -184,11 +190,11 @@ export function sendFault(response: ServerResponse, format: Format, fault: PveFa
   if (fault.errors) body.errors = fault.errors
   if (format === 'json') return send(response, { status, reason, contentType: JSON_TYPE, body: JSON.stringify(body) })
 
-  // The format of the web interface always answers 200, and has the real status in the body.
+  // The `extjs` format, which the web interface uses, always responds with 200 and puts the real status in the body.
   send(response, { ...OK, contentType: JSON_TYPE, body: JSON.stringify({ ...body, success: 0, status }) })
 }
 
-/** Errors of the HTTP server have no final newline, all others do. */
+/** Appends a newline to the message, as Proxmox does for all errors except those from its HTTP server. */
 function formatMessage({ status, message }: PveFault): string {
   const isFromHttpServer = status === 501 || status === 424
   return isFromHttpServer ? message : `${message}\n`
@@ -204,12 +210,15 @@ function send(response: ServerResponse, { status, reason, contentType, body }: H
   response.end(bytes)
 }
 
-/** Proxmox sends the reason phrase in UTF-8, Node in Latin-1. Control characters would end the line. */
+/**
+ * Encodes the reason phrase as UTF-8, which Proxmox uses, although Node writes it as Latin-1. Replaces control
+ * characters with spaces, because they could end the status line.
+ */
 function encodeReasonPhrase(reason: string): string {
   const printable = [...reason].map((char) => (char < ' ' ? ' ' : char)).join('')
   return Buffer.from(printable, 'utf8').toString('latin1')
 }
 
-/** `data` is null if the handler returned nothing. */
+/** Wraps a handler's result in a `Reply`. `data` is `null` if the handler returned nothing. */
 export const toReply = (answer: unknown): Reply =>
   answer instanceof Reply ? answer : new Reply((answer ?? null) as Json)

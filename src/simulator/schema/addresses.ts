@@ -1,7 +1,10 @@
-/** Proxmox's named formats for addresses and names in the network. */
+/**
+ * Validators for the network-related formats in Proxmox's API schema, such as `ipv4`, `CIDR` and `mac-addr`, with
+ * Proxmox's own error messages. `formats.ts` adds the other named formats.
+ */
 import { isIPv4, isIPv6 } from 'node:net'
 
-/** Returns Proxmox's error without its final newline; undefined for a valid value. */
+/** Returns Proxmox's error message without its trailing newline, or `undefined` if the value is valid. */
 export type FormatCheck = (value: string) => string | undefined
 
 type ErrorText = string | ((value: string) => string)
@@ -15,13 +18,15 @@ export const checkBy =
 
 export const checkPattern = (pattern: RegExp, error: ErrorText) => checkBy((value) => pattern.test(value), error)
 
+/** One part of a DNS name, such as `pve-1`. It can't start or end with a hyphen. */
 const LABEL = /^[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?$/
 const isLabel = (text: string) => LABEL.test(text)
 const isDnsName = (text: string) => text.split('.').every(isLabel)
+// Unlike Node's `isIPv6`, this rejects a zone suffix such as `%eth0`.
 const isIpv6 = (text: string) => isIPv6(text) && !text.includes('%')
 const isIp = (text: string) => isIPv4(text) || isIpv6(text)
 
-/** Proxmox accepts prefixes from /8. */
+/** Checks an address with a prefix length, such as `10.0.0.0/24`. Proxmox doesn't accept prefixes shorter than /8. */
 function isCidr(text: string, isAddress: (address: string) => boolean, bits: number): boolean {
   const [, address = '', prefix] = /^(.+)\/(\d+)$/.exec(text) ?? []
   return isAddress(address) && Number(prefix) > 7 && Number(prefix) <= bits
@@ -30,12 +35,14 @@ const isCidr4 = (text: string) => isCidr(text, isIPv4, 32)
 const isCidr6 = (text: string) => isCidr(text, isIpv6, 128)
 const isIpOrCidr = (text: string) => isIp(text.replace(/\/\d+$/, ''))
 
+/** Checks that the address is a run of 1 bits followed by 0 bits, such as `255.255.255.0`. */
 const isNetmask = (text: string) => {
   const bits = text.split('.').map((part) => Number(part).toString(2).padStart(8, '0'))
   return isIPv4(text) && /^1*0*$/.test(bits.join(''))
 }
 
 const isHost = (text: string) => isIp(text) || isDnsName(text)
+/** Checks an iSCSI portal, which is a host with an optional port, such as `nas:3260` or `[fd00::1]:3260`. */
 const isPortal = (text: string) => /^\[.+\](:\d+)?$/.test(text) || isHost(text) || isHost(text.replace(/:\d+$/, ''))
 
 const EMAIL = /^[\w+~-]+(\.[\w+~-]+)*@[a-zA-Z0-9-]+(\.[a-zA-Z0-9-]+)*$/
@@ -68,6 +75,7 @@ export const ADDRESS_FORMATS: Readonly<Record<string, FormatCheck>> = {
     'value does not look like a valid ipv6 network configuration',
   ),
   'mac-addr': checkPattern(
+    // A unicast address has an even first byte.
     /^[a-f0-9][02468ace](:[a-f0-9]{2}){5}$/i,
     'value does not look like a valid unicast MAC address',
   ),
@@ -79,7 +87,7 @@ export const ADDRESS_FORMATS: Readonly<Record<string, FormatCheck>> = {
     /^[a-z][a-z0-9_]{1,20}([:.]\d+)?$/i,
     (value) => `invalid network interface name '${value}'`,
   ),
-  'pve-vlan-id-or-range': vlanRange,
+  'pve-vlan-id-or-range': checkVlanRange,
   email: checkPattern(EMAIL, 'value does not look like a valid email address'),
   'email-or-username': checkBy(
     (value) => EMAIL.test(value) || EMAIL_USER.test(value),
@@ -87,11 +95,12 @@ export const ADDRESS_FORMATS: Readonly<Record<string, FormatCheck>> = {
   ),
 }
 
-function vlanRange(value: string): string | undefined {
+/** Checks a VLAN tag such as `10` or a range such as `10-20`. Tags go from 2 to 4094. */
+function checkVlanRange(value: string): string | undefined {
   const [whole, from, to] = /^(\d+)(?:-(\d+))?$/.exec(value) ?? []
   if (whole === undefined) return `invalid VLAN configuration '${value}'`
-  const bad = [from, to].find((tag) => tag !== undefined && (Number(tag) < 2 || Number(tag) > 4094))
-  if (bad !== undefined) return `invalid VLAN tag '${bad}'`
+  const invalidTag = [from, to].find((tag) => tag !== undefined && (Number(tag) < 2 || Number(tag) > 4094))
+  if (invalidTag !== undefined) return `invalid VLAN tag '${invalidTag}'`
   if (to !== undefined && Number(from) >= Number(to)) return `VLAN range must go from lower to higher tag '${value}'`
   return undefined
 }

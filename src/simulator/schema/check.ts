@@ -1,22 +1,24 @@
 /**
- * Checks parameters against the schema, with Proxmox's errors.
+ * Validates request parameters against Proxmox's API schema, for the simulator. Proxmox declares each call's parameters
+ * in a dialect of JSON Schema, and responds with a 400 that has a message for each invalid parameter. The messages here
+ * are Proxmox's own, including Perl's names for types.
  *
- * Proxmox declares the parameters of each call in a dialect of JSON Schema, and answers 400 with one text for each bad
- * parameter. The texts here are Proxmox's, including Perl's names for types.
- *
- * The dialect has three additions. `scsi[n]` stands for `scsi0`, `scsi1` and so on. A "property string" such as
- * `virtio,bridge=vmbr0` has a schema for its own keys. And a parameter can have variants, chosen by the value of
- * another.
+ * A parameter's schema is called its "facts" in this code. The dialect has three additions to JSON Schema:
+ * - An indexed parameter such as `scsi[n]` stands for `scsi0`, `scsi1` and so on.
+ * - A "property string" such as `virtio,bridge=vmbr0` has a schema for its own keys.
+ * - A parameter can have variants, and the value of another parameter selects which one applies.
  */
 import type { Keys, ParamFacts } from './facts.ts'
 import { formatError } from './formats.ts'
 import { parsePropertyString } from './property-string.ts'
 
-/** By parameter. Proxmox joins two errors of one parameter with a backslash and an `n`. */
+/**
+ * The error message for each parameter. Proxmox joins several errors with a literal backslash and `n`, not a newline.
+ */
 export type ParamErrors = Map<string, string>
 
 interface Scope {
-  /** `net0.` in the property string `net0`, otherwise empty. */
+  /** The prefix for names in errors: `net0.` inside the property string `net0`, and empty at the top level. */
   readonly prefix: string
   /** Whether unknown parameters are allowed. */
   readonly isOpen: boolean
@@ -28,7 +30,7 @@ const MISSING = 'property is missing and it is not optional'
 const NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/
 const INTEGER = /^[+-]?\d+$/
 
-/** Adds the errors of all parameters to `scope.errors`. */
+/** Validates the `given` parameters against their schemas in `keys`, and adds all errors to `scope.errors`. */
 export function checkKeys(keys: Keys, given: Readonly<Record<string, unknown>>, scope: Scope) {
   for (const [name, facts] of Object.entries(keys)) {
     if (!isGiven(given, name) && facts.lastIndex === undefined) checkAbsent(name, facts, given, scope)
@@ -36,7 +38,7 @@ export function checkKeys(keys: Keys, given: Readonly<Record<string, unknown>>, 
   for (const name of Object.keys(given)) checkPresent(name, findFacts(keys, name), given, scope)
 }
 
-/** `scsi3` has the facts of `scsi[n]`. Undefined if the schema has no such parameter. */
+/** Returns a parameter's schema, or `undefined` if it has none. For `scsi3`, that is the schema of `scsi[n]`. */
 export function findFacts(keys: Keys, name: string): ParamFacts | undefined {
   if (Object.hasOwn(keys, name)) return keys[name]
   const [, stem, index] = /^(.*?)(0|[1-9]\d*)$/.exec(name) ?? []
@@ -45,20 +47,23 @@ export function findFacts(keys: Keys, name: string): ParamFacts | undefined {
   return facts && Number(index) <= (facts.lastIndex ?? 0) ? facts : undefined
 }
 
-/** Like `findFacts`, for parameters whose facts depend on the value of another one. */
+/** Like `findFacts`, but if the parameter has variants, returns the one that the other parameters select. */
 export function factsWith(keys: Keys, name: string, given: Readonly<Record<string, unknown>>): ParamFacts | undefined {
   const facts = findFacts(keys, name)
   return facts?.variants ? variantFor(name, facts, given)?.facts : facts
 }
 
-/** A value as text, with booleans as 1 and 0. */
+/** Converts a value to a string. Booleans become `1` and `0`, and objects become JSON. */
 export function asText(value: unknown): string {
   if (typeof value === 'object' && value !== null) return JSON.stringify(value)
   if (typeof value === 'boolean') return value ? '1' : '0'
   return String(value ?? '')
 }
 
-/** The facts for the given type, and the name that Proxmox uses for the parameter in errors. */
+/**
+ * Returns the variant that the value of `typeProperty` selects, and the name that Proxmox uses for it in errors.
+ * Returns `undefined` if there is no matching variant.
+ */
 function variantFor(name: string, { typeProperty, variants }: ParamFacts, given: Readonly<Record<string, unknown>>) {
   const type = typeProperty === undefined || !isGiven(given, typeProperty) ? undefined : asText(given[typeProperty])
   if (type === undefined || !variants || !Object.hasOwn(variants, type)) return undefined
@@ -70,8 +75,9 @@ const isGiven = (given: Readonly<Record<string, unknown>>, name: string) =>
   Object.hasOwn(given, name) && given[name] !== undefined && given[name] !== null
 
 function checkAbsent(name: string, facts: ParamFacts, given: Readonly<Record<string, unknown>>, scope: Scope) {
-  const due = facts.variants ? variantFor(name, facts, given) : { facts, name }
-  if (due && !due.facts.optional && due.facts.alias === undefined) addError(scope, due.name, MISSING)
+  const expected = facts.variants ? variantFor(name, facts, given) : { facts, name }
+  if (expected && !expected.facts.optional && expected.facts.alias === undefined)
+    addError(scope, expected.name, MISSING)
 }
 
 function checkPresent(
@@ -80,13 +86,13 @@ function checkPresent(
   given: Readonly<Record<string, unknown>>,
   scope: Scope,
 ) {
-  const due = facts?.variants ? variantFor(name, facts, given) : facts && { facts, name }
-  if (!due) {
+  const expected = facts?.variants ? variantFor(name, facts, given) : facts && { facts, name }
+  if (!expected) {
     if (!scope.isOpen) addError(scope, name, UNKNOWN)
     return
   }
-  if (isGiven(given, name)) checkValue(scope.prefix + due.name, due.facts, given[name], scope.errors)
-  const { requires } = due.facts
+  if (isGiven(given, name)) checkValue(scope.prefix + expected.name, expected.facts, given[name], scope.errors)
+  const { requires } = expected.facts
   if (requires !== undefined && !isGiven(given, requires)) {
     addError(scope, requires, `missing property required by '${scope.prefix}${name}'`)
   }
@@ -121,11 +127,12 @@ function typeError(type: ParamFacts['type'], value: unknown): string | undefined
     return type === 'boolean' && typeof value === 'boolean' ? undefined : `type check ('${type}') failed - got ${kind}`
   }
   const text = String(value)
+  // The empty pattern `(?:)` matches any string.
   const isValid = { string: /(?:)/, boolean: /^[01]$/, integer: INTEGER, number: NUMBER }[type].test(text)
   return isValid ? undefined : `type check ('${type}') failed - got '${text}'`
 }
 
-/** Perl's name for a JSON value that is neither text nor number. */
+/** Returns Perl's name for the type of a JSON value, or `undefined` for a string or number. */
 function perlKind(value: unknown): string | undefined {
   if (Array.isArray(value)) return 'ARRAY'
   if (typeof value === 'boolean') return 'JSON::PP::Boolean'
@@ -134,8 +141,8 @@ function perlKind(value: unknown): string | undefined {
 
 function textError(path: string, facts: ParamFacts, text: string): string | undefined {
   const { format, pattern, minLength, maxLength } = facts
-  const invalid = typeof format === 'object' ? keysError(path, format, text) : format && formatError(format, text)
-  if (invalid) return `invalid format - ${invalid}`
+  const formatMessage = typeof format === 'object' ? keysError(path, format, text) : format && formatError(format, text)
+  if (formatMessage) return `invalid format - ${formatMessage}`
   if (pattern && !pattern.test(text)) return 'value does not match the regex pattern'
   const length = [...text].length
   if (maxLength !== undefined && length > maxLength) return `value may only be ${maxLength} characters long`
@@ -155,7 +162,7 @@ function enumError({ enum: words }: ParamFacts, text: string): string | undefine
   return `value '${text}' does not have a value in the enumeration '${words.join(', ')}'`
 }
 
-/** The errors in a property string, one in each line. */
+/** Validates a property string. Returns its errors, one per line, or `undefined` if it is valid. */
 function keysError(path: string, keys: Keys, text: string): string | undefined {
   const parsed = parsePropertyString(keys, text)
   if (parsed.error !== undefined) return parsed.error

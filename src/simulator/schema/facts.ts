@@ -1,66 +1,77 @@
-/** The API schema of Proxmox. */
+/**
+ * Types that describe Proxmox's API schema: its endpoints, their parameters and their permissions. `load.ts` builds
+ * these objects from JSON files, and the simulator validates requests against them. "Facts" means what the schema
+ * declares about an endpoint or a parameter.
+ */
 export type ParamType = 'string' | 'integer' | 'number' | 'boolean' | 'array' | 'object'
 
-/** A parameter, or a key of a property string such as `net0`. Lengths are in characters, patterns match the whole value. */
+/**
+ * The schema of a parameter, or of one key in a property string such as `virtio,bridge=vmbr0`. Lengths are in
+ * characters, and patterns must match the whole value.
+ */
 export interface ParamFacts {
-  /** Without a type, every value is accepted. */
+  /** If omitted, any type is accepted. */
   readonly type?: ParamType
   readonly optional?: boolean
   readonly enum?: readonly string[]
-  /** A named format (`pve-vmid`, `pve-node-list`), or the keys of a property string. */
+  /** Either a named format such as `pve-vmid` or `pve-node-list`, or the keys of a property string. */
   readonly format?: string | Keys
   readonly pattern?: RegExp
   readonly minimum?: number
   readonly maximum?: number
   readonly minLength?: number
   readonly maxLength?: number
-  /** Only for information: `verifyParams` does not add it. */
+  /** For information only. `verifyParams` doesn't fill in defaults. */
   readonly default?: string | number
-  /** Another parameter that must be given with this one. */
+  /** Another parameter that must be given together with this one. */
   readonly requires?: string
-  /** What each item of an array must be. */
+  /** The schema of each item of an array. */
   readonly items?: ParamFacts
-  /** Of an indexed parameter such as `scsi[n]`: the highest n. */
+  /** For an indexed parameter such as `scsi[n]`: the highest allowed `n`. */
   readonly lastIndex?: number
-  /** The facts depend on the value of this other parameter; `variants` has them by that value. */
+  /** Another parameter, whose value selects which of the `variants` applies. */
   readonly typeProperty?: string
   readonly variants?: Readonly<Record<string, ParamFacts>>
-  /** Whether a value without a key in a property string belongs to this key. */
+  /** Whether this key receives the value in a property string that has no `key=` in front of it. */
   readonly defaultKey?: boolean
-  /** The key of a property string for which this one is another name. */
+  /** The key that this one is an alias for. For example, `virtio=MAC` sets `macaddr`. */
   readonly alias?: string
-  /** The key of a property string that gets this key's name as its value. */
+  /** A key that receives this key's name as its value. For example, `virtio=MAC` sets `model` to `virtio`. */
   readonly keyAlias?: string
 }
 
 export type Keys = Readonly<Record<string, ParamFacts>>
 
-/** `check` is in prefix notation: `["perm", "/vms/{vmid}", ["VM.Audit"]]`. `user`: everybody with (`all`) or without (`world`) a login. */
+/** Who may call an endpoint. */
 export interface Permissions {
+  /** The permission check in prefix notation, such as `["perm", "/vms/{vmid}", ["VM.Audit"]]`. */
   readonly check?: readonly unknown[]
+  /** `all` allows every authenticated caller, and `world` allows everyone, even without a login. */
   readonly user?: 'all' | 'world'
 }
 
-/** One path and method of the API. */
+/** The schema of one endpoint, which is a combination of path and method. */
 export interface EndpointFacts {
-  /** By name, with those of the path. Indexed ones are `scsi[n]`. */
+  /** The parameters by name, including path parameters. Indexed ones have names like `scsi[n]`. */
   readonly params: Keys
   /** Whether unknown parameters are allowed. */
   readonly additionalProperties: boolean
-  /** Without permissions, only root@pam with a ticket may make the call. */
+  /** If omitted, only `root@pam` may make the call, and only with a login ticket. */
   readonly permissions?: Permissions
-  /** Whether an API token may make the call at all. */
+  /** Whether the call may be made with an API token at all. */
   readonly allowToken: boolean
-  /** Runs as root in pvedaemon; others run in pveproxy. */
+  /** Whether the call runs as root in pvedaemon. Other calls run in the web server, pveproxy. */
   readonly protected: boolean
-  /** The parameter with the name of the node that handles the call. */
+  /** The parameter that names the node to which the call is forwarded. */
   readonly proxyTo?: string
 }
 
-/** A segment of paths: the next segments, and the template if an endpoint ends here. */
+/**
+ * A node in the tree of path segments. It has the possible next segments, and a `template` if an endpoint ends here.
+ */
 export interface PathNode {
   readonly literals: Map<string, PathNode>
-  /** `rest`: the value is the whole rest of the path. */
+  /** The branch for a path parameter such as `{vmid}`. With `rest`, its value is the entire remaining path. */
   param?: { readonly name: string; readonly node: PathNode; readonly rest: boolean }
   template?: string
 }
@@ -68,7 +79,7 @@ export interface PathNode {
 /** The API of one Proxmox VE release. */
 export interface PveSchema {
   readonly version: string
-  /** By template (`/nodes/{node}/qemu`) and method. */
+  /** The endpoints by path template, such as `/nodes/{node}/qemu`, and then by method. */
   readonly endpoints: Readonly<Record<string, Readonly<Record<string, EndpointFacts>>>>
   readonly root: PathNode
 }

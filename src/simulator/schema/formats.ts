@@ -1,14 +1,14 @@
 /**
- * Proxmox's named formats and its errors about them.
+ * Validates values against Proxmox's named formats for the simulator, using Proxmox's own error messages.
  *
- * The API schema often gives only the name of a format, such as `pve-vmid` or `pve-storage-id`; its rule is in
- * Proxmox's Perl code. This file has those rules, and addresses.ts those for network addresses. Some are looser than
- * the original: a calendar event is checked only for the shape of its parts.
+ * The API schema often gives only a format's name, such as `pve-vmid` or `pve-storage-id`, while the actual rule is in
+ * Proxmox's Perl code. This file reimplements those rules, and `addresses.ts` has the ones for network addresses. Some
+ * are looser than the original. For example, a calendar event is only checked for the shape of its parts.
  */
 import { splitList } from '../base/properties.ts'
 import { ADDRESS_FORMATS, checkBy, checkPattern, type FormatCheck } from './addresses.ts'
 
-/** Of all versions from 7.2 to 9.2. */
+/** Every privilege that exists in any version from 7.2 to 9.2. */
 const PRIVILEGES = new Set(
   `Datastore.Allocate Datastore.AllocateSpace Datastore.AllocateTemplate Datastore.Audit Group.Allocate Mapping.Audit
   Mapping.Modify Mapping.Use Permissions.Modify Pool.Allocate Pool.Audit Realm.Allocate Realm.AllocateUser SDN.Allocate
@@ -19,22 +19,24 @@ const PRIVILEGES = new Set(
   VM.Monitor VM.PowerMgmt VM.Replicate VM.Snapshot VM.Snapshot.Rollback`.split(/\s+/),
 )
 
+/** Matches `STORAGE:NAME`, such as `local-lvm:vm-100-disk-0`. */
 const isVolumeId = (text: string) => /^[a-z][a-z0-9_.-]*[a-z0-9]:.+$/i.test(text)
 const volumeError = (value: string) => `unable to parse volume ID '${value}'`
 
-const bridgeId = checkPattern(/^[-_.\w]+$/, (value) => `invalid bridge ID '${value}'`)
-const haNode = checkPattern(
+const checkBridgeId = checkPattern(/^[-_.\w]+$/, (value) => `invalid bridge ID '${value}'`)
+/** Checks a node name with an optional priority, such as `pve1:2`. */
+const checkHaNode = checkPattern(
   /^[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?(:\d+)?$/,
   'value does not look like a valid ha group node',
 )
 
-const NAMED: Readonly<Record<string, FormatCheck>> = {
+const NAMED_FORMATS: Readonly<Record<string, FormatCheck>> = {
   ...ADDRESS_FORMATS,
   string: () => undefined,
   urlencoded: checkPattern(/^[-%a-zA-Z0-9_.!~*'()]*$/, (value) => `invalid urlencoded string: ${value}`),
   'pve-configid': checkPattern(/^[a-z][a-z0-9_-]+$/i, (value) => `invalid configuration ID '${value}'`),
   'pve-vmid': checkPattern(/^[1-9][0-9]{2,8}$/, 'value does not look like a valid VM ID'),
-  'pve-storage-id': storageId,
+  'pve-storage-id': checkStorageId,
   'pve-storage-vgname': checkPattern(
     /^[a-z0-9][a-z0-9_.-]*[a-z0-9]$/i,
     (value) => `lvm name '${value}' contains illegal characters`,
@@ -44,14 +46,14 @@ const NAMED: Readonly<Record<string, FormatCheck>> = {
     /^(images|rootdir|vztmpl|iso|backup|snippets|import|none)$/,
     (value) => `invalid content type '${value}'`,
   ),
-  'pve-bridge-id': bridgeId,
+  'pve-bridge-id': checkBridgeId,
   'pve-volume-id': checkBy(isVolumeId, volumeError),
   'pve-volume-id-or-qm-path': checkBy(
     (value) => value === 'none' || value === 'cdrom' || value.startsWith('/') || isVolumeId(value),
     volumeError,
   ),
   'pve-volume-id-or-absolute-path': checkBy((value) => value.startsWith('/') || isVolumeId(value), volumeError),
-  'pve-userid': userId,
+  'pve-userid': checkUserId,
   'pve-tokenid': checkPattern(
     /^[^\s:/]+@[A-Za-z][A-Za-z0-9._-]+![A-Za-z][A-Za-z0-9._-]+$/,
     (value) => `value '${value}' does not look like a valid token ID`,
@@ -69,11 +71,11 @@ const NAMED: Readonly<Record<string, FormatCheck>> = {
   ),
   'pve-ha-resource-id': checkPattern(/^[a-z]+:\S+$/, 'value does not look like a valid ha resource id'),
   'pve-ha-resource-or-vm-id': checkPattern(/^([a-z]+:\S+|\d+)$/, 'value does not look like a valid ha resource id'),
-  'pve-ha-node': haNode,
-  'pve-ha-group-node': haNode,
+  'pve-ha-node': checkHaNode,
+  'pve-ha-group-node': checkHaNode,
   'pve-tag': checkPattern(/^[a-z0-9_][a-z0-9_+.-]*$/i, 'invalid characters in tag'),
   'pve-startup-order': checkBy(isStartupOrder, 'unable to parse startup options'),
-  'pve-hotplug-features': hotplugFeatures,
+  'pve-hotplug-features': checkHotplugFeatures,
   'pve-qm-bootdev': checkBy(isBootDevice, (value) => `invalid boot device '${value}'`),
   'pve-qm-bootdisk': checkBy(isDisk, (value) => `invalid boot disk '${value}'`),
   'pve-phys-bits': checkBy(
@@ -81,8 +83,8 @@ const NAMED: Readonly<Record<string, FormatCheck>> = {
     "value must be an integer between 8 and 64 or 'host'",
   ),
   'disk-size': checkPattern(/^\d+(\.\d+)?[KMGT]?$/, (value) => `value does not look like a valid disk size: ${value}`),
-  'storage-pair': (value) => pairError(value, storageId),
-  'bridge-pair': (value) => pairError(value, bridgeId),
+  'storage-pair': (value) => pairError(value, checkStorageId),
+  'bridge-pair': (value) => pairError(value, checkBridgeId),
   'pve-calendar-event': checkBy(
     isCalendarEvent,
     (value) => `invalid calendar event '${value}' - unable to parse calendar event\n`,
@@ -96,17 +98,20 @@ const NAMED: Readonly<Record<string, FormatCheck>> = {
 }
 
 /**
- * Proxmox's error with its final newline; undefined for a valid text. `X-list` is a list of X separated by commas, semicolons
- * or white space, `X-opt` an X or nothing. Formats that are not in this file accept every text.
+ * Validates `text` against a named format. Returns Proxmox's error message with its trailing newline, or `undefined` if
+ * the text is valid or we don't know the format.
+ *
+ * The format `X-list` is a list of X, separated by commas, semicolons or whitespace. `X-opt` is an X or an empty
+ * string.
  */
 export function formatError(format: string, text: string): string | undefined {
-  const [, name = format, kind] = /^(.*?)(?:-(list|opt))?$/.exec(format) ?? []
-  const check = Object.hasOwn(NAMED, name) ? NAMED[name] : undefined
+  const [, name = format, suffix] = /^(.*?)(?:-(list|opt))?$/.exec(format) ?? []
+  const check = Object.hasOwn(NAMED_FORMATS, name) ? NAMED_FORMATS[name] : undefined
   if (!check) return undefined
   const error =
-    kind === undefined
+    suffix === undefined
       ? check(text)
-      : partsOf(kind, text)
+      : partsOf(suffix, text)
           .map(check)
           .find((found) => found !== undefined)
   return error === undefined ? undefined : `${error}\n`
@@ -116,13 +121,13 @@ function partsOf(kind: string, text: string): string[] {
   return kind === 'list' ? splitList(text) : [text].filter((part) => part !== '')
 }
 
-function storageId(value: string): string | undefined {
+function checkStorageId(value: string): string | undefined {
   if (value.length < 2) return `storage ID '${value}' cannot be shorter than 2 characters`
   if (!/^[a-z][a-z0-9_.-]*[a-z0-9]$/i.test(value)) return `storage ID '${value}' contains illegal characters`
   return undefined
 }
 
-function userId(value: string): string | undefined {
+function checkUserId(value: string): string | undefined {
   if (value.length < 3) return `user name '${value}' is too short`
   if (value.length > 64) return `user name '${value}' is too long (${value.length} > 64)`
   return /^[^\s:/]+@[A-Za-z][A-Za-z0-9._-]+$/.test(value)
@@ -130,7 +135,7 @@ function userId(value: string): string | undefined {
     : `value '${value}' does not look like a valid user name`
 }
 
-/** `1`, `target` or `source:target`. */
+/** Checks one entry of a storage or bridge mapping, which is `1`, `TARGET` or `SOURCE:TARGET`. */
 function pairError(entry: string, check: FormatCheck): string | undefined {
   if (entry === '1') return undefined
   const ids = /^[^:]+:[^:]+$/.test(entry) ? entry.split(':') : [entry]
@@ -138,12 +143,16 @@ function pairError(entry: string, check: FormatCheck): string | undefined {
   return error === undefined ? undefined : `entry '${entry}' contains invalid ID - ${error}\n\n`
 }
 
+/** Checks a guest's `startup` option, such as `order=1,up=30,down=60`. */
 function isStartupOrder(text: string): boolean {
   if (text === '' || text === '0') return false
   return text.split(',').every((part) => part.trim() === '' || /^((order=)?\d+|up=\d+|down=\d+)$/.test(part))
 }
 
-/** `mon..fri 02:30`, `0/6:15`, `daily`. Checks days, dates, times and words separately. */
+/**
+ * Checks a schedule such as `mon..fri 02:30`, `0/6:15` or `daily`. Each space-separated part must look like weekdays, a
+ * keyword, or a date or time.
+ */
 function isCalendarEvent(text: string): boolean {
   const day = /(mon|tue|wed|thu|fri|sat|sun)[a-z]*/.source
   const days = new RegExp(`^${day}((,|\\.\\.|-)${day})*$`, 'i')
@@ -153,24 +162,26 @@ function isCalendarEvent(text: string): boolean {
   return parts.length > 0 && parts.every((part) => days.test(part) || word.test(part) || dateOrTime.test(part))
 }
 
-function hotplugFeatures(text: string): string | undefined {
+function checkHotplugFeatures(text: string): string | undefined {
   if (text === '0' || text === '1') return undefined
   const invalid = partsOf('list', text).find((part) => !/^(network|disk|cpu|memory|usb|cloudinit)$/.test(part))
   return invalid === undefined ? undefined : `invalid hotplug feature '${invalid}'`
 }
 
+/** The highest slot number on each bus. */
 const DISKS: Readonly<Record<string, number>> = { ide: 3, scsi: 30, virtio: 15, sata: 5 }
 const DEVICES: Readonly<Record<string, number>> = { ...DISKS, net: 31, usb: 13, hostpci: 15 }
 
-const isOneOf = (devices: Readonly<Record<string, number>>, text: string) => {
+/** Returns whether the text is a valid slot of one of these buses, such as `scsi30`. */
+const isSlotOf = (devices: Readonly<Record<string, number>>, text: string) => {
   const [, stem = '', index] = /^([a-z]+)(0|[1-9]\d*)$/.exec(text) ?? []
   return Object.hasOwn(devices, stem) && Number(index) <= (devices[stem] ?? -1)
 }
 
 function isBootDevice(text: string): boolean {
-  return isOneOf(DEVICES, text)
+  return isSlotOf(DEVICES, text)
 }
 
 function isDisk(text: string): boolean {
-  return isOneOf(DISKS, text) || text === 'efidisk0' || text === 'tpmstate0'
+  return isSlotOf(DISKS, text) || text === 'efidisk0' || text === 'tpmstate0'
 }

@@ -1,9 +1,9 @@
 /**
- * Reads pve-*.json: the API schemas of three Proxmox VE releases in a compact form.
+ * Loads the API schemas of three Proxmox VE releases for the simulator, from the `pve-*.json` files in this folder.
  *
- * To keep the files small, parameters and formats that repeat are stored once and referred to by name. Loading expands
- * these references, compiles the patterns, and builds a tree of path segments in which verify.ts finds the endpoint of
- * a request.
+ * To keep those files small, repeated parameters and formats are stored once and referred to by name. Loading expands
+ * these references, compiles the patterns, and builds a tree of path segments in which `verify.ts` looks up a request's
+ * endpoint.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -12,7 +12,10 @@ import type { EndpointFacts, Keys, ParamFacts, ParamType, PathNode, Permissions,
 
 export type SchemaVersion = '7.2' | '8.4' | '9.2'
 
-/** A parameter. With `keys` it is a property string of that format. */
+/**
+ * A parameter as it is stored in the JSON file. If it has `keys`, it is a property string such as
+ * `virtio,bridge=vmbr0`, and `keys` is the name of its format in `Table.formats`.
+ */
 interface Row {
   type?: ParamType
   optional?: 1
@@ -35,17 +38,23 @@ interface Row {
   keyAlias?: string
 }
 
-/** The parameter itself or its name in `types`. A key that ends in `?` is optional. */
+/**
+ * Parameters by name, each given inline or as the name of an entry in `Table.types`. A `?` at the end of a parameter's
+ * name marks it as optional.
+ */
 type Rows = Record<string, string | Row>
 
 interface EndpointRow extends Permissions {
   params?: Rows
+  /** Set if unknown parameters are allowed. */
   open?: 1
+  /** Set to 0 if API tokens may not make the call. */
   token?: 0
   protected?: 1
   proxyto?: string
 }
 
+/** The contents of a schema file. `endpoints` is keyed by method and path, such as `GET /nodes`. */
 interface Table {
   version: string
   types: Record<string, Row>
@@ -55,12 +64,14 @@ interface Table {
 
 type Writable<T> = { -readonly [Key in keyof T]: T[Key] }
 
-/** These parameters contain slashes, so they take the rest of the path. */
+/** The path parameters whose values can contain slashes, and which therefore consume the rest of the path. */
 const REST_PARAMS = new Set(['volume', 'cidr'])
 
 const schemas = new Map<SchemaVersion, PveSchema>()
 
-/** Returns the same object each time. The JSON file is read from src/, also by the compiled code in dist/. */
+/**
+ * Loads and caches a release's schema. The JSON file is always read from `src/`, even by the compiled code in `dist/`.
+ */
 export function loadSchema(version: SchemaVersion): PveSchema {
   const file = join(findPackageRoot(), 'src', 'simulator', 'schema', `pve-${version}.json`)
   const schema = schemas.get(version) ?? expandTable(JSON.parse(readFileSync(file, 'utf8')))
@@ -109,10 +120,10 @@ function expandEndpoint(row: EndpointRow, params: Keys): EndpointFacts {
   return endpoint
 }
 
-/** Replaces the names of types and formats in the rows of parameters by what they stand for. */
+/** Converts stored parameters to `ParamFacts`, resolving their references to shared types and formats. */
 class ParamExpander {
   readonly #table: Table
-  /** Many parameters share the format of a property string, so each is expanded only once. */
+  /** The formats that have been expanded so far. Many parameters share the same property string format. */
   readonly #keysByFormat = new Map<string, Keys>()
 
   constructor(table: Table) {
@@ -140,7 +151,7 @@ class ParamExpander {
     if (keys !== undefined) param.format = this.#expandFormat(keys)
     else if (format !== undefined) param.format = format in this.#table.formats ? this.#expandFormat(format) : format
 
-    // Perl's `$` also matches before a final newline.
+    // Allow a trailing newline, because Perl's `$` also matches before one.
     if (pattern !== undefined) param.pattern = new RegExp(`^${pattern}\\n?$`)
     if (items) param.items = this.#expand(items, { isOptional: false })
     if (last !== undefined) param.lastIndex = last

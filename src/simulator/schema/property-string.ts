@@ -1,14 +1,19 @@
-/** Parses property strings such as `virtio=BC:24:11:00:00:01,bridge=vmbr0` with the keys of the schema. */
+/**
+ * Parses Proxmox's property strings, which are comma-separated values such as `virtio=BC:24:11:00:00:01,bridge=vmbr0`.
+ * The schema of the keys supplies their aliases, and says which key a value without `key=` belongs to.
+ */
 import type { Keys } from './facts.ts'
 
-/** `error`: Proxmox's text with its final newline. */
+/** Either the values by key, or Proxmox's error message with its trailing newline. */
 type ParsedPropertyString =
   | { readonly values: ReadonlyMap<string, string>; readonly error?: undefined }
   | { readonly error: string }
 
 /**
- * Resolves aliases: `virtio=MAC` becomes `model` and `macaddr`. Words for true and false become 1 and 0. Checks neither
- * keys nor values.
+ * Splits a property string into its keys and values, without validating them against the schema.
+ *
+ * It resolves aliases, so `virtio=MAC` becomes `model=virtio` and `macaddr=MAC`. For boolean keys, words such as `on`
+ * and `no` become `1` and `0`.
  */
 export function parsePropertyString(keys: Keys, text: string): ParsedPropertyString {
   const values = new Map<string, string>()
@@ -19,11 +24,12 @@ export function parsePropertyString(keys: Keys, text: string): ParsedPropertyStr
   return { values }
 }
 
+/** Parses one comma-separated part into `values`. Returns an error message, or `undefined` on success. */
 function parsePart(keys: Keys, part: string, values: Map<string, string>): string | undefined {
   if (!part.includes('=')) return parseDefault(keys, part, values)
-  const equals = part.indexOf('=')
-  const key = part.slice(0, equals)
-  const value = part.slice(equals + 1)
+  const equalsIndex = part.indexOf('=')
+  const key = part.slice(0, equalsIndex)
+  const value = part.slice(equalsIndex + 1)
   if (key === '' || value === '') return 'missing key in comma-separated list property'
   return parseKey(keys, key, value, values)
 }
@@ -31,13 +37,13 @@ function parsePart(keys: Keys, part: string, values: Map<string, string>): strin
 function parseDefault(keys: Keys, value: string, values: Map<string, string>): string | undefined {
   const key = Object.keys(keys).find((name) => keys[name]?.defaultKey)
   if (key === undefined) return 'value without key, but schema does not define a default key'
-  if (values.has(key)) return duplicate(key)
+  if (values.has(key)) return duplicateKeyError(key)
   values.set(key, value)
   return undefined
 }
 
 function parseKey(keys: Keys, key: string, value: string, values: Map<string, string>): string | undefined {
-  if (values.has(key)) return duplicate(key)
+  if (values.has(key)) return duplicateKeyError(key)
   const facts = Object.hasOwn(keys, key) ? keys[key] : undefined
   const { alias, keyAlias } = facts ?? {}
   if (keyAlias !== undefined) {
@@ -49,7 +55,7 @@ function parseKey(keys: Keys, key: string, value: string, values: Map<string, st
   return undefined
 }
 
-const duplicate = (key: string) => `duplicate key in comma-separated list property: ${key}`
+const duplicateKeyError = (key: string) => `duplicate key in comma-separated list property: ${key}`
 
 function asBoolean(word: string): string {
   if (/^(1|on|yes|true)$/i.test(word)) return '1'

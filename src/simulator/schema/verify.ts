@@ -1,14 +1,16 @@
 /**
- * Finds the endpoint of a request and verifies its parameters, with Proxmox's errors.
+ * Finds the endpoint for a request to the simulated API and validates its parameters, using Proxmox's error messages.
  *
  * For example, `/nodes/pve1/qemu/100/config` matches the template `/nodes/{node}/qemu/{vmid}/config`, and `node` and
- * `vmid` become parameters like those of the query and body. A form sends only texts, so verified values are converted
- * to the types that the schema declares. check.ts has the checks of single values.
+ * `vmid` become parameters like those in the query and body. Forms can only send strings, so validated values are
+ * converted to the types that the schema declares. The checks for individual values are in `check.ts`.
  */
 import { asText, checkKeys, factsWith, findFacts, type ParamErrors } from './check.ts'
 import type { EndpointFacts, Keys, ParamFacts, PathNode, PveSchema } from './facts.ts'
 
-/** How the parameters were sent. `none`: only in the query. Forms and queries have only texts. */
+/**
+ * How the request body was encoded. `none` means that there was only a query. Forms and queries contain only strings.
+ */
 export type Encoding = 'form' | 'json' | 'none'
 
 type VerifiedParams = Record<string, string | number | string[]>
@@ -26,8 +28,10 @@ interface FoundEndpoint {
 type Given = Readonly<Record<string, unknown>>
 
 /**
- * `path`: the part after /api2/json, without the query. Empty segments are ignored, so `//nodes/` is `/nodes`. The path is
- * decoded before it is split, as in pveproxy.
+ * Returns the matching endpoint with its path parameters, or `undefined` if there is none. Like Proxmox, it decodes the
+ * path before splitting it. Empty segments are ignored, so `//nodes/` is the same as `/nodes`.
+ *
+ * @param path The part of the URL after `/api2/json`, without the query.
  */
 export function findEndpoint(schema: PveSchema, method: string, path: string): FoundEndpoint | undefined {
   const pathParams: Record<string, string> = {}
@@ -42,7 +46,10 @@ export function findEndpoint(schema: PveSchema, method: string, path: string): F
   return facts && template !== undefined ? { facts, template, pathParams } : undefined
 }
 
-/** Removes one segment, or all for a volume name. Literals have priority over parameters. */
+/**
+ * Removes the next segment and returns the branch of the tree that it leads to. A literal match wins over a parameter.
+ * A `rest` parameter, such as a volume name, consumes all remaining segments.
+ */
 function takeSegment(node: PathNode, segments: string[], pathParams: Record<string, string>): PathNode | undefined {
   const segment = segments.shift() ?? ''
   const literal = node.literals.get(segment)
@@ -59,7 +66,10 @@ function decode(path: string): string {
   }
 }
 
-/** Adds the parameters of the path to those of query and body. Proxmox does this before it checks permissions. */
+/**
+ * Adds the path parameters to those from the query and body, and fails if their values conflict. Proxmox does this
+ * before it checks permissions.
+ */
 export function mergeParams(
   pathParams: Readonly<Record<string, string>>,
   given: Given,
@@ -74,8 +84,11 @@ export function mergeParams(
 }
 
 /**
- * Verifies all parameters of a call. `errors` goes with `Parameter verification failed.`. In `params` booleans are 0 and 1,
- * numbers that are safe integers or fractions are numbers, arrays are lists, all others text. Defaults are not added.
+ * Validates all parameters of a call. On failure, `errors` has the details for Proxmox's
+ * `Parameter verification failed.` response.
+ *
+ * On success, `params` has the converted values: 0 or 1 for booleans, numbers for numeric types (unless an integer is
+ * too large to be exact), string arrays for arrays, and strings for everything else. Defaults aren't filled in.
  */
 export function verifyParams(facts: EndpointFacts, given: Given, encoding: Encoding): Verification {
   const converted = convert(facts.params, given, encoding)
@@ -88,7 +101,10 @@ export function verifyParams(facts: EndpointFacts, given: Given, encoding: Encod
   return { ok: true, params: Object.fromEntries(params) }
 }
 
-/** A single value becomes an array where the schema has one, and an array becomes a text where the schema has `-list`. */
+/**
+ * Adapts values to the schema before validation. Wraps a single value in an array if the schema expects one, and joins
+ * an array with commas if the format ends in `-list`.
+ */
 function convert(keys: Keys, given: Given, encoding: Encoding): Record<string, unknown> {
   const entries = Object.entries(given).map(([name, value]) => {
     const plain = encoding === 'json' ? value : asForm(value)
@@ -102,12 +118,14 @@ function convert(keys: Keys, given: Given, encoding: Encoding): Record<string, u
   return Object.fromEntries(entries)
 }
 
+/** Converts a value to the string, or array of strings, that a form would have sent. */
 function asForm(value: unknown): unknown {
   if (value === undefined || value === null) return undefined
   if (Array.isArray(value)) return value.map(asText)
   return typeof value === 'boolean' ? String(value) : asText(value)
 }
 
+/** Converts a validated value to the type that its schema declares. */
 function normalise(facts: ParamFacts | undefined, value: unknown): string | number | string[] {
   if (Array.isArray(value)) return value.map(asText)
   const text = asText(value)

@@ -1,4 +1,7 @@
-/** Creates nodes as the installer leaves them, and joins them to a cluster. */
+/**
+ * Creates simulated nodes in the state in which the Proxmox installer leaves them, and combines them into a cluster.
+ * The simulator's scenarios are built from these.
+ */
 
 import { GIB } from '../base/sizes.ts'
 import { logKernelStart, logServicesStart } from '../logs/system-messages.ts'
@@ -15,24 +18,27 @@ import {
 import type { Backing, StorageEntry } from '../model/storages.ts'
 import { getBuiltInRoles } from './roles.ts'
 
-const HOUR = 3600
+const HOUR_SECONDS = 3600
 
 interface HostSpec {
   name: string
   ip: string
   domain: string
   certificate: NodeCertificate
-  /** The authority that signed it: the host's own, or that of its cluster. */
+  /** The authority that signed the certificate, which is either the host's own or its cluster's. */
   authority: NodeCertificate
   rootPassword: string
-  /** Seconds that it has been running. */
+  /** How long the host has already been running, in seconds. */
   uptime: number
 }
 
-/** A host as the installer leaves it: root, two realms, `local` and `local-lvm`, one bridge. */
+/**
+ * Creates a freshly installed, standalone node. It has the root user, two realms, the storages `local` and `local-lvm`,
+ * and one bridge.
+ */
 export function makeHost(sim: SimCluster, spec: HostSpec): SimNode {
   const now = sim.clock.now()
-  const config = emptyConfig({ ticketKey: sim.random.hex(64), now: now - 6 * HOUR, authority: spec.authority })
+  const config = emptyConfig({ ticketKey: sim.random.hex(64), now: now - 6 * HOUR_SECONDS, authority: spec.authority })
   config.access.roles = getBuiltInRoles(sim.pve.version)
   installAccess(config)
   for (const entry of [LOCAL, LOCAL_LVM]) config.storages.set(entry.storage, structuredClone(entry))
@@ -44,7 +50,7 @@ export function makeHost(sim: SimCluster, spec: HostSpec): SimNode {
     power: 'on',
     network: 'up',
     bootedAt: now - spec.uptime,
-    hardware: hardware(sim),
+    hardware: makeHardware(sim),
     certificate: spec.certificate,
     reporting: true,
     config,
@@ -56,7 +62,7 @@ export function makeHost(sim: SimCluster, spec: HostSpec): SimNode {
       ['local', { total: 94 * GIB, baseUsed: 7 * GIB, volumes: [] }],
       ['local-lvm', { total: 320 * GIB, baseUsed: 0, volumes: [] }],
     ]),
-    interfaces: interfaces(spec.ip),
+    interfaces: makeInterfaces(spec.ip),
     dns: { search: spec.domain, dns1: spec.ip.replace(/\d+$/, '1') },
     hosts: '',
     timezone: 'America/Guayaquil',
@@ -119,7 +125,7 @@ export const emptyDisk = (devpath: string, serial: string): DiskDevice => ({
   gpt: false,
 })
 
-function hardware(sim: SimCluster): Hardware {
+function makeHardware(sim: SimCluster): Hardware {
   const serial = () => `S${sim.random.hex(11).toUpperCase()}`
   const systemSerial = serial()
   const batchSerial = serial()
@@ -148,7 +154,7 @@ function hardware(sim: SimCluster): Hardware {
   }
 }
 
-function interfaces(ip: string): SimNode['interfaces'] {
+function makeInterfaces(ip: string): SimNode['interfaces'] {
   const manual = { method: 'manual', method6: 'manual', families: ['inet'], active: 1 }
   return [
     { ...manual, iface: 'eno1', type: 'eth', priority: 3 },
@@ -171,13 +177,13 @@ function interfaces(ip: string): SimNode['interfaces'] {
   ]
 }
 
-/** Writes the names of all hosts into /etc/hosts of each. */
+/** Gives every node an `/etc/hosts` that lists all of the nodes. */
 export function writeHostsFiles(nodes: SimNode[]) {
   const lines = nodes.map((node) => `${node.ip} ${node.name}.${node.domain} ${node.name}\n`)
   for (const node of nodes) node.hosts = `127.0.0.1 localhost.localdomain localhost\n${lines.join('')}`
 }
 
-/** Joins nodes to a cluster at once: all use the /etc/pve of the first one. */
+/** Turns the nodes into a cluster instantly, without join tasks. They all share the first node's `/etc/pve`. */
 export function formCluster(nodes: SimNode[], name: string) {
   const [first] = nodes
   if (!first) return
