@@ -1,18 +1,20 @@
 #!/usr/bin/env node
-/** The executable `quorum`. Its subcommands are listed in app/cli/program.ts. */
+/** The entry point of the `quorum` executable. Its subcommands are defined in `app/cli/program.ts`. */
 import { existsSync } from 'node:fs'
 
 /**
- * Errors that the person at the terminal can fix. Compared by name, so that their files are loaded only when needed.
+ * Errors that the user can fix, for which we print only the message and no stack trace. They are compared by name, so
+ * that their modules are only loaded when needed.
  */
 const expectedErrors = ['CliError', 'ConfigFaults', 'NoPrivateRedis', 'StoreRefused']
 
 async function main(): Promise<void> {
-  // The bundle's copy of this file starts much faster. A build deletes it when a source has changed, so it is never stale.
+  // Prefer the bundled copy of this file, which starts much faster. It is never stale, because a build deletes it when
+  // a source file has changed.
   const bundled = new URL('../bundle/src/cli.js', import.meta.url)
   if (existsSync(bundled)) return import(bundled.href)
 
-  // `quorum help worker` is another way to write `quorum worker --help`.
+  // Treat `quorum help worker` as `quorum worker --help`.
   const typedArgs = process.argv.slice(2)
   const args = typedArgs[0] === 'help' ? [...typedArgs.slice(1), '--help'] : typedArgs
 

@@ -1,13 +1,14 @@
 /**
- * Creates a cluster, joins nodes to it and removes them. Texts and times:
- * test/recordings/{cluster,join,delnode}.jsonl.gz and trace-join-*.json.gz.
+ * Simulates creating a Proxmox cluster, joining a node to it and removing a node.
  *
- * In Proxmox the new node performs the join. It logs in on a member as root, has itself added to corosync.conf (the
- * list of members, with their addresses or "links"), and replaces its own /etc/pve with the cluster's. Then it waits
+ * In Proxmox, the new node performs the join. It logs in to a member as root, asks to be added to `corosync.conf` (the
+ * list of members and their addresses, or "links"), and replaces its own `/etc/pve` with the cluster's. It then waits
  * for quorum and gets a certificate from the cluster's authority.
  *
- * The awkward states in between are imitated. The node refuses all logins while it restarts its services, and a join
+ * We also imitate the awkward states in between: the node rejects all logins while it restarts its services, and a join
  * that fails late leaves a member with a vote but no certificate.
+ *
+ * The messages and timings come from `{cluster,join,delnode}.jsonl.gz` and `trace-join-*.json.gz` in `test/recordings`.
  */
 import { fail, PveFault } from '../base/fault.ts'
 import {
@@ -24,35 +25,37 @@ import { forgetExpectedVotes } from './paste.ts'
 import { makeNodeCertificate } from './pki.ts'
 import type { TaskHandle } from './tasks.ts'
 
+/** How long each step of creating or joining a cluster takes. */
 const STEP_SECONDS = {
   keys: 1,
-  /** The restart of pmxcfs and corosync. */
+  /** Restarting corosync and the cluster file system (pmxcfs). */
   restart: 2,
   login: 1.2,
   request: 0.4,
   stop: 1.5,
-  /** Until the other nodes see the new member. */
+  /** Waiting until the other nodes see the new member. */
   quorum: 7,
   certificate: 1.5,
-  /** After a reload, PVE/Daemon.pm keeps the old workers for this long once the new ones run. */
+  /** How long `PVE/Daemon.pm` keeps the old API workers after a reload, once the new ones are running. */
   oldWorkers: 5,
 }
 
 export const LINK_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7] as const
 
-/** The parameters `link0` to `link7` that were given, by their number. */
+/** The values of the request's `link0` to `link7` parameters, keyed by link number. */
 export type Links = ReadonlyMap<number, string>
 
-/** A link is written as `10.0.0.1` or as `address=10.0.0.1,priority=5`. */
+/** Extracts the address from a link, which is written as `10.0.0.1` or as `address=10.0.0.1,priority=5`. */
 const parseLinkAddress = (link: string): string => /(?:^|,)(?:address=)?([^,=]+)/.exec(link)?.[1] ?? link
 
+/** Converts links to the `ring0`, `ring1`, … addresses by which `corosync.conf` knows them. */
 const toRings = (links: Links): Rings =>
   Object.fromEntries([...links].map(([number, link]) => [`ring${number}`, parseLinkAddress(link)]))
 
 export const listLinkNumbers = (entry: Rings | undefined) =>
   LINK_NUMBERS.filter((number) => entry?.[`ring${number}`] !== undefined)
 
-/** The task of `POST /cluster/config`. Proxmox does not check that the address of the link is the node's own. */
+/** Runs the task for `POST /cluster/config`. Like Proxmox, it doesn't check that a link's address is the node's own. */
 export async function createCluster(
   sim: SimCluster,
   node: SimNode,
@@ -64,7 +67,7 @@ export async function createCluster(
   task.log('Writing corosync key to /etc/corosync/authkey.')
   await task.sleep(STEP_SECONDS.keys)
 
-  // Link 0 has a default only if no link is given at all.
+  // Link 0 defaults to the node's address only if no link was given at all.
   const rings = request.links.size > 0 ? toRings(request.links) : { ring0: node.ip }
   const member = { name: node.name, nodeid: request.nodeid, votes: request.votes, ...rings }
   node.config.corosync = { name: request.name, version: 1, nodes: [member] }
@@ -82,7 +85,7 @@ export async function createCluster(
   if (node.slowRestartSeconds) await task.sleep(node.slowRestartSeconds)
 }
 
-/** The reasons why a node cannot join a cluster, as lines of the task log. */
+/** Returns the reasons why a node can't join a cluster, as lines for the task log. */
 function findJoinErrors(node: SimNode, links: Links): string[] {
   const isInCluster = node.config.corosync !== undefined
   const errors: string[] = []
@@ -112,7 +115,7 @@ interface JoinRequest {
   votes: number
 }
 
-/** The task of `POST /cluster/config/join` on the joining node. */
+/** Runs the task for `POST /cluster/config/join` on the joining node. */
 export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHandle, request: JoinRequest) {
   const errors = findJoinErrors(node, request.links)
   if (errors.length > 0) {
@@ -149,7 +152,7 @@ export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHand
   await replaceConfig(sim, node, member, task)
 }
 
-/** Logs in to the cluster as root, and returns the member that answered. */
+/** Logs in as root to the member that the request specifies, and returns that member. */
 async function login(sim: SimCluster, node: SimNode, task: TaskHandle, request: JoinRequest): Promise<SimNode> {
   task.log(`Establishing API connection with host '${request.hostname}'`)
   await task.sleep(STEP_SECONDS.login)
@@ -176,11 +179,14 @@ interface NewMember {
   nodeid: number | undefined
   votes: number
   links: Links
-  /** The parameter `new_node_ip`. */
+  /** The `new_node_ip` parameter, which is used if no links are given. */
   fallbackIp: string | undefined
 }
 
-/** A new node must have exactly the links of the cluster. Without any, its own address serves for a single link. */
+/**
+ * Returns the new node's link addresses. Throws unless it has exactly the same link numbers as the cluster, with
+ * addresses that no other node uses. If it specifies no links and the cluster has only one, `fallbackIp` is used.
+ */
 function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name' | 'links' | 'fallbackIp'>): Rings {
   const addresses = [...node.links.values()].map(parseLinkAddress)
   for (const other of nodes.filter(({ name }) => name !== node.name)) {
@@ -210,7 +216,7 @@ function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name
   return toRings(node.links)
 }
 
-/** Writes the new member into the cluster's corosync.conf, as `POST /cluster/config/nodes/{node}` does. */
+/** Adds a new node to the `corosync.conf` of `member`'s cluster, as `POST /cluster/config/nodes/{node}` does. */
 export function addMember(sim: SimCluster, member: SimNode, { links, fallbackIp, ...entry }: NewMember) {
   const { corosync } = member.config
   if (!corosync) throw fail('unable to add node: no cluster configured on this host')
@@ -237,7 +243,10 @@ function lowestFreeNodeId(nodes: readonly CorosyncNode[]): number {
   return nodeid
 }
 
-/** The joining node gets the cluster's /etc/pve and a certificate of the cluster. Its own users, tokens and storages are gone. */
+/**
+ * Finishes a join on the new node: switches it to the cluster's `/etc/pve`, waits for quorum, and issues its new
+ * certificate. The node's own users, tokens and storages are lost.
+ */
 async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, task: TaskHandle) {
   task.log(`backup old database to '/var/lib/pve-cluster/backup/config-${Math.floor(sim.clock.now())}.sql.gz'`)
   node.nodeid = member.config.corosync!.nodes.find(({ name }) => name === node.name)!.nodeid
@@ -256,7 +265,7 @@ async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, ta
 
   node.member = true
   node.isolated = false
-  // Proxmox makes the certificate only once the node has its vote (`finish_join` in PVE/Cluster/Setup.pm).
+  // Proxmox creates the certificate only after the node has its vote (`finish_join` in `PVE/Cluster/Setup.pm`).
   node.lacksCertificate = true
   emit(sim, { kind: 'membership', node })
 
@@ -265,7 +274,7 @@ async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, ta
   task.log('generate new node certificate')
   if (node.failsJoin) {
     delete node.failsJoin
-    // No recording has this text, but one shows that the certificate is missing afterwards.
+    // This message isn't from a recording, but one recording does show the certificate missing afterwards.
     throw fail(`unable to generate pve ssl certificate for node '${node.name}'`)
   }
 
@@ -279,7 +288,10 @@ async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, ta
   interruptApi(sim, node)
 }
 
-/** The other nodes cannot reach the API of a slow node while pveproxy starts again. */
+/**
+ * Makes the node's API unreachable while its web server (pveproxy) restarts. Does nothing unless the node has
+ * `slowRestartSeconds`.
+ */
 export function interruptApi(sim: SimCluster, node: SimNode): void {
   if (!node.slowRestartSeconds) return
 
@@ -291,13 +303,13 @@ export function interruptApi(sim: SimCluster, node: SimNode): void {
   })
 }
 
-/** `pvecm updatecerts`, which also runs before each start of pveproxy. */
+/** Issues a new certificate for the node, like `pvecm updatecerts`, which also runs before each start of pveproxy. */
 export async function renewCertificate(node: SimNode) {
   node.certificate = await makeNodeCertificate(node.config.authority, node, Date.now())
   delete node.lacksCertificate
 }
 
-/** Whether the cluster has a quorum once the vote of the joining node counts. */
+/** Returns whether the cluster would have quorum if the joining node's vote were counted. */
 function wouldBeQuorate(sim: SimCluster, member: SimNode, joiningNode: SimNode): boolean {
   if (!canReach(joiningNode, member)) return false
 
@@ -308,7 +320,7 @@ function wouldBeQuorate(sim: SimCluster, member: SimNode, joiningNode: SimNode):
 
 const countVotes = (nodes: readonly CorosyncNode[]) => nodes.reduce((sum, { votes }) => sum + votes, 0)
 
-/** `DELETE /cluster/config/nodes/{node}`. The removed node keeps a copy of /etc/pve and has no quorum. */
+/** Handles `DELETE /cluster/config/nodes/{node}`. The removed node keeps a copy of `/etc/pve`, but has no quorum. */
 export function removeMember(sim: SimCluster, member: SimNode, name: string) {
   const { corosync } = member.config
   if (!corosync?.nodes.some((entry) => entry.name === name)) {
@@ -318,7 +330,7 @@ export function removeMember(sim: SimCluster, member: SimNode, name: string) {
   if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')
 
   const removed = nodeByName(sim, name)
-  // A host that was installed anew has only the name in common with the old member.
+  // Leave a reinstalled host alone. It is standalone, and shares only its name with the old member.
   if (removed?.config.corosync) {
     removed.config = structuredClone(removed.frozen ?? removed.config)
     delete removed.frozen

@@ -1,10 +1,10 @@
 /**
- * Notifications of Proxmox (since 8.3): matchers and webhook targets.
+ * Simulates Proxmox's notifications to webhooks, which exist since version 8.3.
  *
- * A matcher selects notifications by severity and fields, and names the targets that get them. A webhook target is an
- * HTTP request whose headers and body are templates. The only events simulated are the two that high availability (HA)
- * sends when it fences a failed node: that it begins, and that it has succeeded. The request is really sent, but only
- * to Quorum's own hook on this machine.
+ * A matcher selects notifications by severity and fields, and lists the targets that receive them. A webhook target is
+ * an HTTP request whose headers and body are templates. We only simulate the two events that HA sends when it fences a
+ * failed node: that fencing has begun, and that it has succeeded. The request is really sent, but only to Quorum's own
+ * webhook on this machine.
  */
 
 import { isIP } from 'node:net'
@@ -17,13 +17,14 @@ export interface Notification {
   message: string
   severity: 'info' | 'notice' | 'warning' | 'error' | 'unknown'
   fields: Record<string, string>
-  /** Seconds. */
+  /** A Unix timestamp in seconds. */
   timestamp: number
 }
 
-/** Every installation has this target. Its mails are not simulated. */
+/** The target that every installation has. Its emails aren't simulated. */
 export const builtinTarget = 'mail-to-root'
 
+/** Subscribes to the simulator's fencing events, and sends a notification for each to the matching webhooks. */
 export function notifyOfFencing(sim: SimCluster): void {
   sim.listeners.add((event) => {
     if (event.kind === 'fencing' && isRunning(event.node)) void notify(sim, event)
@@ -33,10 +34,10 @@ export function notifyOfFencing(sim: SimCluster): void {
 async function notify(sim: SimCluster, event: SimEvent & { kind: 'fencing' }): Promise<void> {
   const { notifications } = getVisibleConfig(event.node)
   const notification = fencingNotification(event, Math.floor(sim.clock.now()))
-  const matching = [...notifications.matchers.values()].filter((matcher) => matches(matcher, notification))
-  const names = new Set(matching.flatMap(({ targets }) => targets))
+  const matchingMatchers = [...notifications.matchers.values()].filter((matcher) => matches(matcher, notification))
+  const targetNames = new Set(matchingMatchers.flatMap(({ targets }) => targets))
 
-  for (const name of names) {
+  for (const name of targetNames) {
     const target = notifications.webhooks.get(name)
     if (!target || target.disable) continue
     const error = await send(target, notification)
@@ -60,6 +61,9 @@ const fencingNotification = (
   timestamp,
 })
 
+/**
+ * Returns whether the matcher selects the notification. Without any conditions it selects everything, unless inverted.
+ */
 export function matches({ disable, mode, invert, severities, fields }: Matcher, notification: Notification): boolean {
   if (disable) return false
 
@@ -71,6 +75,7 @@ export function matches({ disable, mode, invert, severities, fields }: Matcher, 
 }
 
 function matchesField(rule: string, { fields }: Notification): boolean {
+  // A rule looks like `exact:type=fencing,replication` or `regex:hostname=^pve`.
   const [, operator, field = '', pattern = ''] = /^(exact|regex):([^=]+)=(.*)$/s.exec(rule) ?? []
   const value = fields[field]
   if (value === undefined) return false
@@ -80,8 +85,10 @@ function matchesField(rule: string, { fields }: Notification): boolean {
 const TIMEOUT_MS = 10_000
 
 /**
- * Calls a target and returns the error, if there is one. Only Quorum's own hook on this machine can be called, so that
- * nobody can use the simulator to send requests to other servers.
+ * Sends a notification to a webhook. Returns an error message, or `undefined` on success.
+ *
+ * Only Quorum's own webhook on this machine is allowed, so that the simulator can't be used to send requests to other
+ * servers.
  */
 export async function send(target: WebhookTarget, notification: Notification): Promise<string | undefined> {
   const url = URL.canParse(target.url) ? new URL(target.url) : undefined
@@ -91,14 +98,14 @@ export async function send(target: WebhookTarget, notification: Notification): P
   const headers = Object.entries(target.headers).map(([name, value]): [string, string] => [name, fill(value)])
 
   try {
-    const answer = await fetch(url, {
+    const response = await fetch(url, {
       method: target.method.toUpperCase(),
       headers,
       body: target.method === 'get' ? null : fill(target.body),
       redirect: 'manual',
       signal: AbortSignal.timeout(TIMEOUT_MS),
     })
-    return answer.ok ? undefined : `HTTP status ${answer.status}`
+    return response.ok ? undefined : `HTTP status ${response.status}`
   } catch (error) {
     return (error as Error).message
   }
@@ -107,7 +114,7 @@ export async function send(target: WebhookTarget, notification: Notification): P
 const isLoopback = (host: string) =>
   host === 'localhost' || host === '[::1]' || (isIP(host) === 4 && host.startsWith('127.'))
 
-/** Replaces `{{ secrets.token }}`, `{{ escape message }}`. */
+/** Fills in placeholders such as `{{ secrets.token }}`, optionally with a helper, as in `{{ escape message }}`. */
 function fillTemplate(template: string, values: object): string {
   return template.replaceAll(
     /\{\{\s*(?:(escape|url-encode|json)\s+)?([\w.-]+)\s*\}\}/g,

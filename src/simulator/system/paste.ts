@@ -1,10 +1,10 @@
 /**
- * Simulates the two shell lines with which people recover guests when other nodes stay offline. Proxmox has no API for
- * either.
+ * Simulates the two shell commands that an admin pastes into a node's terminal to recover guests when other nodes stay
+ * offline. Proxmox has no API for either.
  *
  * `pvecm expected N` lowers the number of votes that the cluster expects, so that the remaining nodes have quorum
- * again. Moving a guest's file in /etc/pve to another node's folder gives the guest to that node. No shell runs: a line
- * is matched against these two patterns.
+ * again. Moving a guest's file in `/etc/pve` to another node's directory assigns the guest to that node. No real shell
+ * runs: the command line is just matched against these two patterns.
  */
 import { fail } from '../base/fault.ts'
 import {
@@ -18,12 +18,14 @@ import {
 } from '../model/model.ts'
 
 const expectedVotesPattern = /^pvecm expected (\d+)$/
+/** Matches `mv /etc/pve/nodes/pve2/qemu-server/100.conf /etc/pve/nodes/pve1/qemu-server/`. */
 const moveConfigPattern =
   /^mv \/etc\/pve\/nodes\/([\w-]+)\/(qemu-server|lxc)\/(\d+)\.conf \/etc\/pve\/nodes\/([\w-]+)\/\2\/$/
 
 /**
- * Runs `pvecm expected N`, or the `mv` of a guest's configuration to another node.
- * @throws PveFault if the line fails, or is another one
+ * Runs `pvecm expected N`, or an `mv` of a guest's configuration to another node.
+ *
+ * @throws PveFault if the command fails or is neither of these
  */
 export function pasteLine(sim: SimCluster, node: SimNode, line: string): void {
   if (node.power !== 'on') throw fail(`${node.name} is not running`)
@@ -46,7 +48,7 @@ export function pasteLine(sim: SimCluster, node: SimNode, line: string): void {
   guest.node = target
 }
 
-/** The votes of the nodes that this node sees, and those of all nodes in corosync.conf. */
+/** Returns the total votes of the nodes that this node can see, and of all nodes in `corosync.conf`. */
 export function countVotes(sim: SimCluster, node: SimNode): { present: number; configured: number } {
   const count = { present: 0, configured: 0 }
   for (const { name, votes } of node.config.corosync?.nodes ?? []) {
@@ -64,9 +66,10 @@ function setExpectedVotes(sim: SimCluster, node: SimNode, voteCount: number): vo
   const nodes = clusterNodes(sim, node)
   for (const other of nodes) if (seesOnline(node, other)) other.expectedVotes = voteCount
 
-  // A restart of corosync forgets the number. A node that returns takes it over, and it grows with the votes present.
-  function followMembership({ kind, node: changed }: SimEvent): void {
-    if (kind === 'power' && changed.power === 'off') delete changed.expectedVotes
+  // Keep the value up to date as nodes come and go. A node forgets it when it powers off, and a returning node adopts
+  // it. The value rises with the votes present, and is cleared once all nodes are back.
+  function followMembership({ kind, node: changedNode }: SimEvent): void {
+    if (kind === 'power' && changedNode.power === 'off') delete changedNode.expectedVotes
     if (kind !== 'membership') return
 
     for (const holder of nodes.filter(({ expectedVotes }) => expectedVotes !== undefined)) {
@@ -81,7 +84,7 @@ function setExpectedVotes(sim: SimCluster, node: SimNode, voteCount: number): vo
   sim.listeners.add(followMembership)
 }
 
-/** After a change of corosync.conf, corosync expects the votes in that file again. */
+/** Undoes `pvecm expected` on all nodes, as happens after a change to `corosync.conf`. */
 export function forgetExpectedVotes(sim: SimCluster, node: SimNode): void {
   for (const other of clusterNodes(sim, node)) delete other.expectedVotes
 }

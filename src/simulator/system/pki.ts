@@ -1,8 +1,9 @@
 /**
- * Certificate authorities and nodes' certificates. Keys on elliptic curves are generated in milliseconds.
+ * Generates the simulator's certificate authorities and node certificates.
  *
- * As in Proxmox, each cluster or lone host has its own authority, which signs the certificates of its nodes. They are
- * real certificates, so clients verify TLS against the simulator as they would against a cluster.
+ * As in Proxmox, each cluster or standalone node has its own authority, which signs its nodes' certificates. These are
+ * real certificates, so clients verify TLS against the simulator just as they would against a cluster. We use elliptic
+ * curve keys, which take only milliseconds to generate.
  */
 import { X509Certificate } from 'node:crypto'
 import { generate } from 'selfsigned'
@@ -10,24 +11,24 @@ import type { NodeCertificate } from '../model/model.ts'
 
 const DAY_MS = 86_400_000
 
-const ISSUER = (id: string) => [
+const authoritySubject = (id: string) => [
   { name: 'commonName', value: 'Proxmox Virtual Environment' },
   { shortName: 'OU', value: id },
   { name: 'organizationName', value: 'PVE Cluster Manager CA' },
 ]
 
 export async function makeAuthority(id: string, nowMs: number): Promise<NodeCertificate> {
-  const made = await generate(ISSUER(id), {
-    ...validity(nowMs, 3650),
+  const generated = await generate(authoritySubject(id), {
+    ...certificateOptions(nowMs, 3650),
     extensions: [
       { name: 'basicConstraints', cA: true, critical: true },
       { name: 'keyUsage', keyCertSign: true, cRLSign: true, critical: true },
     ],
   })
-  return describe(made.cert, made.private, [])
+  return toNodeCertificate(generated.cert, generated.private, [])
 }
 
-/** Also valid for 127.0.0.1 and localhost, where the simulator listens. */
+/** Issues a node's certificate. It is also valid for `127.0.0.1` and `localhost`, where the simulator listens. */
 export async function makeNodeCertificate(
   ca: NodeCertificate,
   node: { name: string; domain: string; ip: string },
@@ -35,14 +36,14 @@ export async function makeNodeCertificate(
 ): Promise<NodeCertificate> {
   const names = ['localhost', node.name, `${node.name}.${node.domain}`]
   const addresses = ['127.0.0.1', '::1', node.ip]
-  const made = await generate(
+  const generated = await generate(
     [
       { shortName: 'OU', value: 'PVE Cluster Node' },
       { name: 'organizationName', value: 'Proxmox Virtual Environment' },
       { name: 'commonName', value: `${node.name}.${node.domain}` },
     ],
     {
-      ...validity(nowMs, 730),
+      ...certificateOptions(nowMs, 730),
       ca: { key: ca.key, cert: ca.pem },
       extensions: [
         { name: 'basicConstraints', cA: false },
@@ -50,6 +51,7 @@ export async function makeNodeCertificate(
         {
           name: 'subjectAltName',
           altNames: [
+            // In X.509, type 7 is an IP address and type 2 is a DNS name.
             ...addresses.map((ip) => ({ type: 7 as const, ip })),
             ...names.map((value) => ({ type: 2 as const, value })),
           ],
@@ -57,10 +59,10 @@ export async function makeNodeCertificate(
       ],
     },
   )
-  return describe(made.cert, made.private, [...addresses, ...names])
+  return toNodeCertificate(generated.cert, generated.private, [...addresses, ...names])
 }
 
-const validity = (nowMs: number, days: number) => ({
+const certificateOptions = (nowMs: number, days: number) => ({
   keyType: 'ec' as const,
   curve: 'P-256' as const,
   algorithm: 'sha256',
@@ -68,7 +70,7 @@ const validity = (nowMs: number, days: number) => ({
   notAfterDate: new Date(nowMs + days * DAY_MS),
 })
 
-function describe(cert: string, key: string, sans: string[]): NodeCertificate {
+function toNodeCertificate(cert: string, key: string, sans: string[]): NodeCertificate {
   const pem = `${cert.trim()}\n`
   const x509 = new X509Certificate(pem)
   return {

@@ -1,24 +1,30 @@
 /**
- * Quorum's own users and tokens on a simulated cluster, with the roles that `quorum setup` creates.
+ * Adds Quorum's own users and API tokens to a simulated cluster, with the roles that `quorum setup` creates.
  *
- * Proxmox leaves out of its lists what a token may not see, without an error. A command that was only tried with an
- * administrator's token can therefore fail at every real site.
+ * Realistic privileges matter because Proxmox silently omits from its lists whatever a token may not see. A command
+ * that has only been tested with an administrator's token could therefore fail on every real cluster.
  */
 import type { AccessConfig } from '../model/access.ts'
 
-/** What the acting token may do: as after `quorum setup`, as after `quorum setup --screens`, or all that a token can. */
+/**
+ * The privileges of the `bot` token: those granted by `quorum setup`, those granted by `quorum setup --screens`, or all
+ * that a token can have.
+ */
 export type TokenGrant = 'setup' | 'setup-with-screens' | 'administrator'
 
 export interface TokenSecrets {
-  /** quorum@pve!bot */
+  /** The secret of `quorum@pve!bot`. */
   bot: string
-  /** quorum@pve!read */
+  /** The secret of `quorum@pve!read`. */
   read: string
-  /** quorum-access@pve!access */
+  /** The secret of `quorum-access@pve!access`. */
   access: string
 }
 
-/** The simulator does not import the commands, so a test compares this list with what they declare. */
+/**
+ * The privileges that Quorum's commands need. The simulator doesn't import the commands, so a test compares this list
+ * with what they declare.
+ */
 const SETUP_PRIVILEGES: readonly string[] = [
   'Datastore.Allocate',
   'Datastore.AllocateSpace',
@@ -49,7 +55,10 @@ const SETUP_PRIVILEGES: readonly string[] = [
   'VM.Snapshot',
 ]
 
-/** The user `quorum@pve`: the token `bot` has all its privileges, the token `read` is an auditor that also reads logs. */
+/**
+ * Adds the user `quorum@pve` and the separate user for managing access. `quorum@pve` has two tokens: `bot` has all of
+ * the user's privileges, while `read` is an auditor that can also read logs.
+ */
 export function addQuorumAccounts(access: AccessConfig, secrets: TokenSecrets, grant: TokenGrant): void {
   const botToken = { tokenid: 'bot', secret: secrets.bot, privsep: false, expire: 0 }
   const readToken = { tokenid: 'read', secret: secrets.read, privsep: true, expire: 0 }
@@ -79,13 +88,17 @@ export function addQuorumAccounts(access: AccessConfig, secrets: TokenSecrets, g
 }
 
 function listSetupPrivileges({ roles }: AccessConfig, grant: TokenGrant): Set<string> {
+  // `Administrator` has every privilege that exists in this Proxmox version.
   const knownToVersion = roles.get('Administrator')
   const privileges = new Set(SETUP_PRIVILEGES.filter((privilege) => knownToVersion?.has(privilege)))
   if (grant === 'setup-with-screens') privileges.add('VM.Console')
   return privileges
 }
 
-/** A separate user for permissions, with the privileges that docs/reference/least-privilege.md recommends. */
+/**
+ * Adds a separate user for managing permissions, with the privileges that `docs/reference/least-privilege.md`
+ * recommends.
+ */
 function addAccessBot(access: AccessConfig, secrets: TokenSecrets): void {
   const userid = 'quorum-access@pve'
   const token = { tokenid: 'access', secret: secrets.access, privsep: false, expire: 0 }

@@ -1,4 +1,7 @@
-/** The built-in roles of Proxmox VE 9 with their privileges, as GET /access/roles lists them. */
+/**
+ * Proxmox's built-in roles and their privileges, for the simulator. The table is what `GET /access/roles` returns in
+ * Proxmox VE 9, and `getBuiltInRoles` derives the roles of older versions from it.
+ */
 import type { SchemaVersion } from '../schema/load.ts'
 
 const VM_CONFIG = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options'].map(
@@ -31,7 +34,7 @@ const MAPPING_USE = ['Mapping.Audit', 'Mapping.Use']
 
 const ADMIN = [...DATASTORE, ...USER, ...MAPPING_USE, ...POOL, ...SDN, ...SYS_READ, ...VM]
 
-/** Only the role Administrator has these. */
+/** The privileges that `Administrator` has in addition to those of `PVEAdmin`. */
 const ADMINISTRATOR_ONLY = [
   'Mapping.Modify',
   'Permissions.Modify',
@@ -80,16 +83,19 @@ export const BUILT_IN_ROLES: Readonly<Record<string, readonly string[]>> = {
 
 const ADDED_IN_9 = [...GUEST_AGENT, 'VM.Replicate']
 
-/** Source: the changelog of pve-access-control, and the privileges that each version's API schema names. */
+/**
+ * The privileges that don't exist yet in each older version, according to the changelog of pve-access-control and that
+ * version's API schema.
+ */
 const UNKNOWN_PRIVILEGES = {
   '8.4': ADDED_IN_9,
   '7.2': [...ADDED_IN_9, ...MAPPING, 'SDN.Use', 'Sys.AccessNetwork', 'Sys.Incoming'],
 }
 
-/** Version 9 has dropped `VM.Monitor` from these roles. */
+/** The roles that had `VM.Monitor` before version 9 removed it. */
 const ROLES_WITH_MONITOR = ['Administrator', 'PVEAdmin', 'PVEVMAdmin']
 
-/** The built-in roles of a version. Its role Administrator has every privilege that the version knows. */
+/** Returns a version's built-in roles. Its `Administrator` role has every privilege that exists in that version. */
 export function getBuiltInRoles(version: SchemaVersion): Map<string, Set<string>> {
   const roles = new Map(Object.entries(BUILT_IN_ROLES).map(([role, privileges]) => [role, new Set(privileges)]))
   if (version === '9.2') return roles

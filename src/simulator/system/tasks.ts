@@ -1,13 +1,14 @@
 /**
- * Tasks of Proxmox: the call returns a UPID at once; log and result follow. Formats, and the keys of the different
- * lists: test/recordings/task.jsonl.gz and tasks.jsonl.gz.
+ * Simulates Proxmox tasks. An API call that starts a task immediately returns the task's ID, and the log and result
+ * follow later. That ID, the UPID, encodes the node, process, start time, type, subject and user. A task ends with
+ * `OK`, `WARNINGS: n` or an error message.
  *
- * A UPID is the task's id, and spells out its node, process, start time, type, subject and user. A task ends with `OK`,
- * `WARNINGS: n` or the text of its error.
+ * Proxmox forks a process for each task, while here a task is an async function that sleeps on the simulated clock.
+ * Stopping the task or cutting its node's power makes that sleep reject. `canCleanUp` tells the two apart, because only
+ * a stopped task can still undo its work.
  *
- * Proxmox forks a process for each task; here it is an async function that sleeps on the simulated clock. Stopping the
- * task, or cutting its node's power, makes that sleep reject. `canCleanUp` tells the two apart, because only a stopped
- * task can still undo its work.
+ * The formats, and the keys of the various task lists, come from `task.jsonl.gz` and `tasks.jsonl.gz` in
+ * `test/recordings`.
  */
 import { logWorkerStart } from '../logs/guest-messages.ts'
 import { daemonPid, writeLog } from '../logs/journal.ts'
@@ -16,14 +17,14 @@ import type { TaskRecord, UpidParts } from '../model/task-record.ts'
 
 interface TaskSpec extends Pick<UpidParts, 'type' | 'user' | 'tokenid'> {
   id?: string
-  /** The daemon that starts it, for the cluster log. @default pvedaemon */
+  /** The daemon that starts the task, as shown in the logs. Defaults to `pvedaemon`. */
   tag?: string
 }
 
-/** Lets a function log and take time, whether it runs in a task or in the call itself. */
+/** Lets a function write log lines and wait, regardless of whether it runs in a task or directly in the API call. */
 export interface Worker {
   log(line: string): void
-  /** Simulated seconds. */
+  /** Waits for this many simulated seconds. */
   sleep(seconds: number): Promise<void>
 }
 
@@ -31,7 +32,7 @@ export interface Worker {
 export interface TaskHandle extends Worker {
   readonly upid: string
   readonly node: SimNode
-  /** A `WARN: ` line; the task then ends with `WARNINGS: n`. */
+  /** Logs a `WARN: ` line. The task will then end with `WARNINGS: n` instead of `OK`. */
   warn(text: string): void
   progress(percent: number): void
   readonly signal: AbortSignal
@@ -42,17 +43,19 @@ export type TaskRun = (task: TaskHandle) => Promise<void> | void
 /** The reason with which a task's signal is aborted. */
 class TaskStopped extends Error {}
 
-/** Proxmox keeps this many finished tasks in the list of a node. */
+/** How many finished tasks Proxmox keeps in a node's list. */
 const KEPT_TASKS = 1000
 
 /**
- * Starts a task on a node. `run` begins before this returns, up to its first await. An error in it ends the task, and the
- * caller still gets status 200. Errors that Proxmox reports at once are thrown before calling this.
+ * Starts a task on a node. `run` executes up to its first `await` before this function returns.
+ *
+ * An error thrown by `run` fails the task, but the API call still responds with status 200. For errors that Proxmox
+ * reports immediately, throw before calling this.
  */
 export function startTask(sim: SimCluster, node: SimNode, spec: TaskSpec, run: TaskRun): TaskRecord {
   const record = newRecord(sim, node, spec)
   node.tasks.push(record)
-  cutActiveTasks(node.tasks)
+  trimActiveTasks(node.tasks)
   forgetOldTasks(node)
 
   logTask(sim, node, record, `starting task ${record.upid}`)
@@ -111,23 +114,24 @@ async function execute(sim: SimCluster, node: SimNode, record: TaskRecord, run: 
   }
 }
 
-function finishTask(sim: SimCluster, node: SimNode, record: TaskRecord, exit: string) {
+function finishTask(sim: SimCluster, node: SimNode, record: TaskRecord, exitStatus: string) {
   if (record.endtime !== undefined) return
 
   record.endtime = Math.floor(sim.clock.now())
-  record.exitstatus = exit.trimEnd().replaceAll('\n', ' ')
+  record.exitstatus = exitStatus.trimEnd().replaceAll('\n', ' ')
   record.lines.push(hasFailed(record) ? `TASK ERROR: ${record.exitstatus}` : `TASK ${record.exitstatus}`)
 
+  // The syslog priority is 3 for an error and 6 for information.
   logTask(sim, node, record, `end task ${record.upid} ${record.exitstatus}`, hasFailed(record) ? 3 : 6)
   emit(sim, { kind: 'task', node, task: record })
 }
 
-/** What DELETE on a task does: it ends with `received interrupt`. */
+/** Stops a task, like a DELETE request for it does. The task is aborted with `received interrupt`. */
 export function stopTask(record: TaskRecord) {
   if (record.endtime === undefined) record.stop.abort(new TaskStopped('received interrupt'))
 }
 
-/** Ends the tasks of a node that lost power. Their logs have no last line, and Proxmox shows `unexpected status`. */
+/** Ends the tasks of a node that has lost power. Their logs get no final line, so Proxmox shows `unexpected status`. */
 export function killTasks(sim: SimCluster, node: SimNode) {
   for (const record of node.tasks) {
     if (record.endtime !== undefined) continue
@@ -138,37 +142,48 @@ export function killTasks(sim: SimCluster, node: SimNode) {
   }
 }
 
-/** Neither `OK` nor `WARNINGS: n`; false while it runs. */
+/** Returns whether the task has finished with something other than `OK` or `WARNINGS: n`. */
 export const hasFailed = (record: TaskRecord) =>
   record.exitstatus !== undefined && record.exitstatus !== 'OK' && !record.exitstatus.startsWith('WARNINGS: ')
 
-/** Somebody stopped the task. It then removes what it has made; a task that ended with its node's power does not. */
+/** Returns whether the task was stopped on request, as opposed to losing its node's power. */
 export const isInterrupted = ({ signal }: TaskHandle) =>
   signal.aborted && (signal.reason as Error).message === 'received interrupt'
 
+/** Returns whether a failing task can still remove what it has created. It can't if its node has lost power. */
 export const canCleanUp = (task: TaskHandle) => !task.signal.aborted || isInterrupted(task)
 
 export const isTaskRunning = (record: TaskRecord) => record.endtime === undefined
 
+/** Limits on the number and total size of the tasks that a node sends to the others for the cluster-wide list. */
 const BROADCAST_TASKS = 25
 const BROADCAST_BYTES = 32 * 1024
-/** The keys, times and punctuation of a task in the JSON that a node sends. */
+/** The approximate size of a task's keys, times and punctuation in the JSON that a node sends. */
 const TASK_OVERHEAD_BYTES = 150
 
-/** Proxmox writes the cut list back to its file `active`, so a task that has left the list never returns. */
+/**
+ * The tasks that have been trimmed from the active list. Proxmox writes the trimmed list back to its `active` file, so
+ * these never return.
+ */
 const droppedTasks = new WeakSet<TaskRecord>()
 
-/** All tasks that run, filled up with the ended ones that started last: `active_workers` in PVE/RESTEnvironment.pm. */
-function cutActiveTasks(tasks: readonly TaskRecord[]): TaskRecord[] {
+/**
+ * Trims the active list and returns it. It keeps all running tasks, and fills up to `BROADCAST_TASKS` with the most
+ * recently started finished ones, like `active_workers` in `PVE/RESTEnvironment.pm`.
+ */
+function trimActiveTasks(tasks: readonly TaskRecord[]): TaskRecord[] {
   const active = tasks.filter((task) => !droppedTasks.has(task))
   const excess = Math.max(0, active.length - BROADCAST_TASKS)
   for (const task of active.filter((task) => !isTaskRunning(task)).slice(0, excess)) droppedTasks.add(task)
   return active.filter((task) => !droppedTasks.has(task))
 }
 
-/** The tasks that a node sends to the others, oldest first. `broadcast_tasklist` in PVE/Cluster.pm limits their size. */
+/**
+ * Returns the tasks that a node sends to the others, oldest first. Their total size is limited, as in
+ * `broadcast_tasklist` in `PVE/Cluster.pm`. Running tasks have priority, followed by the newest finished ones.
+ */
 export function selectBroadcastTasks(tasks: readonly TaskRecord[]): TaskRecord[] {
-  const active = cutActiveTasks(tasks)
+  const active = trimActiveTasks(tasks)
   const byPriority = [...active.filter(isTaskRunning), ...active.filter((task) => !isTaskRunning(task)).reverse()]
 
   const sent = new Set<TaskRecord>()
@@ -180,7 +195,7 @@ export function selectBroadcastTasks(tasks: readonly TaskRecord[]): TaskRecord[]
   return active.filter((task) => sent.has(task))
 }
 
-/** `root@pam` or `root@pam!bot`. */
+/** Returns the full ID of the task's owner, such as `root@pam`, or `root@pam!bot` for an API token. */
 export const taskOwner = ({ user, tokenid }: Pick<UpidParts, 'user' | 'tokenid'>) =>
   tokenid === undefined ? user : `${user}!${tokenid}`
 
@@ -188,6 +203,7 @@ export function findTask(node: SimNode, upid: string): TaskRecord | undefined {
   return node.tasks.findLast((record) => record.upid === upid)
 }
 
+/** Matches a task ID such as `UPID:pve1:000004D2:0001E240:65A1B2C3:qmstart:100:root@pam:`. */
 const UPID =
   /^UPID:([a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?):([0-9A-Fa-f]{8}):([0-9A-Fa-f]{8,9}):([0-9A-Fa-f]{8}):([^:\s]+):([^:\s]*):([^:\s]+):$/
 
@@ -213,6 +229,7 @@ const hex8 = (n: number) => n.toString(16).toUpperCase().padStart(8, '0')
 function logTask(sim: SimCluster, node: SimNode, record: TaskRecord, msg: string, pri = 6) {
   const pid = daemonPid(record.tag) ?? record.pid
   writeLog({ sim, node }, [{ program: record.tag, pid, text: `<${taskOwner(record)}> ${msg}` }])
+  // A node without quorum doesn't write to the cluster log.
   if (node.frozen) return
 
   const entry = { node: node.name, time: Math.floor(sim.clock.now()), pri, tag: record.tag, pid: record.pid }
@@ -225,5 +242,5 @@ function forgetOldTasks(node: SimNode) {
   if (oldest !== -1) node.tasks.splice(oldest, 1)
 }
 
-/** `00:01:05` */
+/** Formats a duration like `00:01:05`. */
 export const formatDuration = (seconds: number) => new Date(Math.round(seconds) * 1000).toISOString().slice(11, 19)

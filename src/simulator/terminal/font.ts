@@ -1,8 +1,9 @@
 /**
  * A small bitmap font for the screens of simulated VMs, written for this project.
  *
- * A glyph is five pixels wide. Each digit, in base 32, is one of its rows from the top, with the highest bit on the
- * left: `v` is a full row, `h` its two ends, and `4` its middle. Seven rows stand on the baseline, and two can hang below.
+ * Each glyph is five pixels wide, and is stored as one base-32 digit per row, from top to bottom. The digit's highest
+ * bit is the leftmost pixel, so `v` is a full row, `h` is its two ends and `4` is its middle. For example, `T=v444444`
+ * is a bar above a central stem. Seven rows sit above the baseline, and two more can hang below it.
  */
 
 export const GLYPH_WIDTH = 5
@@ -25,5 +26,5 @@ const entries = GLYPH_TABLE.trim().split(/\s+/)
 const glyphs = new Map(entries.map((entry) => [entry[0], toRows(entry.slice(2))]))
 glyphs.set(' ', [])
 
-/** A character that the font lacks is drawn as a question mark. */
+/** Returns a glyph's rows as bit masks. A character that the font doesn't have is drawn as a question mark. */
 export const getGlyph = (character: string): number[] => glyphs.get(character) ?? glyphs.get('?')!

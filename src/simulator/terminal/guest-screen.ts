@@ -1,8 +1,9 @@
 /**
- * What the screen of a running VM shows, and how its system reacts to keys. The texts are invented.
+ * Decides what the screen of a running simulated VM shows, and how the VM reacts to keys. The texts are made up.
  *
- * The picture follows the state of the system (model/guest-system.ts). A VM that has booted shows its login, or an
- * installer if it has an ISO image and nothing on its disks. Enter brings a new prompt or the installer's next page.
+ * The picture follows the state of the VM's operating system (see `model/guest-system.ts`). Once booted, a VM shows a
+ * login prompt, or an installer if it has an ISO image and nothing on its disks. Pressing Enter shows a new prompt or
+ * the installer's next page.
  */
 import { MIB } from '../base/sizes.ts'
 import { isCdrom, isDisk, isVolume, listDrives } from '../model/drives.ts'
@@ -53,7 +54,7 @@ export function measureScreen({ screenFault }: GuestProcess): Size {
   return screenFault === 'desktop' ? DESKTOP_SIZE : TEXT_SIZE
 }
 
-/** Undefined if the console sends no pixels. */
+/** Draws the VM's current screen. Returns `undefined` if a fault prevents the console from sending pixels. */
 export function drawScreen(place: NodeContext, process: GuestProcess): Picture | undefined {
   const { screenFault, enterCount = 0 } = process
   if (screenFault === 'stalled' || screenFault === 'huge') return undefined
@@ -81,7 +82,9 @@ function listLoginLines(name: string, enterCount: number): string[] {
   return [`Simulated Linux ${name} tty1`, '', ...oldPrompts, `${prompt} _`]
 }
 
-/** The file name of the VM's ISO image, unless a disk has something to boot. */
+/**
+ * Returns the file name of the ISO image that the VM boots from, or `undefined` if it has none or a disk has a system.
+ */
 function findBootImage({ sim, node }: NodeContext, { keys, vmid }: GuestProcess): string | undefined {
   const drives = listDrives(keys).map(({ drive }) => drive)
   const image = drives.find((drive) => isCdrom(drive) && isVolume(drive) && !isDisk(drive))
@@ -89,12 +92,12 @@ function findBootImage({ sim, node }: NodeContext, { keys, vmid }: GuestProcess)
 
   const volumes = [...node.local.values(), ...sim.shared.values()].flatMap((backing) => backing.volumes)
   const disks = volumes.filter((volume) => volume.vmid === vmid && volume.content === 'images')
-  // An empty qcow2 file already has its tables.
+  // Assume a system on a linked clone, or on a disk with over 1 MiB used. Even an empty qcow2 file has some metadata.
   const hasSystem = disks.some(({ parent, used = 0 }) => parent !== undefined || used > MIB)
   return hasSystem ? undefined : image.file.split('/').at(-1)
 }
 
-/** Each viewer gets a new terminal, which is still empty for its first picture. */
+/** Draws the serial terminal. Each viewer gets a new terminal, which is still empty in its first picture. */
 export const drawSerialTerminal = (): Picture => drawConsole(['_'], COLORS.black, SERIAL_TERMINAL_SIZE)
 
 export function pressKey(process: GuestProcess, key: string, now: number): void {

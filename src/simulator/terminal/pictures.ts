@@ -1,4 +1,7 @@
-/** Draws text screens and a desktop. The letters are twice as large as a real console's, so that they are legible on a phone. */
+/**
+ * Renders text consoles and a simple desktop as pixels, for the screens of simulated VMs. The letters are twice as
+ * large as on a real console, so that they are legible on a phone.
+ */
 import { GLYPH_WIDTH, getGlyph } from './font.ts'
 
 export interface Size {
@@ -7,7 +10,7 @@ export interface Size {
 }
 
 export interface Picture extends Size {
-  /** `0xRRGGBB` for each pixel, row by row. */
+  /** One `0xRRGGBB` value per pixel, row by row. */
   colors: Uint32Array
 }
 
@@ -20,24 +23,29 @@ export const TEXT_SIZE: Size = { width: 720, height: 400 }
 export const DESKTOP_SIZE: Size = { width: 1920, height: 1080 }
 export const COLORS = { black: 0x000000, blue: 0x0000aa, text: 0xdddddd, titleBar: 0x39424e, window: 0x1c2026 }
 
+/** The size at which each pixel of the font is drawn. */
 const DOT: Size = { width: 2, height: 2 }
+/** The space for one character, including the gap to its neighbours. */
 const CELL: Size = { width: 12, height: 20 }
 const MARGIN = 2
 
-/** A console of 60 columns and 20 lines. Long lines are cut, and early lines scroll away. */
+/**
+ * Draws a text console, by default with 60 columns and 20 rows. Long lines are truncated, and if there are too many
+ * lines, only the last ones are shown.
+ */
 export function drawConsole(lines: readonly string[], background = COLORS.black, size = TEXT_SIZE): Picture {
   const picture = { ...size, colors: new Uint32Array(size.width * size.height).fill(background) }
   drawText(picture, { x: 0, y: 0 }, lines.slice(-Math.floor(size.height / CELL.height)))
   return picture
 }
 
-/** A window on a gradient, which has too many colours for a PNG with a palette. */
+/** Draws a window on a gradient background, which has too many colours for a palette-based PNG. */
 export function drawDesktop(title: string, lines: readonly string[]): Picture {
   const { width, height } = DESKTOP_SIZE
   const colors = new Uint32Array(width * height).map((_, index) => {
-    const across = (index % width) / width
-    const down = index / width / height
-    return ((20 + 90 * across) << 16) | ((60 + 70 * down) << 8) | (190 - 60 * across)
+    const xFraction = (index % width) / width
+    const yFraction = index / width / height
+    return ((20 + 90 * xFraction) << 16) | ((60 + 70 * yFraction) << 8) | (190 - 60 * xFraction)
   })
   const picture = { width, height, colors }
 

@@ -1,12 +1,12 @@
 /**
- * The programs in a node's terminal. Their output without faults is recorded in
- * test/recordings/operations/term.jsonl.gz.
+ * Simulates the programs that run in a node's terminal: the system upgrade, the Ceph installer and a minimal shell.
  *
- * Proxmox has no API call that installs updates or Ceph. Its web interface opens a terminal and runs apt there, so a
- * client has to read the output and answer the prompts. This file prints that output, and can imitate a package that
- * fails, asks about a configuration file or would remove `proxmox-ve`.
+ * Proxmox has no API call for installing updates or Ceph. Its web interface opens a terminal and runs apt there, so a
+ * client has to read the output and answer the prompts. This file prints that output, and can also imitate a package
+ * that fails, asks about a configuration file or would remove `proxmox-ve`.
  *
- * Nothing is executed. The shell knows a fixed list of command lines.
+ * Nothing is really executed, and the shell only knows a fixed list of commands. The output of a run without faults is
+ * recorded in `test/recordings/operations/term.jsonl.gz`.
  */
 import { installCeph } from '../ceph/install.ts'
 import { isRunning, type NodeContext } from '../model/model.ts'
@@ -16,20 +16,21 @@ import { startTask } from '../system/tasks.ts'
 
 export interface Console extends NodeContext {
   print(text: string): void
-  /** Rejects when the client has disconnected. A program that reads nothing more runs to its end. */
+  /** Rejects if the client has disconnected. A program that reads no more input keeps running until it finishes. */
   readLine(): Promise<string>
 }
 
 const CONFIGURE_SECONDS = 5
 const APT_PID = 1452
 
+/** Runs Proxmox's upgrade program, which calls `apt-get dist-upgrade` and then opens a shell. */
 export async function runUpgrade(tty: Console): Promise<void> {
   tty.print('Starting system upgrade: apt-get dist-upgrade\n')
   await distUpgrade(tty)
 
-  const leftCount = tty.node.updates?.length ?? 0
-  if (leftCount === 0) tty.print('\nYour System is up-to-date\n\n')
-  else tty.print(`\nSystem not fully up to date (found ${leftCount} new packages)\n\n`)
+  const remainingCount = tty.node.updates?.length ?? 0
+  if (remainingCount === 0) tty.print('\nYour System is up-to-date\n\n')
+  else tty.print(`\nSystem not fully up to date (found ${remainingCount} new packages)\n\n`)
 
   tty.print('starting shell\n')
   await runShell(tty)
@@ -45,6 +46,7 @@ const CEPH_RELEASES: Record<string, string> = {
 
 const DEFAULT_CEPH_RELEASES = { '7.2': 'pacific', '8.4': 'quincy', '9.2': 'tentacle' }
 
+/** Runs `pveceph install` with the given command-line options. */
 export async function runCephInstall(tty: Console, options: readonly string[]): Promise<void> {
   const release = options.find((option) => option in CEPH_RELEASES) ?? DEFAULT_CEPH_RELEASES[tty.sim.pve.version]
   const repository = options.includes('--repository') ? options[options.indexOf('--repository') + 1] : 'enterprise'
@@ -52,7 +54,7 @@ export async function runCephInstall(tty: Console, options: readonly string[]): 
     replaceCephRepository(tty.node, `ceph-${release}-${repository}`)
   }
 
-  // The program shows the errors of the refresh, and goes on.
+  // The real program prints the errors from refreshing the package list, and continues anyway.
   tty.print('update available package list\n')
   for (const line of refreshErrors(tty.sim, tty.node)) if (line.startsWith('E: ')) tty.print(`${line}\n`)
   tty.print('start installation\n')
@@ -64,23 +66,25 @@ export async function runCephInstall(tty: Console, options: readonly string[]): 
     return tty.print('apt failed during ceph installation (256)\n')
   }
 
-  await work(tty, CONFIGURE_SECONDS)
+  await simulateWork(tty, CONFIGURE_SECONDS)
   installCeph(tty.node, release)
   tty.print(
     `\ninstalled Ceph ${CEPH_RELEASES[release]} successfully!\n\nreloading API to load new Ceph RADOS library...\n`,
   )
 }
 
-/** A shell that knows `;`, `&&` and the commands for updating a node. */
+/** Runs a shell that supports `;`, `&&`, `$?` and the commands that are needed to update a node. */
 export async function runShell(tty: Console): Promise<void> {
   for (;;) {
+    // Like bash, precede the prompt with the escape sequence that turns on bracketed paste.
     tty.print(`\u001b[?2004hroot@${tty.node.name}:~# `)
     const line = await tty.readLine()
     if (line === 'exit') return tty.print('logout\n')
 
     let exitCode = 0
-    for (const list of line.split(/; (?!do |done)/)) {
-      for (const command of list.split(' && ')) {
+    // Split at `; `, except inside `while …; do …; done`, which `runCommand` matches as a whole.
+    for (const commandChain of line.split(/; (?!do |done)/)) {
+      for (const command of commandChain.split(' && ')) {
         exitCode = await runCommand(tty, command.replace('$?', String(exitCode)))
         if (exitCode !== 0) break
       }
@@ -100,7 +104,7 @@ async function runCommand(tty: Console, command: string): Promise<number> {
       endAbandonedDpkg(node)
       return 0
     case 'while pidof -q apt-get; do sleep 1; done':
-      while (node.isAptRunning) await work(tty, 1)
+      while (node.isAptRunning) await simulateWork(tty, 1)
       return 0
     case 'apt-get -f install':
     case 'dpkg --configure -a':
@@ -125,7 +129,10 @@ function exitWith(tty: Console, exitCode: number, line: string): number {
   return exitCode
 }
 
-/** Returns the exit code: 0 if no other apt runs. */
+/**
+ * Checks apt's lock and returns an exit code: 0 if it is free, or 100 (after printing an error) if another apt holds
+ * it.
+ */
 function checkLock(tty: Console): number {
   if (!tty.node.isAptRunning) return 0
   tty.print(`E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process ${APT_PID} (apt-get)\n`)
@@ -159,7 +166,7 @@ async function distUpgrade(tty: Console): Promise<number> {
   tty.print(`The following packages will be upgraded:\n  ${updates.map(({ name }) => name).join(' ')}\n`)
   if (!(await confirm(tty, `${updates.length} upgraded, 0 newly installed, ${removeCount} to remove`))) return 1
 
-  // A package leaves the list of updates when it is unpacked, long before it works.
+  // A package disappears from the list of updates as soon as it is unpacked, long before it is configured and working.
   node.updates = keptBack
   node.updatedPackages ??= []
   for (const update of updates) node.updatedPackages.push({ ...update, state: 'UnPacked' })
@@ -171,6 +178,7 @@ async function configurePackages(tty: Console): Promise<number> {
   try {
     for (const unpacked of unconfiguredPackages(tty.node)) await configurePackage(tty, unpacked)
   } finally {
+    // Release the lock, unless dpkg is still stuck at a question.
     tty.node.isAptRunning = unconfiguredPackages(tty.node).some(({ isAbandoned }) => isAbandoned)
   }
 
@@ -184,19 +192,21 @@ async function configurePackage(tty: Console, unpacked: UpdatedPackage): Promise
   if (fault === 'asks') {
     tty.print(`Configuration file '/etc/${name}.conf'\n*** ${name}.conf (Y/I/N/O/D/Z) [default=N] ? `)
     await tty.readLine().catch((error: unknown) => {
-      // apt ignores the hangup while dpkg runs, and dpkg waits on a terminal that apt keeps open.
+      // If the client disconnects here, dpkg waits forever: apt ignores the hangup while dpkg runs, and keeps its
+      // terminal open.
       unpacked.isAbandoned = isRunning(tty.node)
       throw error
     })
   }
 
   unpacked.state = 'HalfConfigured'
-  await work(tty, CONFIGURE_SECONDS)
+  await simulateWork(tty, CONFIGURE_SECONDS)
   if (fault === 'fails') tty.print(`dpkg: error processing package ${name} (--configure):\n`)
   else unpacked.state = 'Installed'
 }
 
-async function work({ sim, node }: Console, seconds: number): Promise<void> {
+/** Waits for simulated work to finish. Throws if the node is no longer running afterwards. */
+async function simulateWork({ sim, node }: Console, seconds: number): Promise<void> {
   await sim.clock.sleep(seconds)
   if (!isRunning(node)) throw new Error('the node has lost power')
 }

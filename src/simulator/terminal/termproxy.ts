@@ -1,9 +1,10 @@
 /**
- * The terminal of a node: a task that waits for one WebSocket. Recorded in test/recordings/operations/term.jsonl.gz.
+ * Simulates the endpoints that open a node's terminal over a WebSocket. Based on
+ * `test/recordings/operations/term.jsonl.gz`.
  *
- * `termproxy` returns a ticket and a port. The client has ten seconds to open `vncwebsocket` with them, sends
- * `USER:TICKET` as its first line, and gets `OK`. Only root@pam with a login ticket gets the requested program
- * (programs.ts); anybody else, also an API token, sees a login prompt.
+ * `POST termproxy` starts a task and returns a ticket and a port. The client has ten seconds to open `vncwebsocket`
+ * with them. It then sends `USER:TICKET` as its first line, and receives `OK`. Only a caller who is logged in as
+ * `root@pam` gets the requested program (see `programs.ts`). Everyone else, including API tokens, sees a login prompt.
  */
 import { on, once } from 'node:events'
 import type { WebSocket } from 'ws'
@@ -48,7 +49,7 @@ function openTerminal(ctx: Context): Json {
   return { user, ticket, port: String(port), upid }
 }
 
-/** The socket stays open after the program has ended. */
+/** Authenticates the client and runs the requested program. The socket stays open after the program has finished. */
 async function serve(ctx: Context, socket: WebSocket, loginLine: string): Promise<void> {
   const frames = on(socket, 'message', { close: ['close'] })
   const print = (text: string): void => socket.send(Buffer.from(text.replaceAll('\n', '\r\n')))
@@ -61,7 +62,7 @@ async function serve(ctx: Context, socket: WebSocket, loginLine: string): Promis
 
   async function readLine(): Promise<string> {
     let line = ''
-    // Typed text comes in frames of the form `0:LENGTH:TEXT`. Other frames are pings and changes of the size.
+    // Typed text arrives in frames of the form `0:LENGTH:TEXT`. Ignore other frames, which are pings and resizes.
     while (!line.endsWith('\n')) line += /^0:\d+:(.*)$/s.exec(await readFrame())?.[1] ?? ''
     print(line)
     return line.trim()

@@ -1,35 +1,36 @@
 /**
- * The VNC server of a VM, as far as a viewer needs it for pictures: RFB 3.8 (RFC 6143) with a password and raw pixels.
- * Recorded in test/recordings/power/screen.jsonl.gz.
+ * A minimal VNC server for simulated VMs, with just enough for a viewer to take screenshots: RFB 3.8 (RFC 6143) with
+ * password authentication and raw pixels. Based on `test/recordings/power/screen.jsonl.gz`.
  *
- * It answers each request with the whole screen as one rectangle. Keys arrive through the API's `sendkey` instead.
+ * It responds to a request for a full update by sending the whole screen as one rectangle, and ignores incremental
+ * requests. It doesn't handle key events, since keys are sent through the API's `sendkey` instead.
  */
 import { createDecipheriv, randomBytes } from 'node:crypto'
 import { on } from 'node:events'
 import type { WebSocket } from 'ws'
 import type { Picture, Size } from './pictures.ts'
 
-/** What the viewers of one VM share. */
+/** A VM's display, which all of its viewers share. */
 export interface VncDisplay {
   name: string
-  /** QEMU has only one, which each new console replaces. */
+  /** QEMU has only one password, and opening a new console replaces it. */
   password: string
   viewers: Set<WebSocket>
-  /** What a viewer gets unless it asks for another. */
+  /** The pixel format that a viewer gets unless it requests another. */
   pixelFormat: Buffer
-  /** Undefined while the display sends no pixels. */
+  /** Returns the current picture, or `undefined` while the display sends no pixels. */
   draw(): Picture | undefined
   measure(): Size
 }
 
-/** 32 bits, with red, green and blue shifted by 16, 8 and 0. */
+/** 32 bits per pixel, with red, green and blue shifted by 16, 8 and 0 bits. */
 export const QEMU_PIXEL_FORMAT = Buffer.from('2018000100ff00ff00ff100800000000', 'hex')
-/** 8 bits: three each for red and green, and two for blue. */
+/** 8 bits per pixel: three each for red and green, and two for blue. */
 export const VNCTERM_PIXEL_FORMAT = Buffer.from('08080000000700070003000306000000', 'hex')
 
 const VERSION = 'RFB 003.008\n'
 const PASSWORD_SECURITY = 2
-/** pveproxy cuts the stream into WebSocket messages of at most this size. */
+/** Proxmox's web server splits the stream into WebSocket messages of at most this size. */
 const MAX_MESSAGE_BYTES = 131_072
 
 const MESSAGES = { setPixelFormat: 0, setEncodings: 2, updateRequest: 3 }
@@ -40,12 +41,13 @@ interface Connection {
   write(...parts: Buffer[]): void
 }
 
-/** Resolves when the viewer has left, was refused, or has sent something that is not simulated. */
+/** Serves one viewer. Resolves when it disconnects, fails to authenticate, or sends a message that isn't simulated. */
 export async function serveVnc(socket: WebSocket, display: VncDisplay): Promise<void> {
   const connection = openConnection(socket)
   try {
     if (!(await checkPassword(connection, display))) return
 
+    // A viewer that doesn't want to share the display disconnects all others.
     const [isShared] = await connection.read(1)
     if (!isShared) for (const viewer of display.viewers) viewer.terminate()
     display.viewers.add(socket)
@@ -59,6 +61,7 @@ export async function serveVnc(socket: WebSocket, display: VncDisplay): Promise<
 
 class ViewerLeft extends Error {}
 
+/** Wraps the WebSocket as a byte stream, since RFB messages don't align with WebSocket messages. */
 function openConnection(socket: WebSocket): Connection {
   const messages = on(socket, 'message', { close: ['close'] })
   let unread = Buffer.alloc(0)
@@ -83,6 +86,7 @@ function openConnection(socket: WebSocket): Connection {
   }
 }
 
+/** Performs the handshake (version, security type, password challenge), and returns whether it succeeded. */
 async function checkPassword({ read, write }: Connection, display: VncDisplay): Promise<boolean> {
   write(Buffer.from(VERSION))
   if (String(await read(VERSION.length)) !== VERSION) return false
@@ -92,19 +96,23 @@ async function checkPassword({ read, write }: Connection, display: VncDisplay): 
 
   const challenge = randomBytes(16)
   write(challenge)
-  const isRight = decryptResponse(await read(challenge.length), display.password).equals(challenge)
-  if (isRight) write(int32(0))
+  const isCorrect = decryptResponse(await read(challenge.length), display.password).equals(challenge)
+  if (isCorrect) write(int32(0))
   else write(int32(1), withLength('Authentication failed\0'))
-  return isRight
+  return isCorrect
 }
 
-/** The key of DES is the first eight characters, each with its bits mirrored. Triple DES with one key is DES. */
+/**
+ * Decrypts the viewer's response to the challenge. VNC uses DES, keyed with the first eight characters of the password
+ * with each byte's bits reversed. Triple DES with the same key three times is equivalent to DES.
+ */
 function decryptResponse(response: Buffer, password: string): Buffer {
   const mirror = (byte: number): number => Number.parseInt([...byte.toString(2).padStart(8, '0')].reverse().join(''), 2)
   const key = Buffer.from(password.padEnd(8, '\0').slice(0, 8), 'latin1').map(mirror)
   return createDecipheriv('des-ede3', Buffer.alloc(24, key), null).setAutoPadding(false).update(response)
 }
 
+/** Announces the screen's size and format, then handles the viewer's messages until it sends an unsupported one. */
 async function sendPictures({ read, write }: Connection, display: VncDisplay): Promise<void> {
   let { pixelFormat } = display
   let size = display.measure()
@@ -112,6 +120,7 @@ async function sendPictures({ read, write }: Connection, display: VncDisplay): P
   write(uint16s(size.width, size.height), pixelFormat, withLength(display.name))
 
   function sendUpdate(picture: Picture): void {
+    // The header has the message type (0), the number of rectangles (1), and the rectangle's x, y, width and height.
     const header = (encoding: number): Buffer[] => [uint16s(0, 1, 0, 0, picture.width, picture.height), int32(encoding)]
     const hasResized = picture.width !== size.width || picture.height !== size.height
     if (hasResized && canResize) write(...header(ENCODINGS.desktopSize))
@@ -120,6 +129,7 @@ async function sendPictures({ read, write }: Connection, display: VncDisplay): P
   }
 
   for (;;) {
+    // The lengths below are those of each message's body in RFC 6143, section 7.5, including its padding.
     const [type] = await read(1)
     if (type === MESSAGES.setPixelFormat) pixelFormat = (await read(19)).subarray(3)
     else if (type === MESSAGES.setEncodings) {
@@ -133,6 +143,7 @@ async function sendPictures({ read, write }: Connection, display: VncDisplay): P
   }
 }
 
+/** Converts a picture to raw pixels. `format` is RFB's 16-byte `PIXEL_FORMAT` structure. */
 function encodePixels({ colors }: Picture, format: Buffer): Buffer {
   const bytesPerPixel = format.readUInt8(0) / 8
   const isBigEndian = format.readUInt8(2) !== 0

@@ -1,16 +1,16 @@
 /**
- * A UPS that feeds all nodes: its mains, and a battery that drains and charges.
+ * Simulates the battery of an uninterruptible power supply (UPS) that feeds all nodes.
  *
- * The battery drains in proportion to the number of nodes that are on, so each node that shuts down extends the
- * runtime. When it is empty, all nodes lose power. Charging and draining are linear, which those of a real battery are
- * not.
+ * While mains power is off, the battery drains in proportion to the number of nodes that are on, so each node that
+ * shuts down extends the runtime. When the battery is empty, all nodes lose power. Unlike in a real battery, charging
+ * and draining are linear.
  */
 
 import { cutPower } from '../endpoints/nodes/node-power.ts'
 import type { SimCluster } from '../model/model.ts'
 import { isUpsEmpty, type SimUps } from '../model/ups.ts'
 
-/** The share of the full load that the UPS itself and the switch draw when all nodes are off. */
+/** The fraction of the full load that the UPS itself and the network switch draw when all nodes are off. */
 const IDLE_LOAD = 0.1
 
 function findUps({ ups }: SimCluster): SimUps {
@@ -23,7 +23,7 @@ function measureLoad({ nodes }: SimCluster): number {
   return Math.max(IDLE_LOAD, poweredCount / nodes.length)
 }
 
-/** Brings the charge up to the present. An empty battery takes the power from every node that is still on. */
+/** Updates the charge to the current time. If the battery is empty, cuts the power to every node that is still on. */
 function updateCharge(sim: SimCluster): SimUps {
   const ups = findUps(sim)
   const now = sim.clock.now()
@@ -38,7 +38,10 @@ function updateCharge(sim: SimCluster): SimUps {
   return ups
 }
 
-/** Begins with the mains on and a full battery. A reset of the cluster calls it again, since that cancels all timers. */
+/**
+ * Starts the UPS with mains power on and a full battery, and updates it every second. A cluster reset cancels all
+ * timers, so it calls this again.
+ */
 export function runUps(sim: SimCluster): void {
   Object.assign(findUps(sim), { mains: 'on', replies: 'fresh', variables: {}, charge: 1, updatedAt: sim.clock.now() })
 
@@ -53,7 +56,7 @@ export interface UpsChange {
   mains?: SimUps['mains'] | undefined
   replies?: SimUps['replies'] | undefined
   variables?: SimUps['variables']
-  /** Sets the charge so that the battery lasts this long with the nodes that are on now. */
+  /** Sets the charge so that the battery lasts this long with the nodes that are currently on. */
   runtimeSeconds?: number | undefined
 }
 

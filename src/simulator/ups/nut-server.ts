@@ -1,9 +1,12 @@
 /**
- * Gives a simulated cluster a UPS, and answers for it on loopback as NUT's upsd does. Only `LIST VAR` is simulated.
+ * Adds a UPS to a simulated cluster, and serves its status on a loopback port like `upsd` from Network UPS Tools (NUT).
  *
- * NUT (Network UPS Tools) has a line protocol over TCP. `LIST VAR ups` returns lines such as `VAR ups ups.status "OB
- * DISCHRG"`, where OL means on mains power, OB on battery and LB a low battery. The server can also imitate two faults:
- * stale data, and accepting a connection without ever answering.
+ * NUT uses a line-based protocol over TCP, of which we only simulate `LIST VAR`. For example, `LIST VAR ups` returns
+ * lines like this one, where `OB` means on battery, `OL` would mean on mains power, and `LB` a low battery:
+ *
+ *     VAR ups ups.status "OB DISCHRG"
+ *
+ * The server can also imitate two faults: stale data, and accepting a connection without ever responding.
  */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
@@ -22,7 +25,7 @@ export interface RunningUps {
 const NAME = 'ups'
 const HOST = '127.0.0.1'
 
-const USUAL_SETTINGS: UpsSettings = {
+const DEFAULT_SETTINGS: UpsSettings = {
   fullRuntimeSeconds: 1800,
   lowRuntimeSeconds: 120,
   rechargeSeconds: 600,
@@ -30,7 +33,7 @@ const USUAL_SETTINGS: UpsSettings = {
 }
 
 export async function startUps(sim: SimCluster, settings: Partial<UpsSettings> = {}): Promise<RunningUps> {
-  const ups: SimUps = { ...USUAL_SETTINGS, ...settings, mains: 'on', replies: 'fresh', charge: 1, updatedAt: 0 }
+  const ups: SimUps = { ...DEFAULT_SETTINGS, ...settings, mains: 'on', replies: 'fresh', charge: 1, updatedAt: 0 }
   sim.ups = ups
   runUps(sim)
 
@@ -42,7 +45,7 @@ export async function startUps(sim: SimCluster, settings: Partial<UpsSettings> =
     const lines = createInterface({ input: socket })
     lines.on('error', () => socket.destroy())
     lines.on('line', (line) => {
-      if (ups.replies !== 'silent') socket.write(`${answer(sim, ups, line).join('\n')}\n`)
+      if (ups.replies !== 'silent') socket.write(`${respondTo(sim, ups, line).join('\n')}\n`)
     })
   })
   await once(server.listen(0, HOST), 'listening')
@@ -58,7 +61,7 @@ export async function startUps(sim: SimCluster, settings: Partial<UpsSettings> =
   }
 }
 
-function answer(sim: SimCluster, ups: SimUps, line: string): string[] {
+function respondTo(sim: SimCluster, ups: SimUps, line: string): string[] {
   const [command, subject, name] = line.trim().split(/\s+/)
   if (command?.toUpperCase() !== 'LIST') return ['ERR UNKNOWN-COMMAND']
   if (subject?.toUpperCase() !== 'VAR' || name === undefined) return ['ERR INVALID-ARGUMENT']
