@@ -1,3 +1,7 @@
+/**
+ * Real HTTPS servers on 127.0.0.1 that stand in for Proxmox nodes, each with its own certificate. A test decides how a
+ * node responds, and can inspect the requests that it received.
+ */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -6,11 +10,11 @@ import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { generate } from 'selfsigned'
 
-/** Real HTTPS servers on 127.0.0.1 that stand in for the nodes of a cluster, each with a certificate of its own. */
+/** A request that a test node received. */
 
 export interface Hit {
   method: string
-  /** With its query. */
+  /** The path, including the query string. */
   url: string
   headers: IncomingMessage['headers']
   body: string
@@ -22,26 +26,28 @@ export type Handler = (hit: Hit, response: ServerResponse) => void
 export interface TestNode {
   url: string
   fingerprint: string
-  /** Requests that got through TLS, as soon as their headers and body are in. */
+  /** The requests that passed TLS. Each is added as soon as its headers and body have arrived. */
   hits: Hit[]
-  /** Resolves when there are that many. */
+  /** Resolves once the node has received `count` requests. */
   reached(count: number): Promise<void>
+  /** Sets the handler for all further requests. */
   answer(handler: Handler): void
   close(): Promise<void>
 }
 
+/** A certificate authority: its certificate and private key. */
 export interface Authority {
   ca: string
   key: string
 }
 
-const serverUse = [
+const serverCertExtensions = [
   { name: 'basicConstraints' as const, cA: false },
   { name: 'extKeyUsage' as const, serverAuth: true },
 ]
 
 export async function createAuthority(): Promise<Authority> {
-  const made = await generate([{ name: 'commonName', value: 'Test Cluster CA' }], {
+  const pems = await generate([{ name: 'commonName', value: 'Test Cluster CA' }], {
     keyType: 'ec',
     algorithm: 'sha256',
     extensions: [
@@ -49,50 +55,55 @@ export async function createAuthority(): Promise<Authority> {
       { name: 'keyUsage', keyCertSign: true, cRLSign: true, critical: true },
     ],
   })
-  return { ca: made.cert, key: made.private }
+  return { ca: pems.cert, key: pems.private }
 }
 
 interface NodeOptions {
+  /** The IP address in the node's certificate. The node listens on 127.0.0.1 regardless. */
   ip?: string
   handler?: Handler
   onUpgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer) => void
 }
 
-/** A node that answers `{"data":null}` until told otherwise. `ip` is the one its certificate is for. */
-export async function startNode(authority: Authority, o: NodeOptions = {}): Promise<TestNode> {
-  const made = await generate([{ name: 'commonName', value: 'pve1' }], {
+/** Starts a node on a free port. It responds with `{"data":null}` unless it is given a handler. */
+export async function startNode(authority: Authority, options: NodeOptions = {}): Promise<TestNode> {
+  const pems = await generate([{ name: 'commonName', value: 'pve1' }], {
     keyType: 'ec',
     algorithm: 'sha256',
     ca: { cert: authority.ca, key: authority.key },
-    extensions: [...serverUse, { name: 'subjectAltName', altNames: [{ type: 7, ip: o.ip ?? '127.0.0.1' }] }],
+    extensions: [
+      ...serverCertExtensions,
+      { name: 'subjectAltName', altNames: [{ type: 7, ip: options.ip ?? '127.0.0.1' }] },
+    ],
   })
   const hits: Hit[] = []
   const sockets = new Set<Duplex>()
   let waiting: { count: number; done: () => void }[] = []
-  let handler: Handler = o.handler ?? ((_, response) => json(response, 200, { data: null }))
-  const server = createServer({ key: made.private, cert: made.cert }, async (request, response) => {
+  let handler: Handler = options.handler ?? ((_, response) => json(response, 200, { data: null }))
+  const server = createServer({ key: pems.private, cert: pems.cert }, async (request, response) => {
     const hit = {
       method: request.method ?? '',
       url: request.url ?? '',
       headers: request.headers,
       socket: request.socket,
     }
-    const whole = { ...hit, body: await text(request) }
-    hits.push(whole)
-    handler(whole, response)
+    const hitWithBody = { ...hit, body: await readBody(request) }
+    hits.push(hitWithBody)
+    handler(hitWithBody, response)
+    // Resolve and remove the waiters whose count has been reached.
     waiting = waiting.filter(({ count, done }) => hits.length < count || done())
   })
   server.on('connection', (socket) => {
     sockets.add(socket)
     socket.on('error', () => {}).on('close', () => sockets.delete(socket))
   })
-  if (o.onUpgrade) server.on('upgrade', o.onUpgrade)
+  if (options.onUpgrade) server.on('upgrade', options.onUpgrade)
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
   return {
     url: `https://127.0.0.1:${port}`,
-    fingerprint: new X509Certificate(made.cert).fingerprint256,
+    fingerprint: new X509Certificate(pems.cert).fingerprint256,
     hits,
     reached: (count) =>
       hits.length >= count ? Promise.resolve() : new Promise((done) => void waiting.push({ count, done })),
@@ -108,30 +119,30 @@ export async function startNode(authority: Authority, o: NodeOptions = {}): Prom
   }
 }
 
-/** An address where nobody listens. */
+/** Returns a URL on which nothing is listening. */
 export async function deadAddress(authority: Authority): Promise<string> {
   const node = await startNode(authority)
   await node.close()
   return node.url
 }
 
-/** Answers as pveproxy does. */
+/** Sends a JSON response with the same content type as pveproxy. `reason` replaces the HTTP status text. */
 export function json(response: ServerResponse, status: number, body: unknown, reason?: string): void {
   if (reason !== undefined) response.statusMessage = reason
   response.writeHead(status, { 'content-type': 'application/json;charset=UTF-8' }).end(JSON.stringify(body))
 }
 
-async function text(request: IncomingMessage): Promise<string> {
-  let all = ''
+async function readBody(request: IncomingMessage): Promise<string> {
+  let body = ''
   try {
-    for await (const chunk of request) all += chunk
+    for await (const chunk of request) body += chunk
   } catch {
-    // The client gave up while sending.
+    // The client aborted the request, so return what has arrived.
   }
-  return all
+  return body
 }
 
-/** What a promise failed with; a promise that did not fail is the test's failure. */
+/** Returns the error that the promise rejects with. Throws if it resolves, which fails the test. */
 export async function failureOf(promise: Promise<unknown>): Promise<Error> {
   try {
     await promise

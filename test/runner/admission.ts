@@ -1,21 +1,22 @@
 /**
- * Decides when the next long test file starts.
+ * Decides when the next long test file may start, based on the CPU load.
  *
- * Some files compute all the time, and others mostly wait for timers. With a fixed number of them at once, the processor is either
- * idle for minutes, or so busy that a worker loses its locks. A story that waits for the processor also polls for longer,
- * which costs more of it. So two files always run, and a further one starts only when the processor has just had time left.
- * On a machine that is busy with other work, it stays at two.
+ * Some files compute all the time, while others mostly wait for timers. With a fixed concurrency, the CPU is either
+ * idle for minutes or so busy that a worker under test loses its locks. A test that is short of CPU also polls for
+ * longer, which uses even more. So two files may always run, and another one only starts if the CPU has just had idle
+ * time. On a machine that is busy with other work, the number stays at two.
  */
 import { cpus } from 'node:os'
 
 const guaranteedFiles = 2
-/** Long enough for a file that has just started to show in the load. */
+/** How long we measure the load. This is long enough for a file that has just started to show up in it. */
 const sampleMs = 2000
+/** The average number of cores that must have been idle during the sample for another file to start. */
 const minIdleCores = 0.3
 
 const readIdleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0)
 
-/** A queue of processes, each of which wants to run one file. They start in the order in which they came. */
+/** A first-come, first-served queue of test processes, each of which wants to run one file. */
 export class Admission {
   readonly #waiting = new Map<object, () => void>()
   readonly #running = new Set<object>()
@@ -26,7 +27,7 @@ export class Admission {
     this.#update()
   }
 
-  /** Its file has ended, or will not start. */
+  /** Removes a process whose file has finished or won't start. */
   leave(worker: object): void {
     this.#waiting.delete(worker)
     this.#running.delete(worker)

@@ -1,4 +1,7 @@
-/** Prints what each long test file has cost, as file-usage.ts has measured it, and the costliest files again at the end. */
+/**
+ * A Vitest reporter that prints the CPU and wall time of each long test file as it finishes, and lists the most
+ * expensive files again at the end. The CPU time is measured by file-usage.ts.
+ */
 import type { Reporter, TestModule } from 'vitest/node'
 
 const costliestCount = 15
@@ -7,7 +10,7 @@ const maxMessageLength = 1000
 const cpuSecondsOf = (file: TestModule): number => file.meta().cpuSeconds ?? 0
 const formatSeconds = (seconds: number): string => `${seconds.toFixed(0).padStart(4)} s`
 
-/** The whole report comes only at the end of the run, which may be half an hour later. */
+/** Formats a file's first failure. We print it right away, because the full report may come half an hour later. */
 function describeFirstFailure(file: TestModule): string {
   const [test] = file.children.allTests('failed')
   const [error] = test?.result().errors ?? file.errors()
@@ -26,7 +29,7 @@ function describeCost(file: TestModule): string {
 
 const isLong = (file: TestModule): boolean => file.project.name === 'long'
 
-/** A quick file gets one character, which shows that the run goes on. */
+/** Prints a line for each long file, and a single character for each quick file to show progress. */
 export const costReporter: Reporter = {
   onTestModuleEnd(file) {
     if (isLong(file)) console.log(describeCost(file))

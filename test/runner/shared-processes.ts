@@ -1,16 +1,19 @@
 /**
- * The pool of the long tests. Loading Quorum and compiling its hot code takes a new process about ten seconds of processor time,
- * which is more than most files need for their tests. So a process runs one file after the other.
+ * The Vitest pool for the long tests, in which each process runs several files in turn. A new process needs about ten
+ * seconds of CPU time to load Quorum and compile its hot code, which is more than most files need for their tests.
  *
- * It is replaced after a file that has failed or has left something running, which could disturb the next one. file-usage.ts looks
- * for that.
+ * A process is replaced after a file that failed or left something running, since that could disturb the next file.
+ * file-usage.ts detects what was left running.
  */
 import { ForksPoolWorker, type PoolRunnerInitializer, type PoolTask, type WorkerRequest } from 'vitest/node'
 import { Admission } from './admission.ts'
 
 const poolName = 'shared-processes'
 
-/** These limit the processor time of single calls, and must not pay for collecting the garbage of earlier files. */
+/**
+ * Files that need a fresh process. They limit the CPU time of single calls, which must not include collecting the
+ * garbage of earlier files.
+ */
 const filesForNewProcess = ['/app/hostile-text.long.test.ts', '/proof/proof.long.test.ts']
 
 const admission = new Admission()
@@ -27,6 +30,7 @@ class SharedProcess extends ForksPoolWorker {
     })
   }
 
+  /** Delays each `run` request until `admission` lets another file start. */
   override send(message: WorkerRequest): void {
     if (message.type === 'run') {
       this.#lastPaths = message.context.files.map(({ filepath }) => filepath)

@@ -1,11 +1,11 @@
-/** Calls the API of a simulated cluster and waits for its tasks. */
+/** A small API client for tests that call a simulated Proxmox cluster directly and wait for its tasks. */
 
 import type { TaskRecord } from '../../src/simulator/model/task-record.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
 import { findTask } from '../../src/simulator/system/tasks.ts'
 import { type Answer, Player } from './replay.ts'
 
-/** Valid values for the parameters in paths. The objects need not exist. */
+/** Valid example values for path parameters. The objects that they refer to don't have to exist. */
 const PATH_VALUES: Record<string, string> = {
   node: 'pve1',
   vmid: '9000',
@@ -32,13 +32,14 @@ const PATH_VALUES: Record<string, string> = {
   upid: 'UPID:pve1:00000001:00000001:6B035A00:qmstart:100:root@pam:',
 }
 
-/** `/nodes/{node}/qemu` → `/nodes/pve1/qemu` */
+/** Fills in a path template with example values: `/nodes/{node}/qemu` becomes `/nodes/pve1/qemu`. */
 export const examplePath = (template: string) =>
   template.replace(/\{(\w+)\}/g, (_, name: string) => PATH_VALUES[name] ?? `no-value-for-${name}`)
 
+/** The response to an API call. */
 export interface Called {
   status: number
-  /** The first line of the error. */
+  /** The HTTP status text, which is the first line of the error if the call failed. */
   reason: string
   data: unknown
   errors?: Record<string, string>
@@ -58,13 +59,15 @@ export class Caller {
     await this.sim.close()
   }
 
-  /** As quorum@pve!bot. `by`: the node that receives the call; by default the first one that is on. */
+  /** Calls the API with the token `quorum@pve!bot`, on the node `by` or else on the first node that is on. */
   async call(method: string, path: string, params: Record<string, unknown> = {}, by?: string): Promise<Called> {
-    const up = this.sim.cluster.nodes.find((node) => node.power === 'on')
-    return read(await this.player.call(by ?? up?.name ?? '', { auth: 'token quorum@pve!bot', method, path, params }))
+    const runningNode = this.sim.cluster.nodes.find((node) => node.power === 'on')
+    return toCalled(
+      await this.player.call(by ?? runningNode?.name ?? '', { auth: 'token quorum@pve!bot', method, path, params }),
+    )
   }
 
-  /** A call that starts a task. Throws if there is an error instead. */
+  /** Makes a call that starts a task, and returns the task. Throws if the call fails. */
   async begin(method: string, path: string, params: Record<string, unknown> = {}): Promise<TaskRecord> {
     const { data, reason, errors } = await this.call(method, path, params)
     if (typeof data !== 'string') throw new Error(`${method} ${path}: ${reason} ${JSON.stringify(errors ?? {})}`)
@@ -75,7 +78,7 @@ export class Caller {
     throw new Error(`no task ${data}`)
   }
 
-  /** Like `begin`, and waits for the end of the task. */
+  /** Like `begin`, but also waits for the task to finish. */
   async run(method: string, path: string, params: Record<string, unknown> = {}): Promise<TaskRecord> {
     return this.end(await this.begin(method, path, params))
   }
@@ -86,7 +89,7 @@ export class Caller {
   }
 }
 
-function read({ status, reason, body }: Answer): Called {
+function toCalled({ status, reason, body }: Answer): Called {
   const { data, errors } = (body ?? {}) as { data: unknown; errors?: Record<string, string> }
   return { status, reason, data, ...(errors === undefined ? {} : { errors }) }
 }

@@ -1,6 +1,9 @@
 /**
- * The recordings of daily work (`test/recordings/daily`), played as one story: each call finds the guests, snapshots and
- * backups that the calls before it have left.
+ * Replays API calls that were recorded during everyday work on a real cluster (`test/recordings/daily`) against the
+ * simulator, and reports where its responses differ.
+ *
+ * All calls run in their original order on one cluster, so each finds the guests, snapshots and backups that the
+ * earlier calls created. `scriptFor` fills in what happened on the real cluster between the recorded calls.
  */
 import { baseName } from '../../src/simulator/endpoints/storage/storage-types.ts'
 import type { Volume } from '../../src/simulator/model/storages.ts'
@@ -9,6 +12,7 @@ import { prepareSite, TEMPLATE } from './daily-site.ts'
 import { dataOf, loadDaily, Player } from './replay.ts'
 import { isUpid, playNext, type ReplayScript } from './story.ts'
 
+/** The recording files to replay, by topic. */
 export const FAMILIES = [
   'config',
   'snapshot',
@@ -22,17 +26,20 @@ export const FAMILIES = [
   'pool',
 ]
 
-/** The end and the log of the task that a recording started. */
-const taskOf = (name: string, why: string) => ({ [`${name}.task-status-end`]: why, [`${name}.task-log`]: why })
+/** Returns `NOT_REPEATED` entries for the final status and the log of the task that a recorded call started. */
+const excludeTask = (name: string, why: string) => ({ [`${name}.task-status-end`]: why, [`${name}.task-log`]: why })
 
-/** Not Proxmox's own behaviour but that of the recording machines, or of calls that were not kept. */
+/**
+ * The recordings that the simulator isn't expected to match, each with the reason. They reflect quirks of the recording
+ * machines, or calls that weren't recorded, rather than Proxmox's own behaviour.
+ */
 export const NOT_REPEATED: Record<string, string> = {
-  ...taskOf('lxc.create-raw', 'the recording machine had no loop devices'),
-  ...taskOf('lxc.create-missing-template', 'the same'),
-  ...taskOf('lxc.create-no-storage', 'the same'),
-  ...taskOf('agent.shutdown-agent-not-running', 'another call of the recorder had the lock'),
-  ...taskOf('backup.vzdump-vm', 'the recording QEMU had no backup commands'),
-  ...taskOf('template.resize', 'the recording machine could not write to a base image'),
+  ...excludeTask('lxc.create-raw', 'the recording machine had no loop devices'),
+  ...excludeTask('lxc.create-missing-template', 'the same'),
+  ...excludeTask('lxc.create-no-storage', 'the same'),
+  ...excludeTask('agent.shutdown-agent-not-running', 'another call of the recorder had the lock'),
+  ...excludeTask('backup.vzdump-vm', 'the recording QEMU had no backup commands'),
+  ...excludeTask('template.resize', 'the recording machine could not write to a base image'),
   'lxc.start.task-log': 'a line of the recording machine',
   'lxc.interfaces': 'the template of the recordings did not configure its network',
   'lxc.migrate-stopped.task-log': 'its volumes in another order',
@@ -52,24 +59,24 @@ export const NOT_REPEATED: Record<string, string> = {
   'snapshot.suspended-resources': 'pvestatd had not run since the VM was suspended',
 }
 
-/** Speed of the clock where no call is made during a task. */
+/** The speed of the simulated clock, except while it is frozen to make calls during a task. */
 const FAST = 300
 
-/** Of the health of nodes, only the charts are part of the story. */
+/** Loads a family's recordings. From `health`, only the chart data (`rrddata`) is replayed. */
 export const recordingsOf = (family: string) =>
   loadDaily(family).filter(({ path }) => family !== 'health' || path.endsWith('/rrddata'))
 
-/** Differences by the name of the recording. */
+/** Replays all recordings, and returns the differences, keyed by the recording's sequence number and name. */
 export async function playDaily(): Promise<Map<string, string[]>> {
   const sim = await startRecordedSim(3)
   const player = new Player(sim)
-  const story = FAMILIES.flatMap(recordingsOf).sort((a, b) => a.seq.localeCompare(b.seq))
+  const recordings = FAMILIES.flatMap(recordingsOf).sort((a, b) => a.seq.localeCompare(b.seq))
   const found = new Map<string, string[]>()
   try {
     prepareSite(player)
     sim.cluster.clock.setSpeed(FAST)
     const script = scriptFor(player)
-    for (const recording of story) {
+    for (const recording of recordings) {
       const differences = await playNext(player, recording, script)
       if (differences.length > 0 && !(recording.name in NOT_REPEATED))
         found.set(`${recording.seq} ${recording.name}`, differences)
@@ -81,10 +88,11 @@ export async function playDaily(): Promise<Map<string, string[]>> {
   }
 }
 
+/** Returns the comparison rules and the unrecorded events. Keys such as `'2365'` are recordings' sequence numbers. */
 function scriptFor(player: Player): ReplayScript {
   const { sim } = player
   const { clock } = sim.cluster
-  /** A call that was not recorded, with its task. */
+  /** Makes a call that wasn't recorded, and waits for its task if it starts one. */
   const call = async (method: string, path: string, params: Record<string, unknown> = {}) => {
     const answer = await player.call('pve3', { auth: 'token recorder@pve!rec', method, path, params })
     if (isUpid(dataOf(answer))) await player.untilTaskEnds(String(dataOf(answer)))
@@ -104,7 +112,7 @@ function scriptFor(player: Player): ReplayScript {
     while (!isReached()) await clock.advance(0.2)
   }
   return {
-    // Guests of other recordings are in the list too.
+    // The recorded lists also contain guests from other recordings.
     rulesFor: [
       [/^\/cluster\/resources/, { openLists: true }],
       [/^\/nodes\/pve3\/qemu$/, { openLists: true }],
@@ -128,7 +136,7 @@ function scriptFor(player: Player): ReplayScript {
     before: {
       '2365': () => remove(220),
       '2378': () => remove(220),
-      // First the VM had no system, then one with the agent, later one that did not react.
+      // VM 211 first had no operating system, then one with the guest agent, and later one that didn't respond.
       '2429': () => delete pve3.processes.get(211)?.shutdownSeconds,
       async '2581'() {
         pve3.processes.get(211)!.shutdownSeconds = 5
@@ -152,11 +160,11 @@ function scriptFor(player: Player): ReplayScript {
       '3109'() {
         const isBackup = ({ content }: Volume) => content === 'backup'
         local.volumes = local.volumes.filter((volume) => !isBackup(volume) || volume.vmid === 221)
-        // Archives have the time of the backup in their name.
+        // Map the recorded archive names to ours, since they contain the time of the backup.
         for (const [i, end] of ['07_26_12.tar.zst', '07_26_13.tar.gz'].entries())
           player.ourNames.set(`vzdump-lxc-221-2026_12_17-${end}`, baseName(local.volumes.filter(isBackup)[i]!.name))
       },
-      // The task ends before the VM has started.
+      // The rollback task finishes before the VM has started.
       '3247': freeze,
       '3250': () => advanceUntil(() => pve3.tasks.findLast(({ type }) => type === 'qmrollback')?.endtime !== undefined),
       '3297': thaw,
@@ -175,11 +183,11 @@ function scriptFor(player: Player): ReplayScript {
         for (const vmid of [241, 242]) config.guests.get(vmid)!.node = 'pve1'
         await call('POST', '/nodes/pve3/qemu/212/snapshot', { snapname: 'x2' })
         freeze()
-        // The recording's list of resources is from after pvestatd's next update.
+        // The resource list was recorded after pvestatd's next update.
         await clock.advance(10)
       },
       '5692': thaw,
-      // The volume with the memory of a suspended VM has the day in its name.
+      // Map the name of the suspended VM's memory volume, since it contains the date.
       '5811'() {
         const { vmstate } = config.guests.get(212)!.keys
         player.ourNames.set('vm-212-state-suspend-2026-12-17.raw', baseName(String(vmstate)))

@@ -1,9 +1,10 @@
 /**
- * Lets clients reach a simulated cluster of the same process through pipes, as the lab of a student does.
+ * Connects Proxmox clients to a simulated cluster in the same process through pipes instead of TLS, as the student lab
+ * does. This saves CPU time: a TLS handshake costs as much as a dozen requests, and a client makes one for each write
+ * and each concurrent read.
  *
- * A TLS handshake costs as much processor time as a dozen requests, and a client makes one for each write and for each read that runs
- * beside another. Client, HTTP and simulator stay the same. A node that dies closes its pipes, and a node that is off or has another
- * certificate by now gets a real connection, which fails as it would without pipes.
+ * The client, HTTP and the simulator are unchanged, and so are failures. A node that dies closes its pipes. A node that
+ * is off, or whose certificate has changed, gets a real connection, which fails as it would without pipes.
  */
 import { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
@@ -19,16 +20,16 @@ function createConnector(sim: RunningSim, fingerprints: readonly string[]): Conn
   }
 }
 
-/** For the clients that share `nodes`. */
+/** Makes all clients that share `nodes` use pipes, and returns `nodes`. */
 export function connectByPipes(nodes: KnownNodes, sim: RunningSim, fingerprints = sim.fingerprints): KnownNodes {
   nodes.connectInProcess = createConnector(sim, fingerprints)
   return nodes
 }
 
-/** For the option `nodes` of one client. */
+/** Returns a value for a single client's `nodes` option that makes it use pipes. */
 export const createPipedNodes = (sim: RunningSim): KnownNodes => connectByPipes(new KnownNodes(), sim)
 
-/** For every client of this process, also those that a bot or a worker creates, until `sim` is closed. */
+/** Makes every client in this process use pipes until `sim` is closed, including those that a bot or worker creates. */
 export function connectAllByPipes(sim: RunningSim): void {
   const connector = createConnector(sim, sim.fingerprints)
   for (const endpoint of sim.endpoints) connectorsByEndpoint.set(endpoint, connector)

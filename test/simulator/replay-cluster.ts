@@ -1,18 +1,25 @@
+/**
+ * Serves a recording of a real cluster over HTTPS, one frame (the API's responses at one moment) at a time, to test and
+ * benchmark the cluster watcher. Call `begin` with the node names, and then `show` for each frame.
+ */
 import type { ServerResponse } from 'node:http'
 import type { Frame } from '../cluster/ha/scenarios.ts'
 import { type Authority, createAuthority, type Hit, json, startNode, type TestNode } from '../proxmox/server.ts'
 
-/** Nodes over HTTPS that answer what was recorded: the ones with quorum the same, one that is cut off its frozen view. */
+/**
+ * One HTTPS server per node. Nodes with quorum serve the current frame, a node that is cut off serves its last view of
+ * the cluster, and an offline node drops the connection.
+ */
 export class ReplayCluster {
   readonly authority: Authority
   readonly #servers: TestNode[]
   #frame: Frame | undefined
   #names: string[] = []
-  /** What each node knew while it still had quorum. */
+  /** The last frame in which each node still had quorum. */
   #frozen = new Map<string, Frame>()
-  /** Paths that were asked, since it was last emptied. */
+  /** The paths that have been requested. Tests may empty this array. */
   readonly asked: string[] = []
-  /** Spoils what one node answers to a path. */
+  /** Lets a test send its own response for a node and path. It must return `true` if it handled the request. */
   spoil: ((node: string, path: string, response: ServerResponse) => boolean) | undefined
 
   private constructor(authority: Authority, servers: TestNode[]) {
@@ -32,7 +39,7 @@ export class ReplayCluster {
     return this.#servers.map(({ url }) => url)
   }
 
-  /** Begins another recording, with these nodes. */
+  /** Starts a new recording, in which the nodes have these names. */
   begin(names: string[]): void {
     if (names.length > this.#servers.length) throw new Error(`${names.length} nodes need as many servers`)
     this.#names = names
@@ -56,7 +63,7 @@ export class ReplayCluster {
     const state = frame?.nodes[node]
     if (!frame?.ha || state === undefined || state === 'offline') return void hit.socket.destroy()
     if (this.spoil?.(node, path, response)) return
-    const data = answerOf(
+    const data = selectData(
       state === 'online' ? seenFrom(frame, node) : cutOff(frame, this.#frozen.get(node), node),
       path,
     )
@@ -65,7 +72,7 @@ export class ReplayCluster {
   }
 }
 
-function answerOf(frame: Frame, path: string): unknown {
+function selectData(frame: Frame, path: string): unknown {
   if (path === '/cluster/ha/status/current') return frame.ha
   if (path === '/cluster/ha/status/manager_status') return frame.manager
   if (path === '/cluster/status') return frame.status
@@ -78,7 +85,7 @@ function answerOf(frame: Frame, path: string): unknown {
   return undefined
 }
 
-/** Every node with quorum answers the same, but for who it is. */
+/** Returns the frame as a node with quorum reports it. Such nodes differ only in which node they mark as local. */
 function seenFrom(frame: Frame, node: string): Frame {
   const quorate = Number(
     (frame.ha?.find(({ type }) => type === 'quorum') as { quorate?: number } | undefined)?.quorate ?? 0,
@@ -91,7 +98,10 @@ function seenFrom(frame: Frame, node: string): Frame {
   }
 }
 
-/** 200, and what it last knew: its guests as they were, itself online and all others gone. */
+/**
+ * Returns the frame as a node without quorum reports it, with status 200: the guests as it last knew them, itself
+ * online, and all other nodes offline.
+ */
 function cutOff(frame: Frame, frozen: Frame | undefined, node: string): Frame {
   const known = frozen ?? frame
   return {
@@ -102,8 +112,8 @@ function cutOff(frame: Frame, frozen: Frame | undefined, node: string): Frame {
     manager: { ...known.manager, quorum: { node, quorate: 0 } },
     status: known.status!.map((row) => {
       if (row.type === 'cluster') return { ...row, quorate: 0 }
-      const own = row.name === node ? 1 : 0
-      return { ...row, local: own, online: own }
+      const isLocal = row.name === node ? 1 : 0
+      return { ...row, local: isLocal, online: isLocal }
     }),
   }
 }

@@ -1,10 +1,15 @@
 /**
- * Plays recorded calls of a real Proxmox VE against the simulated one and tells how the answers differ.
+ * Replays API calls that were recorded on a real Proxmox VE against the simulator, and reports how the responses
+ * differ, as in `body.data.status: recorded "running", got "stopped"`.
  *
- * How to use it for a family of endpoints: start a simulator in the situation of the recordings (`startRecordedSim` in
- * recorded-site.ts, then change its model), make a `Player`, and `play` the recordings in the order of `seq`; each
- * yields the differences, none if all is well. UPIDs that a call returns are kept under the recorded ones, so that the
- * recordings of their status and log follow by themselves (wait with `untilTaskEnds`).
+ * To test a group of endpoints:
+ * 1. Start a simulator in the state of the recordings (call `startRecordedSim` in recorded-site.ts, then adjust its
+ *    model).
+ * 2. Create a `Player`, and `play` the recordings in the order of `seq`. Each returns its differences, or an empty
+ *    array.
+ *
+ * The player maps each recorded task ID (UPID) to the simulator's, so recordings of a task's status and log work
+ * automatically. Use `untilTaskEnds` to wait for the task first.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { Agent, request } from 'node:https'
@@ -14,13 +19,16 @@ import { makeCsrfToken, makeTicket } from '../../src/simulator/requests/login.ts
 import type { RunningSim } from '../../src/simulator/sim.ts'
 import { findTask } from '../../src/simulator/system/tasks.ts'
 
+/** One recorded request and its response. */
 export interface Recording {
+  /** The sequence number, which gives the order of the recordings. */
   seq: string
   name: string
   node: string
+  /** How the request was authenticated, such as `none`, `ticket+csrf` or `token quorum@pve!bot`. */
   auth: string
   method: string
-  /** After /api2/json; a whole path after `!`. */
+  /** The path below `/api2/json`, or a complete path if it starts with `!`. */
   path: string
   params: Record<string, unknown> | null
   encoding: string | null
@@ -34,7 +42,7 @@ export interface Recording {
 
 const FOLDER = new URL('../recordings/', import.meta.url)
 
-/** All of them but daily work and Ceph, in the order in which they were made; two may share a number. */
+/** Loads the top-level recording files, except Ceph's, in recorded order. Two recordings may have the same `seq`. */
 export function loadRecordings(): Recording[] {
   return readdirSync(FOLDER)
     .filter((file) => file.endsWith('.jsonl.gz') && file !== 'ceph.jsonl.gz')
@@ -42,7 +50,7 @@ export function loadRecordings(): Recording[] {
     .sort((a, b) => a.seq.localeCompare(b.seq))
 }
 
-/** One family of daily work: `access`, `lxc`, … */
+/** Loads one topic of the recordings in daily/, such as `access` or `lxc`. */
 export const loadDaily = (family: string): Recording[] => readRecordings(`daily/${family}.jsonl.gz`)
 
 export function readRecordings(file: string): Recording[] {
@@ -51,10 +59,12 @@ export function readRecordings(file: string): Recording[] {
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as Recording)
-  return recordings.map((one) => (one.auth === 'ticket root@pam' ? { ...one, auth: 'ticket+csrf' } : one))
+  return recordings.map((recording) =>
+    recording.auth === 'ticket root@pam' ? { ...recording, auth: 'ticket+csrf' } : recording,
+  )
 }
 
-/** The path under /api2/json without query. */
+/** Returns the recording's path below `/api2/json`, without the query string. */
 export const apiPath = ({ path }: Pick<Recording, 'path'>) =>
   (path.startsWith('!') ? path.slice(1).replace(/^\/api2\/\w+/, '') : path).split('?')[0] ?? ''
 
@@ -66,33 +76,38 @@ export interface Answer {
   text: string
 }
 
-/** What a recording does not tell of the request. */
+/** Details of a request that its recording doesn't contain. */
 export interface Override {
   headers?: Record<string, string>
-  /** The raw body, with `contentType` in the headers. */
+  /** The raw body. Put its content type in `headers`. */
   body?: string
   params?: Record<string, unknown>
-  /** For a ticket made while the clock was elsewhere: seconds. */
+  /** Shifts the login ticket's timestamp by this many seconds, for example to make it expired. */
   ticketOffset?: number
 }
 
+/** Which differences to tolerate when comparing responses. */
 export interface Rules {
-  /** Values of these keys may differ, their type may not. */
+  /** Keys whose values may differ, as long as they have the same type. */
   volatile?: string[]
-  /** These keys may be there or not. */
+  /** Keys that may be missing on either side. */
   optional?: string[]
-  /** Not compared at all. */
+  /** Keys that aren't compared at all. */
   ignore?: string[]
-  /** Members of lists that are not compared, by their name or id. */
+  /** Recorded list items that aren't compared, by name or ID. */
   ignoreMembers?: string[]
-  /** Lists may have other members: only the form of each is compared. */
+  /**
+   * Allows lists to have missing or extra items. Our items must still have the same keys and types as the recorded
+   * ones.
+   */
   openLists?: boolean
 }
 
 export class Player {
   readonly sim: RunningSim
-  /** What the recordings name after their time: UPIDs and backups, with our names for them. */
+  /** Maps recorded names that depend on the time, such as UPIDs and backup files, to the simulator's names for them. */
   readonly ourNames = new Map<string, string>()
+  /** Maps recorded configuration digests to the simulator's. */
   private readonly digests = new Map<string, string>()
   private readonly agents: Agent
 
@@ -105,21 +120,21 @@ export class Player {
     this.agents.destroy()
   }
 
-  /** Sends the call and returns the differences, one line each. */
-  async play(recording: Recording, o: { override?: Override; rules?: Rules } = {}): Promise<string[]> {
-    const answer = await this.send(recording, o.override)
+  /** Sends the recorded request, and returns one line for each difference in the response. */
+  async play(recording: Recording, options: { override?: Override; rules?: Rules } = {}): Promise<string[]> {
+    const answer = await this.send(recording, options.override)
     this.keepUpid(recording, answer)
-    return compareAnswers(this.translated(recording), answer, o.rules)
+    return compareAnswers(this.translated(recording), answer, options.rules)
   }
 
-  /** Resolves when the task behind a recorded UPID has ended. */
+  /** Resolves when the simulator's task for a recorded UPID has finished. */
   async untilTaskEnds(recordedUpid: string) {
     const upid = this.ourNames.get(recordedUpid) ?? recordedUpid
     const node = this.node(upid.split(':')[1] ?? '')
     while (findTask(node, upid)?.endtime === undefined) await this.sim.cluster.clock.sleep(0.5)
   }
 
-  /** Sends a call that was not recorded to a node. */
+  /** Sends a node a request that wasn't recorded. */
   call(
     node: string,
     { auth, method, path, params = {} }: Pick<Recording, 'auth' | 'method' | 'path'> & Partial<Recording>,
@@ -133,8 +148,8 @@ export class Player {
     const { method } = recording
     const given = override.params ?? recording.params ?? {}
     const digest = this.digests.get(String(given.digest))
-    const known = JSON.parse(this.translate(JSON.stringify(given))) as Record<string, unknown>
-    const params = digest === undefined ? known : { ...known, digest }
+    const translatedParams = JSON.parse(this.translate(JSON.stringify(given))) as Record<string, unknown>
+    const params = digest === undefined ? translatedParams : { ...translatedParams, digest }
     const hasBody = method === 'POST' || method === 'PUT'
     const query = hasBody ? '' : encode(params)
     const url = new URL(this.urlFor(recording))
@@ -170,10 +185,11 @@ export class Player {
 
   private urlFor({ node, path }: Recording) {
     const index = this.sim.cluster.nodes.findIndex(({ name }) => name === node)
-    const whole = path.startsWith('!') ? path.slice(1) : `/api2/json${path}`
-    return `${this.sim.endpoints[index]}${this.translate(whole)}`
+    const fullPath = path.startsWith('!') ? path.slice(1) : `/api2/json${path}`
+    return `${this.sim.endpoints[index]}${this.translate(fullPath)}`
   }
 
+  /** Replaces recorded names with the simulator's, in both plain and URL-encoded form. */
   private translate(text: string) {
     return [...this.ourNames].reduce(
       (all, [recorded, ours]) =>
@@ -183,7 +199,7 @@ export class Player {
   }
 
   private node(name: string): SimNode {
-    const node = this.sim.cluster.nodes.find((one) => one.name === name)
+    const node = this.sim.cluster.nodes.find((candidate) => candidate.name === name)
     if (!node) throw new Error(`no node ${name}`)
     return node
   }
@@ -199,12 +215,14 @@ export class Player {
     return { ...ticket, csrfpreventiontoken: makeCsrfToken(config, 'root@pam', now) }
   }
 
+  /** Returns `ID=SECRET` for a token. An unknown token gets a wrong secret, and a malformed ID is returned as it is. */
   private tokenValue(id: string, node: string) {
     const [userid = '', tokenid = ''] = id.split('!')
     const token = this.node(node).config.access.users.get(userid)?.tokens.get(tokenid)
     return token ? `${id}=${token.secret}` : /^\S+!\S+$/.test(id) ? `${id}=00000000-1111-2222-3333-444444444444` : id
   }
 
+  /** Remembers the simulator's counterpart of a UPID or digest in the recorded response. */
   private keepUpid(recording: Recording, answer: Answer) {
     const recorded = dataOf(recording)
     const ours = dataOf(answer)
@@ -215,7 +233,7 @@ export class Player {
     if (digest(recorded) !== undefined) this.digests.set(digest(recorded)!, digest(ours) ?? '')
   }
 
-  /** The recording as it would read with our names. */
+  /** Returns the recording with the simulator's names in its response body. */
   translated(recording: Recording): Recording {
     return { ...recording, body: JSON.parse(this.translate(JSON.stringify(recording.body))) }
   }
@@ -223,9 +241,9 @@ export class Player {
 
 export const dataOf = ({ body }: { body: unknown }) => (body as { data?: unknown } | null)?.data
 
-/** An array becomes a field that is there several times. */
+/** URL-encodes parameters. An array becomes a repeated field. */
 function encode(params: Record<string, unknown>) {
-  const fields = Object.entries(params).flatMap(([key, value]) => [value].flat().map((one) => [key, String(one)]))
+  const fields = Object.entries(params).flatMap(([key, value]) => [value].flat().map((item) => [key, String(item)]))
   return new URLSearchParams(fields).toString()
 }
 
@@ -234,7 +252,7 @@ function bodyFor({ encoding, params: recorded }: Recording, params: Record<strin
   return recorded === null && Object.keys(params).length === 0 ? undefined : encode(params)
 }
 
-/** Different at each call, wherever they stand. */
+/** Keys whose values differ from call to call, wherever in a response they appear. */
 const VOLATILE = [
   'time',
   'localtime',
@@ -277,19 +295,20 @@ const VOLATILE = [
   'next-run',
 ]
 
-/** Lists in one text, whose order means nothing. */
+/** Keys whose values are lists in a single string, such as `iso,backup`, in which the order doesn't matter. */
 const TEXT_LISTS = new Set(['content', 'groups', 'users', 'privs', 'tags', 'nodes', 'resources'])
 
+/** Compares the simulator's response with the recorded one, and returns one line for each difference. */
 export function compareAnswers(recorded: Recording, answer: Answer, rules: Rules = {}): string[] {
   const differences: string[] = []
-  const note = (what: string, was: unknown, is: unknown) =>
-    void differences.push(`${what}: recorded ${JSON.stringify(was)}, got ${JSON.stringify(is)}`)
+  const note = (what: string, expected: unknown, actual: unknown) =>
+    void differences.push(`${what}: recorded ${JSON.stringify(expected)}, got ${JSON.stringify(actual)}`)
   if (answer.status !== recorded.status) note('status', recorded.status, answer.status)
   if (answer.reason !== recorded.reason) note('reason', recorded.reason, answer.reason)
   if (answer.contentType !== recorded.contentType) note('content type', recorded.contentType, answer.contentType)
   if (recorded.body === null || typeof recorded.body === 'string') {
     const text = recorded.bodyRaw ?? recorded.body ?? ''
-    if (looseText(answer.text) !== looseText(text)) note('body', text, answer.text)
+    if (withoutPerlLocation(answer.text) !== withoutPerlLocation(text)) note('body', text, answer.text)
     return differences
   }
   const volatile = new Set([...VOLATILE, ...(rules.volatile ?? [])])
@@ -307,9 +326,10 @@ export function compareAnswers(recorded: Recording, answer: Answer, rules: Rules
   return differences
 }
 
-/** HEAD has no body whatever is sent; Perl's places in its files are not ours. */
-const looseText = (text: string) => text.replace(/ at \S+\.pm line \d+\.\n?/, '')
+/** Removes a Perl source location, such as ` at Foo.pm line 12.`, which the simulator doesn't reproduce. */
+const withoutPerlLocation = (text: string) => text.replace(/ at \S+\.pm line \d+\.\n?/, '')
 
+/** The position (`path`) and rules of a comparison in progress. `note` reports a difference. */
 interface Comparison {
   path: string
   volatile: Set<string>
@@ -317,26 +337,27 @@ interface Comparison {
   ignore: Set<string>
   ignoreMembers: Set<string>
   open: boolean
-  note(what: string, was: unknown, is: unknown): void
+  note(what: string, expected: unknown, actual: unknown): void
 }
 
 const typeOf = (value: unknown) => (value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value)
 
-function compareValues(was: unknown, is: unknown, c: Comparison) {
-  if (typeOf(was) !== typeOf(is)) return c.note(c.path, was, is)
-  if (Array.isArray(was) && Array.isArray(is)) return compareLists(was, is, c)
-  if (was !== null && typeof was === 'object') return compareObjects(was as Fields, is as Fields, c)
-  const key = c.path.split('.').at(-1) ?? ''
-  if (c.volatile.has(key)) return
-  if (TEXT_LISTS.has(key) && typeof was === 'string') {
+function compareValues(expected: unknown, actual: unknown, context: Comparison) {
+  if (typeOf(expected) !== typeOf(actual)) return context.note(context.path, expected, actual)
+  if (Array.isArray(expected) && Array.isArray(actual)) return compareLists(expected, actual, context)
+  if (expected !== null && typeof expected === 'object')
+    return compareObjects(expected as Fields, actual as Fields, context)
+  const key = context.path.split('.').at(-1) ?? ''
+  if (context.volatile.has(key)) return
+  if (TEXT_LISTS.has(key) && typeof expected === 'string') {
     const sorted = (text: unknown) => String(text).split(/[,;]/).sort().join()
-    if (sorted(was) === sorted(is)) return
+    if (sorted(expected) === sorted(actual)) return
   }
-  if (steady(was) !== steady(is)) c.note(c.path, was, is)
+  if (maskVariableParts(expected) !== maskVariableParts(actual)) context.note(context.path, expected, actual)
 }
 
-/** Without times, generated ids and MAC addresses. */
-const steady = (value: unknown) =>
+/** Masks times, passwords, generated IDs and MAC addresses in a string. */
+const maskVariableParts = (value: unknown) =>
   typeof value === 'string'
     ? value
         .replace(/\w{3} \w{3} [ \d]\d [\d:]{8} \d{4}/g, 'TIME')
@@ -350,20 +371,23 @@ const steady = (value: unknown) =>
 
 type Fields = Record<string, unknown>
 
-function compareObjects(was: Fields, is: Fields, c: Comparison) {
-  if (c.volatile.has(c.path.split('.').at(-1) ?? '')) {
-    if (Object.keys(was).sort().join() !== Object.keys(is).sort().join()) c.note(`${c.path} keys`, was, is)
+function compareObjects(expected: Fields, actual: Fields, context: Comparison) {
+  // In a volatile object, compare only the keys.
+  if (context.volatile.has(context.path.split('.').at(-1) ?? '')) {
+    if (Object.keys(expected).sort().join() !== Object.keys(actual).sort().join())
+      context.note(`${context.path} keys`, expected, actual)
     return
   }
-  for (const key of new Set([...Object.keys(was), ...Object.keys(is)])) {
-    if (c.ignore.has(key)) continue
-    const inner = { ...c, path: `${c.path}.${key}` }
-    if (key in was && key in is) compareValues(was[key], is[key], inner)
-    else if (!c.optional.has(key)) c.note(inner.path, was[key], is[key])
+  for (const key of new Set([...Object.keys(expected), ...Object.keys(actual)])) {
+    if (context.ignore.has(key)) continue
+    const inner = { ...context, path: `${context.path}.${key}` }
+    if (key in expected && key in actual) compareValues(expected[key], actual[key], inner)
+    else if (!context.optional.has(key)) context.note(inner.path, expected[key], actual[key])
   }
 }
 
-const IDENTITIES = [
+/** The keys that can identify a list item, in order of preference. */
+const IDENTITY_KEYS = [
   'upid',
   'volid',
   'id',
@@ -391,32 +415,41 @@ const IDENTITIES = [
   'lv',
 ]
 
-/** Lists of objects are compared by their members' identity, others in any order. */
-function compareLists(was: unknown[], is: unknown[], c: Comparison) {
-  if (c.volatile.has(c.path.split('.').at(-1) ?? '')) return
-  if ([...was, ...is].every((one) => 'key' in Object(one))) return compareObjects(byKey(was), byKey(is), c)
-  const identity = IDENTITIES.find((key) => [...was, ...is].every((one) => key in Object(one)))
-  if (identity === undefined || was.length + is.length === 0) {
-    const text = (one: unknown) => JSON.stringify(one, Object.keys(Object(one)).sort())
+/**
+ * Compares two lists, ignoring their order. Items are paired by `key`, or else by the first of `IDENTITY_KEYS` that
+ * they all have. If there is none, the lists are compared as sorted JSON.
+ */
+function compareLists(expected: unknown[], actual: unknown[], context: Comparison) {
+  if (context.volatile.has(context.path.split('.').at(-1) ?? '')) return
+  if ([...expected, ...actual].every((item) => 'key' in Object(item)))
+    return compareObjects(byKey(expected), byKey(actual), context)
+  const identity = IDENTITY_KEYS.find((key) => [...expected, ...actual].every((item) => key in Object(item)))
+  if (identity === undefined || expected.length + actual.length === 0) {
+    const text = (item: unknown) => JSON.stringify(item, Object.keys(Object(item)).sort())
     const sorted = (list: unknown[]) => JSON.stringify(list.map(text).sort())
-    if (sorted(was) !== sorted(is) && !c.open) c.note(c.path, was, is)
+    if (sorted(expected) !== sorted(actual) && !context.open) context.note(context.path, expected, actual)
     return
   }
-  const name = (one: unknown) => String((one as Fields)[identity])
-  const ours = new Map(is.map((one) => [name(one), one]))
-  for (const one of was) {
-    if (c.ignoreMembers.has(name(one))) continue
-    const other = ours.get(name(one))
-    if (other !== undefined) compareValues(one, other, { ...c, path: `${c.path}[${name(one)}]` })
-    else if (!c.open) c.note(`${c.path}[${name(one)}]`, one, undefined)
+  const idOf = (item: unknown) => String((item as Fields)[identity])
+  const actualById = new Map(actual.map((item) => [idOf(item), item]))
+  for (const item of expected) {
+    if (context.ignoreMembers.has(idOf(item))) continue
+    const other = actualById.get(idOf(item))
+    if (other !== undefined) compareValues(item, other, { ...context, path: `${context.path}[${idOf(item)}]` })
+    else if (!context.open) context.note(`${context.path}[${idOf(item)}]`, item, undefined)
   }
-  const theirs = new Set(was.map(name))
-  for (const one of is) if (!theirs.has(name(one)) && !c.open) c.note(`${c.path}[${name(one)}]`, undefined, one)
-  if (c.open)
-    for (const one of is) compareForm(was as Fields[], one as Fields, { ...c, path: `${c.path}[${name(one)}]` })
+  const expectedIds = new Set(expected.map(idOf))
+  for (const item of actual)
+    if (!expectedIds.has(idOf(item)) && !context.open) context.note(`${context.path}[${idOf(item)}]`, undefined, item)
+  if (context.open)
+    for (const item of actual)
+      compareShape(expected as Fields[], item as Fields, { ...context, path: `${context.path}[${idOf(item)}]` })
 }
 
-/** Rows of `pending` as an object; those with more than a value keep it as `now`. */
+/**
+ * Converts `{ key, value }` rows, as in a guest's `pending` list, into an object. A row with further fields becomes an
+ * object with its value under `now`.
+ */
 const byKey = (rows: unknown[]): Fields =>
   Object.fromEntries(
     (rows as Fields[]).map(({ key, value, ...more }) => [
@@ -425,14 +458,16 @@ const byKey = (rows: unknown[]): Fields =>
     ]),
   )
 
-/** A member that was not recorded must look like those that were. */
-function compareForm(recorded: Fields[], one: Fields, c: Comparison) {
-  for (const key of Object.keys(one)) {
+/** Checks that a list item has the shape of the recorded ones: the same types, and every key that they all have. */
+function compareShape(recorded: Fields[], item: Fields, context: Comparison) {
+  for (const key of Object.keys(item)) {
     const types = new Set(recorded.filter((other) => key in other).map((other) => typeOf(other[key])))
-    if (!types.has(typeOf(one[key])) && !c.optional.has(key)) c.note(`${c.path}.${key}`, [...types], one[key])
+    if (!types.has(typeOf(item[key])) && !context.optional.has(key))
+      context.note(`${context.path}.${key}`, [...types], item[key])
   }
   for (const key of Object.keys(recorded[0] ?? {})) {
     const always = recorded.every((other) => key in other)
-    if (always && !(key in one) && !c.optional.has(key)) c.note(`${c.path}.${key}`, 'always there', undefined)
+    if (always && !(key in item) && !context.optional.has(key))
+      context.note(`${context.path}.${key}`, 'always there', undefined)
   }
 }

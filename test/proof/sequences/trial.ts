@@ -1,11 +1,14 @@
 /**
- * One try of some lines: a new bot and worker, in front of the examples' cluster as it was saved.
+ * Runs one trial of a command sequence: starts a new bot and worker on a freshly restored simulated cluster, and lets
+ * the test type commands and click buttons. Input goes straight into the bot's Redis inbox, and the bot's chat messages
+ * (cards) are read back from Redis.
  *
- * Lines and clicks go into the bot's inbox, and cards are read from the outbox. The cluster's time jumps ahead only while a job runs.
- * So a line that has waited is planned in the very second in which the job before it ended, while Proxmox's lists still lag.
+ * While commands are pending, we only advance the simulated clock if a job is running. A command that was waiting for a
+ * job is therefore planned in the same second in which that job finishes, while Proxmox's lists are still out of date.
  *
- * A worker's watcher measures its waits in real time, and would judge nothing within a trial. The trial therefore takes the lease
- * with a watcher on the cluster's clock. The worker makes incidents of its events as usual.
+ * A worker's own cluster watcher measures its waits in real time, so it would reach no conclusion during a short trial.
+ * The trial takes the watcher's lease instead, and runs a watcher on the simulated clock. The worker turns that
+ * watcher's events into incidents as usual.
  */
 import '../../fixtures/local-network.ts'
 import { join } from 'node:path'
@@ -37,18 +40,23 @@ import { longTakeoverMs, type ProcessSettings } from '../../fixtures/bot-and-wor
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 const prefix = 'trial'
+/** The real time between two polls of the cards. */
 const tickMs = 20
-/** A job that is not waiting sends its next request sooner than this. */
+/** A job that isn't waiting for anything sends its next request within this time. */
 const quietMs = 4
+/** How far the simulated clock advances after each poll while a job is running. */
 const tickSeconds = 5
 const watchIntervalSeconds = 12
-/** The cluster's clock goes on between the start of a poll and the watcher's own reading of it. */
+/** Allows for the simulated clock moving on between the start of a poll and the moment the watcher reads the clock. */
 const pollTimeSlackMs = 500
-/** The watcher calls a guest dead after 30 s, and needs some polls before and after. */
+/**
+ * How long the cluster must be idle to count as settled. The watcher declares a guest dead after 30 s, and needs a few
+ * polls before and after that.
+ */
 const restSeconds = 60
 const endTimeoutMs = 45_000
 
-/** What the trials of a process share, one after the other. */
+/** The installation that all trials in a process share, one at a time. Each trial restores `savedCluster` first. */
 export interface Site {
   installation: TestInstallation
   bot: ProcessSettings
@@ -63,17 +71,18 @@ export async function openSite(): Promise<Site> {
   const installation = await TestInstallation.start({ transport: 'pipes', speed: 200 })
   installation.isLab = true
   const { sim } = installation
-  // The same line then chooses the same node each time.
+  // Give the nodes different amounts of memory, so that a command chooses the same node every time.
   for (const [index, node] of sim.cluster.nodes.entries()) node.hardware.memory *= 4 - index
 
   const proxmox = openProxmox(installation)
   await prepareExamples(sim.cluster, proxmox)
   await proxmox.close()
-  // What runs at a time of day would run in some trials and not in others.
+  // Remove the replication jobs, because they're scheduled by time of day and would only run in some trials.
   sim.cluster.nodes[0]!.config.replication!.clear()
-  // Its finding would cost each trial a plan for the same button.
+  // Remove this certificate, because the health check reports it and every trial would then have to plan the same
+  // button.
   delete sim.cluster.nodes[1]!.proxyCertificate
-  // The installation of the packages runs in a terminal, and would take longer than all the rest of `ceph setup`.
+  // Install Ceph's packages up front. That runs in a terminal, and would take longer than the rest of `ceph setup`.
   for (const node of sim.cluster.nodes) installCeph(node)
   for (const server of ['dc1.lab.test', '10.0.0.5'])
     sim.cluster.directories.set(server, { binds: new Map(), users: [], groups: [] })
@@ -84,7 +93,7 @@ export async function openSite(): Promise<Site> {
   const settings = {
     clusters: [{ name: 'main', endpoints: sim.endpoints, tokens, tls, root: { password: sim.root.password } }],
     roles: [{ role: 'admin', who: ['web:ana', 'web:luis'] }],
-    // Drills and changes of access keep their approval, which the colleague gives.
+    // Destructive commands need no approval. Drills and access changes still do, and the other user gives it.
     approvals: { destroys: 0 },
     watch: { agents: 'off', probes: 'off' },
   }
@@ -95,21 +104,25 @@ export async function openSite(): Promise<Site> {
 
 type Person = 'web:ana' | 'web:luis'
 
-/** A line or a click, with the newest state of the card that answers it. */
+/** A command that was typed, with the latest state of the card that responds to it. */
 export interface Sent {
   line: string
   person: Person
+  /** The card's key in the card store. */
   card: string
   message?: Message | undefined
   endedAtMs?: number | undefined
-  /** Where the last answer to its question comes among all answers, from 1. A line that has asked nothing has none. */
+  /**
+   * The position of the last answer to this command's question among all answers in the trial, starting at 1. Undefined
+   * if no question was answered.
+   */
   answerNumber?: number
-  /** The question that was answered, for as long as the card still shows it. */
+  /** Identifies the question that was answered. Cleared once the card no longer shows that question. */
   answeredQuestion?: string
   isCancelled?: boolean
-  /** How long its person still hesitates. */
+  /** How many more polls the user waits before confirming. */
   ticksToConfirm?: number
-  /** The private card that would refuse its last click. */
+  /** The key of the private card in which Quorum would reject the last click. */
   refusalCard?: string
 }
 
@@ -122,14 +135,15 @@ const findAgreeButton = ({ message }: Sent): Action | undefined =>
   message?.actions?.find(({ id }) => id === 'confirm' || id === 'approve')
 
 /**
- * Tells one question from the next. The card's version cannot, since it also changes with the list of lines that wait.
+ * Returns a string that identifies the card's current question. We can't use the card's version, because that also
+ * changes with the list of waiting commands.
  */
 const identifyQuestion = (sent: Sent): string => JSON.stringify([sent.message?.text, findAgreeButton(sent)])
 
-/** Whether its question was answered, and the card does not show that yet. */
+/** Returns whether the question has been answered, but the card hasn't been updated yet. */
 const awaitsReaction = (sent: Sent): boolean => !hasEnded(sent) && sent.answeredQuestion !== undefined
 
-/** Whether its card shows a question that nobody has answered. */
+/** Returns whether the card shows a question that nobody has answered. */
 export const isAsking = (sent: Sent): boolean =>
   !hasEnded(sent) && findAgreeButton(sent) !== undefined && !awaitsReaction(sent)
 
@@ -147,6 +161,7 @@ export class Trial {
   readonly #events: EventLog<WatchState>
   readonly #closers: (() => Promise<unknown>)[] = []
   #watcher: Watcher | undefined
+  /** The time of each watcher poll, on the simulated clock and on the real one. */
   readonly #pollTimes: { labMs: number; realMs: number }[] = []
   #watchedAtSeconds = 0
   #requestCount = 0
@@ -168,6 +183,7 @@ export class Trial {
     this.#events = new EventLog({ redis: this.#redis, subscriber, prefix, recordCrypto, cluster: 'main' })
   }
 
+  /** Restores the cluster, calls `play` with a new trial, and cleans up. If `unwatched`, no cluster watcher runs. */
   static async run<T>(site: Site, watch: 'watched' | 'unwatched', play: (trial: Trial) => Promise<T>): Promise<T> {
     await rewindCluster(site.installation.sim, site.savedCluster)
     const trial = new Trial(site)
@@ -210,12 +226,13 @@ export class Trial {
       clusterTime: this.#labTime,
       warn: () => {},
     })
-    for (let polls = 0; polls < 2; polls++) await this.#pass(watchIntervalSeconds)
+    for (let polls = 0; polls < 2; polls++) await this.#advanceClock(watchIntervalSeconds)
   }
 
   /**
-   * Converts the beginning of an event to the real clock, by which jobs are dated. The watcher subtracts a duration
-   * from its real time, and here that duration is measured on the cluster's clock, which runs much faster.
+   * Returns the event with `beganAt` converted to real time, which is what jobs' timestamps use. The watcher computes
+   * `beganAt` by subtracting a duration from the real time, but here that duration was measured on the much faster
+   * simulated clock.
    */
   #withRealBeginning(event: ClusterEvent): ClusterEvent {
     const { seenAt, beganAt } = event
@@ -239,7 +256,8 @@ export class Trial {
     this.#closers.push(...processes.map(({ close }) => close))
   }
 
-  async #pass(seconds: number): Promise<void> {
+  /** Advances the simulated clock, and lets the watcher poll if a poll is due. */
+  async #advanceClock(seconds: number): Promise<void> {
     const { clock } = this.cluster
     await clock.advance(seconds)
     if (clock.now() - this.#watchedAtSeconds < watchIntervalSeconds) return
@@ -254,7 +272,7 @@ export class Trial {
     return sent!
   }
 
-  /** Sends the lines as one message. */
+  /** Sends several commands as one chat message. */
   async paste(lines: readonly string[], person: Person = 'web:ana'): Promise<Sent[]> {
     const event = `event${++idCount}`
     const text = lines.map((line) => `/pve ${line}`).join('\n')
@@ -281,7 +299,7 @@ export class Trial {
     sent.answeredQuestion = identifyQuestion(sent)
   }
 
-  /** Presses Confirm, or has the colleague press Approve. */
+  /** Presses Confirm, or has the other user press Approve. */
   async agree(sent: Sent): Promise<void> {
     this.#recordAnswer(sent)
     await this.#press(sent, findAgreeButton(sent)!)
@@ -293,7 +311,10 @@ export class Trial {
     await this.#press(sent, { id: 'cancel' })
   }
 
-  /** Keeps reading these cards, and lets time pass while a job runs, until `isDone`. */
+  /**
+   * Polls the cards of these commands until `isDone` returns true, advancing the simulated clock while a job is
+   * running. Throws after `endTimeoutMs`.
+   */
   async follow(lines: readonly Sent[], isDone: () => boolean | Promise<boolean>): Promise<void> {
     const deadlineMs = Date.now() + endTimeoutMs
     for (;;) {
@@ -305,11 +326,12 @@ export class Trial {
       await Promise.all(lines.filter((sent) => !hasEnded(sent)).map((sent) => this.#readCard(sent)))
       for (const sent of lines.filter(hasEnded)) sent.endedAtMs ??= nowMs
       if (await isDone()) return
-      if (lines.some(({ message }) => message?.state === 'running' && message.job)) await this.#pass(tickSeconds)
+      if (lines.some(({ message }) => message?.state === 'running' && message.job))
+        await this.#advanceClock(tickSeconds)
     }
   }
 
-  /** Agrees to every question, until all of these cards have ended. */
+  /** Confirms or approves every question until all of these commands have finished. Calls `onTick` after each poll. */
   finish(lines: readonly Sent[], onTick?: () => Promise<void>): Promise<void> {
     return this.follow(lines, async () => {
       await this.#answerQuestions(lines)
@@ -319,7 +341,8 @@ export class Trial {
   }
 
   /**
-   * Each person sees the reaction to one answer before giving the next, so that their answers have a definite order.
+   * Confirms the open questions. Each user waits for the reaction to one answer before giving the next, so that their
+   * answers have a definite order.
    */
   async #answerQuestions(lines: readonly Sent[]): Promise<void> {
     for (const sent of lines.filter(isAsking)) {
@@ -329,7 +352,10 @@ export class Trial {
     }
   }
 
-  /** On a busy machine, minutes of the cluster would otherwise pass between two reads of a job. */
+  /**
+   * Waits briefly for a pause in the requests to Proxmox. On a busy machine, simulated minutes could otherwise pass
+   * between two requests of a job.
+   */
   async #waitUntilQuiet(): Promise<void> {
     for (let tries = 0; tries < 10; tries++) {
       const countBefore = this.#requestCount
@@ -345,7 +371,10 @@ export class Trial {
     if (awaitsReaction(sent)) await this.#giveUpIfRefused(sent)
   }
 
-  /** A colleague may have deleted the guest. The question then stays open, and the refusal counts as the line's answer. */
+  /**
+   * Cancels the question if Quorum rejected the click, for example because the other user has deleted the guest. The
+   * question would stay open in that case, so we use the rejection as the command's response.
+   */
   async #giveUpIfRefused(sent: Sent): Promise<void> {
     const refusal = await this.#cards.get(sent.refusalCard!)
     if (!refusal?.message.error) return
@@ -354,17 +383,21 @@ export class Trial {
     sent.message = refusal.message
   }
 
+  /** Types a command, confirms its questions, and returns the final message. */
   async ask(line: string): Promise<Message> {
     const sent = await this.type(line)
     await this.finish([sent])
     return sent.message!
   }
 
-  /** Lets tasks, HA and Proxmox's lists come to rest. HA repeats a migration that fails without end, hence the limit. */
+  /**
+   * Advances the clock until tasks, HA and Proxmox's lists have settled. The number of rounds is limited because HA
+   * retries a failing migration forever.
+   */
   async rest(): Promise<void> {
     let idleSeconds = 0
     for (let rounds = 0; rounds < 60 && idleSeconds < restSeconds; rounds++) {
-      await this.#pass(watchIntervalSeconds)
+      await this.#advanceClock(watchIntervalSeconds)
       idleSeconds = isIdle(this.cluster) ? idleSeconds + watchIntervalSeconds : 0
     }
   }

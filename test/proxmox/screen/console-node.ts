@@ -1,4 +1,7 @@
-/** A stand-in for a node that answers `vncproxy`, and leaves the console's WebSocket to the test. */
+/**
+ * A fake Proxmox node for testing VM consoles. It responds to `vncproxy` with a fixed ticket, and hands the console's
+ * WebSocket upgrade to the test, which plays the VNC server.
+ */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { type WebSocket, WebSocketServer } from 'ws'
@@ -12,6 +15,7 @@ export const password = 'k:9&Z#~+'
 export const ticketSignature = 'c2lnbmF0dXJl'
 export const ticket = `${password}:PVEVNC:6B31604B::${ticketSignature}`
 
+/** A pending WebSocket upgrade. The test can complete it with `accept`, or use the raw socket. */
 export interface Upgrade {
   request: IncomingMessage
   socket: Duplex
@@ -48,7 +52,7 @@ export async function startConsoleNode(serve: (upgrade: Upgrade) => unknown): Pr
   return { node, pve, ca: authority.ca, close: async () => void (await Promise.all([pve.close(), node.close()])) }
 }
 
-/** In messages of the size that pveproxy uses. */
+/** Sends the bytes in WebSocket messages of the size that pveproxy uses. */
 export function sendInPieces(socket: WebSocket, bytes: Buffer): void {
   const pieceBytes = 128 * 1024
   for (let start = 0; start < bytes.length; start += pieceBytes) socket.send(bytes.subarray(start, start + pieceBytes))

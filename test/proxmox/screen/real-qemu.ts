@@ -1,8 +1,8 @@
 /**
- * The real QEMU under emulation, with a VNC server on loopback and no network device.
+ * Runs a real, emulated QEMU machine with a VNC server on loopback and no network device, to test screenshots against.
  *
- * It boots a sector that shows `>` and echoes each key. The sector also copies each character to QEMU's debug port once it
- * is drawn, so a test knows when the screen stands still, however busy the machine is.
+ * The machine boots a tiny program that shows `>` and echoes each key. The program also copies each character to QEMU's
+ * debug port after drawing it, so a test knows when the screen has stopped changing, however busy the host is.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,7 +13,7 @@ import { createInterface } from 'node:readline'
 import type { Screen } from '../../../src/proxmox/port.ts'
 import { until } from '../../until.ts'
 
-/** Machine code for the real mode of x86, which uses the calls of the BIOS. */
+/** The boot sector's program: x86 real-mode machine code that uses BIOS calls. */
 const program = [
   'b80300cd10', // Switch to text mode, which clears the screen.
   'b401b90020cd10', // Hide the cursor, which would blink.
@@ -68,13 +68,15 @@ export class RealQemu {
     return qemu
   }
 
-  /** The port of the VNC server, and those from which its viewers are connected. */
+  /** Returns the VNC server's port and the source ports of its connected viewers. */
   async readVncPorts(): Promise<{ server: number; viewers: number[] }> {
     const { service, clients } = await this.#execute<{ service: string; clients: { service: string }[] }>('query-vnc')
     return { server: Number(service), viewers: clients.map((client) => Number(client.service)) }
   }
 
-  /** Returns what the monitor prints, which is nothing for most commands that succeed. Proxmox sends keys this way. */
+  /**
+   * Runs a command in QEMU's monitor, which is how Proxmox sends keys. Returns the output, usually empty on success.
+   */
   runInMonitor(line: string): Promise<string> {
     return this.#execute('human-monitor-command', { 'command-line': line })
   }
@@ -84,7 +86,7 @@ export class RealQemu {
     await until(hasEchoed, `the VM to show ${character}`)
   }
 
-  /** Sets a mode with 32 bits through the registers of QEMU's graphics card, and keeps the video memory. */
+  /** Switches to a 32-bit video mode by writing the graphics card's registers, without clearing the video memory. */
   async setResolution(width: number, height: number): Promise<void> {
     const registers = { width: 1, height: 2, depth: 3, enable: 4 }
     const enableWithoutClearing = 0x81
@@ -96,11 +98,13 @@ export class RealQemu {
       [registers.enable, enableWithoutClearing],
     ]
     for (const [register, value] of writes) {
+      // Select the register through I/O port 0x1ce, and write its value through 0x1cf.
       await this.runInMonitor(`o /h 0x1ce ${register}`)
       await this.runInMonitor(`o /h 0x1cf ${value}`)
     }
   }
 
+  /** Returns QEMU's own screenshot, parsed from a PPM file. */
   async dumpScreen(): Promise<Screen> {
     await this.#execute('screendump', { filename: 'screen.ppm' })
     const file = await readFile(join(this.#folder, 'screen.ppm'))
@@ -114,7 +118,7 @@ export class RealQemu {
     await rm(this.#folder, { recursive: true })
   }
 
-  /** One command of QMP, QEMU's control protocol. Its greeting and its events are skipped. */
+  /** Sends a command over QMP, QEMU's control protocol, and returns its result. Skips QEMU's greeting and events. */
   async #execute<T>(command: string, args: object = {}): Promise<T> {
     this.#process.stdin.write(`${JSON.stringify({ execute: command, arguments: args })}\n`)
     for (;;) {

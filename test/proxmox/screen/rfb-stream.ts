@@ -1,13 +1,17 @@
-/** Builds what a VNC server sends. */
+/**
+ * Builds the bytes that a VNC server sends in the RFB protocol (RFC 6143), so that tests can feed them to our
+ * screenshot client. Also has a PNG decoder for checking the resulting image.
+ */
 import { Resvg } from '@resvg/resvg-js'
 import type { Screen } from '../../../src/proxmox/port.ts'
 
 const hex = (text: string): Buffer => Buffer.from(text, 'hex')
 const uint16s = (...values: number[]): Buffer => Buffer.from(values.flatMap((value) => [value >> 8, value & 0xff]))
 
-/** Up to the result of the login. */
+/** What the server sends before the login result: its version, one security type (VNC password) and a challenge. */
 export const greeting = Buffer.concat([Buffer.from('RFB 003.008\n'), hex('0102'), Buffer.alloc(16)])
 
+/** The greeting, a successful login, and the server's init message: screen size, pixel format and the name `vm`. */
 export const handshake = (width: number, height: number): Buffer =>
   Buffer.concat([
     greeting,
@@ -18,15 +22,17 @@ export const handshake = (width: number, height: number): Buffer =>
     Buffer.from('vm'),
   ])
 
+/** A framebuffer update message that contains these rectangles. */
 export const update = (...rectangles: Buffer[]): Buffer => Buffer.concat([uint16s(0, rectangles.length), ...rectangles])
 
+/** A pseudo-rectangle that announces a new screen size. */
 export const desktopSize = (width: number, height: number): Buffer =>
   Buffer.concat([uint16s(0, 0, width, height), hex('ffffff21')])
 
 export const rawHeader = (x: number, y: number, width: number, height: number): Buffer =>
   uint16s(x, y, width, height, 0, 0)
 
-/** A part of the screen, by default all of it. */
+/** Encodes part of the screen, by default all of it, as a raw rectangle with 32 bits per pixel. */
 export function rawRectangle(
   screen: Screen,
   x = 0,
@@ -42,11 +48,12 @@ export function rawRectangle(
   return Buffer.concat([rawHeader(x, y, width, height), pixels])
 }
 
+// The other server messages, which have no image data.
 export const bell = hex('02')
 export const clipboard = Buffer.concat([hex('0300000000004e20'), Buffer.alloc(20_000, 'x')])
 export const colorMap = Buffer.concat([hex('010000000002'), Buffer.alloc(12, 7)])
 
-/** The pixels of a PNG, by resvg's decoder, which shares nothing with our encoder. */
+/** Decodes a PNG into RGB pixels. It uses resvg, which shares no code with our encoder. */
 export function decodePng(png: Buffer): Screen {
   const [width, height] = [png.readUInt32BE(16), png.readUInt32BE(20)]
   const size = `width="${width}" height="${height}"`
@@ -55,6 +62,7 @@ export function decodePng(png: Buffer): Screen {
 
   const rgba = new Resvg(svg, { font: { loadSystemFonts: false } }).render().pixels
   const pixels = Buffer.alloc(width * height * 3)
+  // Copy the pixels without their alpha bytes.
   for (let index = 0; index < pixels.length; index++) pixels[index] = rgba[index + Math.floor(index / 3)]!
   return { width, height, pixels }
 }
