@@ -1,4 +1,7 @@
-/** A simulated cluster whose clock stands still, with the calls that the tests of logs and faults share. */
+/**
+ * A simulated cluster whose clock only moves when the test advances it, with helpers that the tests of logs and faults
+ * share, such as starting a guest or reading a node's syslog.
+ */
 import { findGuestOnNode } from '../../src/simulator/endpoints/guests/guest-configs.ts'
 import type { NodeContext } from '../../src/simulator/model/model.ts'
 import type { TaskRecord } from '../../src/simulator/model/task-record.ts'
@@ -19,6 +22,7 @@ export class StillLab extends Caller {
     return this.sim.cluster
   }
 
+  /** Returns a node in the form that the simulator's functions take. */
   place(name: string): NodeContext {
     return { sim: this.cluster, node: this.cluster.nodes.find((node) => node.name === name)! }
   }
@@ -50,13 +54,14 @@ export class StillLab extends Caller {
     return data.map(({ t }) => t)
   }
 
-  /** The lines that `node` writes while `act` runs. */
+  /** Runs `act`, and returns the syslog lines that `node` wrote in the meantime. */
   async logOf(node: string, act: () => unknown): Promise<string> {
     const start = (await this.syslog(node)).length
     await act()
     return (await this.syslog(node, { start })).join('\n')
   }
 
+  /** Posts to the simulator's control API, which isn't part of Proxmox. */
   async control(path: string, body: unknown): Promise<{ status: number; body: unknown }> {
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
     const response = await fetch(`${this.sim.control}/api/lab${path}`, request)

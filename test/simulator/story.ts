@@ -1,25 +1,35 @@
-/** Plays recordings one after the other in the same simulator, together with the tasks that they start. */
+/**
+ * Replays recorded Proxmox API calls one after another on the same simulated cluster, including the tasks that they
+ * start. Each function returns the differences between the recorded response and the simulator's.
+ *
+ * Task logs and chart data (`rrddata`) can't match exactly, so they get looser comparisons here. Everything else is
+ * compared by `Player` in replay.ts.
+ */
 import { compareAnswers, dataOf, type Override, type Player, type Recording, type Rules } from './replay.ts'
 
-const OF_TASKS = /\.(task|task-log|task-status-end)$|^task\.(running-(status|log)|stop|stopped-(status|log))$/
+/** Matches the names of recordings about a task, such as `lxc.start.task-log` or `task.running-status`. */
+const TASK_RECORDING_NAME =
+  /\.(task|task-log|task-status-end)$|^task\.(running-(status|log)|stop|stopped-(status|log))$/
 
-/** The task whose status, log or end a recording asks for. */
+/** Returns the task whose status or log a recording requests, or that it stops. Undefined for other recordings. */
 export const taskOf = ({ path, name }: Recording) => {
   const [, encoded, part] = /\/tasks\/(UPID[^/]+)(?:\/(status|log))?$/.exec(path) ?? []
-  return encoded === undefined || !OF_TASKS.test(name) ? undefined : { upid: decodeURIComponent(encoded), part }
+  return encoded === undefined || !TASK_RECORDING_NAME.test(name)
+    ? undefined
+    : { upid: decodeURIComponent(encoded), part }
 }
 
 export const isUpid = (data: unknown) => typeof data === 'string' && data.startsWith('UPID:')
 
-/** Lines of the recording machines themselves. */
-const FOREIGN =
+/** Matches log lines that are specific to the machines on which we recorded. */
+const MACHINE_SPECIFIC_LINE =
   /System is booting up|^\S+ \SiB in \d+s$|checking\/canceling old backup job failed|^INFO: filesystem type on dumpdir|metadata update is NOT backed up/
 
-/** Without what depends on speed and time: the progress of a copy, times, speeds, ids. */
-const steady = (lines: string[]) =>
+/** Removes what varies between runs from a task log: progress lines, times, speeds, sizes, IDs and repeated lines. */
+const normalizeLog = (lines: string[]) =>
   lines
     .filter((line) => !/^(drive-\w+: )?transferred (?!(\S+ \S+) of \2 )| migration active, /.test(line))
-    .filter((line) => !FOREIGN.test(line) && !/ bytes .* copied, |\d records (in|out)$/.test(line))
+    .filter((line) => !MACHINE_SPECIFIC_LINE.test(line) && !/ bytes .* copied, |\d records (in|out)$/.test(line))
     .filter((line) => !/^(?:progress|INFO:) +\d\d?% /.test(line))
     .map((line) =>
       line
@@ -49,42 +59,48 @@ const steady = (lines: string[]) =>
     .filter((line, i, all) => line !== all[i - 1])
 
 const linesOf = (body: unknown) =>
-  steady((dataOf({ body }) as { n: number; t: string }[]).toSorted((a, b) => a.n - b.n).map(({ t }) => t))
+  normalizeLog((dataOf({ body }) as { n: number; t: string }[]).toSorted((a, b) => a.n - b.n).map(({ t }) => t))
 
+/** What the recordings alone don't tell about how to replay them. */
 export interface ReplayScript {
-  /** Ranges of `seq` in which calls were made while a task ran. Before all other calls the tasks end. */
+  /**
+   * Ranges of `seq` in which the calls were made while a task was running. Other calls first wait for all tasks to
+   * finish.
+   */
   meanwhile: readonly (readonly [from: string, to: string])[]
-  /** What happened before the recording with this `seq` that no recorded call did. Entries are removed when they have run. */
+  /** Unrecorded events, keyed by the `seq` of the recording that they precede. Each entry is removed when it runs. */
   before: Record<string, () => unknown>
   rules: Rules
-  /** Further rules for the recordings whose path matches. */
+  /** Extra rules for the recordings whose path matches. Only the first match applies. */
   rulesFor?: readonly (readonly [path: RegExp, rules: Rules])[]
+  /** Changes to the requests, by recording name. */
   overrides?: Record<string, () => Override | Promise<Override>>
-  /** Names of tasks that were asked for before their end. */
+  /** Matches the names of recordings that were made while their task was still running. */
   isRunning?: RegExp
 }
 
-/** Plays the next recording and returns the differences. */
+/** Runs the unrecorded events that are due, replays the recording, and returns the differences. */
 export async function playNext(player: Player, recording: Recording, script: ReplayScript): Promise<string[]> {
   const { sim } = player
   for (const seq of Object.keys(script.before).sort()) {
     if (seq > recording.seq) break
-    const happen = script.before[seq]
+    const runEvent = script.before[seq]
     delete script.before[seq]
-    await happen?.()
+    await runEvent?.()
   }
   const task = taskOf(recording)
   if (task) return compareTask(player, recording, task, script)
-  const isOpen = () => sim.cluster.nodes.some(({ tasks }) => tasks.some(({ endtime }) => endtime === undefined))
+  const hasRunningTask = () => sim.cluster.nodes.some(({ tasks }) => tasks.some(({ endtime }) => endtime === undefined))
   if (!script.meanwhile.some(([from, to]) => recording.seq >= from && recording.seq <= to)) {
-    while (isOpen()) await sim.cluster.clock.sleep(0.5)
+    while (hasRunningTask()) await sim.cluster.clock.sleep(0.5)
   }
   if (/\/rrddata$/.test(recording.path) && recording.status === 200) return compareRrdData(player, recording)
   const override = await script.overrides?.[recording.name]?.()
-  const [, more] = script.rulesFor?.find(([path]) => path.test(recording.path)) ?? []
-  return player.play(recording, { rules: { ...script.rules, ...more }, ...(override && { override }) })
+  const [, extraRules] = script.rulesFor?.find(([path]) => path.test(recording.path)) ?? []
+  return player.play(recording, { rules: { ...script.rules, ...extraRules }, ...(override && { override }) })
 }
 
+/** Replays a request about a task, by default once the task has finished. Logs are normalized before comparing. */
 export async function compareTask(
   player: Player,
   recording: Recording,
@@ -93,31 +109,34 @@ export async function compareTask(
 ): Promise<string[]> {
   if (!player.ourNames.has(upid)) return [`its task was never started: ${upid}`]
   if (!isRunning?.test(recording.name)) await player.untilTaskEnds(upid)
-  // The recordings escape an exclamation mark, our UPIDs do not.
-  const asked = { ...recording, path: decodeURIComponent(recording.path) }
-  if (part !== 'log') return player.play(asked)
-  const answer = await player.send(asked)
-  const [was, is] = [linesOf(player.translated(recording).body), linesOf(answer.body)]
-  const isSame = JSON.stringify(was) === JSON.stringify(is)
+  // Decode the path, because the recordings escape the `!` in a UPID and our UPIDs don't.
+  const decoded = { ...recording, path: decodeURIComponent(recording.path) }
+  if (part !== 'log') return player.play(decoded)
+  const answer = await player.send(decoded)
+  const [expected, actual] = [linesOf(player.translated(recording).body), linesOf(answer.body)]
+  const isSame = JSON.stringify(expected) === JSON.stringify(actual)
   return [
+    // Check only the status line and content type here, by giving the recording the actual body.
     ...compareAnswers({ ...recording, body: null, bodyRaw: answer.text }, answer),
-    ...(isSame ? [] : [`log:\n${was.join('\n')}\n-- but got\n${is.join('\n')}`]),
+    ...(isSame ? [] : [`log:\n${expected.join('\n')}\n-- but got\n${actual.join('\n')}`]),
   ]
 }
 
-/** The same number of rows at the same distance, with the same figures in the newest one. */
+/** Compares chart data by its shape: the number of rows, their interval, and the keys and types in the newest row. */
 export async function compareRrdData(player: Player, recording: Recording): Promise<string[]> {
   const answer = await player.send(recording)
-  const form = (rows: Record<string, unknown>[]) => ({
+  const shapeOf = (rows: Record<string, unknown>[]) => ({
     rows: rows.length,
     seconds: Number(rows[1]?.time) - Number(rows[0]?.time),
     figures: Object.entries(rows.at(-1) ?? {})
-      // The recorded VMs gave no block statistics, from which pvestatd takes these two.
+      // Skip these two, because pvestatd takes them from block statistics, which the recorded VMs didn't provide.
       .filter(([key]) => key !== 'diskread' && key !== 'diskwrite')
       .map(([key, value]) => `${typeof value} ${key}`)
       .sort()
       .join(),
   })
-  const [was, is] = [recording, answer].map((one) => JSON.stringify(form(dataOf(one) as Record<string, unknown>[])))
-  return was === is ? [] : [`recorded ${was}, got ${is}`]
+  const [expected, actual] = [recording, answer].map((response) =>
+    JSON.stringify(shapeOf(dataOf(response) as Record<string, unknown>[])),
+  )
+  return expected === actual ? [] : [`recorded ${expected}, got ${actual}`]
 }

@@ -1,4 +1,7 @@
-/** Starts simulated clusters for tests, without the work on certificates and TLS that a test does not look at. */
+/**
+ * Starts simulated clusters for tests. To save time, the clusters share certificates and clients connect through
+ * in-process pipes instead of TLS, where that makes no difference to the test.
+ */
 import { randomUUID } from 'node:crypto'
 import type { NodeCertificate } from '../../src/simulator/model/model.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../src/simulator/sim.ts'
@@ -8,22 +11,26 @@ import { connectAllByPipes } from './piped-nodes.ts'
 type Transport = 'pipes' | 'tls'
 
 export interface TestSimOptions extends SimOptions {
-  /** How the clients of this process reach the nodes. No certificate is verified on a pipe. @default see `chooseTransport` */
+  /**
+   * How clients in this process reach the nodes. Pipes verify no certificates. Defaults to `chooseTransport`'s choice.
+   */
   transport?: Transport
 }
 
 let sharedAuthorities: Promise<NodeCertificate[]> | undefined
 
-/** A test that needs two clusters which do not trust each other calls `startSim`. */
+/** Starts a simulator. For two clusters that must not trust each other, call `startSim` instead. */
 export async function startTestSim({ transport, ...options }: TestSimOptions): Promise<RunningSim> {
   const sim = await startWithSharedCertificates({ seed: 1, ...options })
   if ((transport ?? chooseTransport(sim, options)) === 'pipes') connectAllByPipes(sim)
   return sim
 }
 
-/** Making certificates takes longer than the rest of a start. */
+/**
+ * Starts a simulator with cached certificate authorities, because creating them takes longer than the rest of startup.
+ */
 async function startWithSharedCertificates(options: SimOptions): Promise<RunningSim> {
-  // A certificate names the address of its node.
+  // Nodes with custom addresses can't share, because a certificate contains its node's address.
   const hasOwnNodes = options.ips !== undefined || typeof options.scenario === 'object'
   if (hasOwnNodes) return startSim(options)
 
@@ -31,7 +38,10 @@ async function startWithSharedCertificates(options: SimOptions): Promise<Running
   return startSim({ authorities: await sharedAuthorities, ...options })
 }
 
-/** A join replaces certificates, and a node at an address of its own is trusted by the certificate that its cluster reports. */
+/**
+ * Chooses pipes, except in proofs and benchmarks and where certificates matter: joining a cluster replaces them, and a
+ * node with a custom address is trusted through the certificate that its cluster reports.
+ */
 function chooseTransport({ cluster }: RunningSim, { ips }: SimOptions): Transport {
   const isProofOrBench = process.env.VITEST === undefined
   const hasHostsToJoin = new Set(cluster.nodes.map(({ config }) => config.authority.fingerprint)).size > 1

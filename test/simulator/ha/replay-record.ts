@@ -1,6 +1,7 @@
 /**
- * Plays a record of Proxmox's HA manager with the simulator's HA daemons, in the rounds of Proxmox's own test harness.
- * The cluster starts in the recorded state `before`, and the result has the same form as the record.
+ * Replays a recorded decision of Proxmox's real HA manager with the simulator's HA daemons, using the same rounds as
+ * Proxmox's own test harness. The cluster starts in the recorded state `before`, and the result has the same fields as
+ * the record, so that a test can compare the two.
  */
 import { emptyHa, type HaConfig, type HaService } from '../../../src/simulator/model/ha.ts'
 import { World, type WorldGuest } from '../../features/watch/world.ts'
@@ -8,10 +9,14 @@ import type { HaRecord } from '../../proxmox/ha-records.ts'
 
 export type Outcome = Pick<HaRecord, 'before' | 'after' | 'back' | 'hangs' | 'reset'>
 
-/** Longer than any wait of HA: a new master waits two minutes for the lock of a dead one, and one more to fence it. */
+/**
+ * How long nothing may change for HA to count as settled. This is longer than any of HA's waits: a new master waits two
+ * minutes for a dead master's lock, and one more to fence it.
+ */
 const QUIET_SECONDS = 220
 const MAX_WAITS = 12
 
+/** Triggers the recorded event and lets HA settle, then brings the affected node back and lets HA settle again. */
 export async function replayRecord(record: HaRecord): Promise<Outcome> {
   const config = buildConfig(record)
   const guests = buildGuests(record)
@@ -69,8 +74,8 @@ function buildGuests({ before, others, broken }: HaRecord): Map<string, WorldGue
 }
 
 /**
- * Brings the LRMs into their recorded states. An LRM becomes active only when it has work, and then keeps its lock and
- * watchdog for a while. So each node that was active gets a stopped placeholder guest for one round.
+ * Puts each node's local resource manager (LRM) into its recorded state. An LRM only becomes active when it has work,
+ * and then keeps its lock and watchdog for a while, so each active node gets a stopped placeholder guest for one round.
  */
 async function activateAgents(world: World, { nodes, lrm }: HaRecord) {
   const activeNodes = nodes.filter((node) => world.isOn(node) && lrm[node]?.state === 'active')
@@ -88,7 +93,7 @@ function startEvent(world: World, { event, fails = '', changed }: HaRecord) {
   else world.obey(['power', fails, 'off'])
 }
 
-/** Lets time pass until no guest changes any more, and returns their states. */
+/** Advances time until the guests stop changing, and returns their states. */
 async function settle(world: World, guests: Map<string, WorldGuest>): Promise<HaRecord['after']> {
   const read = () => JSON.stringify([world.config.manager.service_status, [...guests]], withoutUid)
 
@@ -100,7 +105,7 @@ async function settle(world: World, guests: Map<string, WorldGuest>): Promise<Ha
   throw new Error('HA does not settle')
 }
 
-/** A running service gets a new `uid` in every round. */
+/** A JSON replacer that omits `uid`, because a running service gets a new one in every round. */
 const withoutUid = (key: string, value: unknown) => (key === 'uid' ? undefined : value)
 
 function describeGuests({ manager }: HaConfig, guests: Map<string, WorldGuest>): HaRecord['after'] {

@@ -1,4 +1,7 @@
-/** The two nodes of `recordings/storage/array.jsonl.gz`, which share an array and then lose it. */
+/**
+ * Recreates the situation of `recordings/storage/array.jsonl.gz` in the simulator and replays its calls: two nodes
+ * share an iSCSI storage array, and then lose their connection to it. See scene.ts for how scenes work.
+ */
 import { expect } from 'vitest'
 import { GIB, MIB } from '../../../src/simulator/base/sizes.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
@@ -8,8 +11,9 @@ import { lunName, makeBacking } from './storage-scenes.ts'
 
 const portal = '172.16.1.30'
 const target = 'iqn.2001-05.com.example:array.lun0'
-const group = { type: 'lvm', shared: 1, content: 'images,rootdir' }
-const measured = { volatile: ['used_fraction'] }
+const lvmGroup = { type: 'lvm', shared: 1, content: 'images,rootdir' }
+/** Comparison rules that allow a storage's usage to differ. */
+const usageMayDiffer = { volatile: ['used_fraction'] }
 
 const makeLun = (lun: number, size: number): Volume => ({
   name: lunName(lun),
@@ -22,7 +26,7 @@ const makeLun = (lun: number, size: number): Volume => ({
 export async function playLostArray(scene: Scene): Promise<void> {
   const { cluster, pve1 } = scene
   const { storages } = pve1.config
-  const array = await connect(scene)
+  const array = await addStorages(scene)
   await scene.run('POST /nodes/pve1/qemu', { vmid: 100, memory: 64, scsi0: 'Storage:1' })
   await scene.run('POST /nodes/pve1/qemu', {
     vmid: 101,
@@ -34,14 +38,14 @@ export async function playLostArray(scene: Scene): Promise<void> {
   await scene.play('array.luns.in-use')
 
   setStorageNetwork(cluster, array, 'cut')
-  await scene.play('array.down.storages', measured)
+  await scene.play('array.down.storages', usageMayDiffer)
   await scene.play('array.down.probe')
   setStorageNetwork(cluster, array, 'up')
 
   array.volumes.push(makeLun(2, 64 * MIB), makeLun(3, 64 * MIB))
-  await scene.send('POST /storage', { ...group, storage: 'grp', vgname: 'vg_c_this', base: `array:${lunName(3)}` })
+  await scene.send('POST /storage', { ...lvmGroup, storage: 'grp', vgname: 'vg_c_this', base: `array:${lunName(3)}` })
   await scene.play('array.luns.one-of-three-in-use')
-  // The system's disk had taken the name /dev/sdb, between those of the LUNs. A further LUN takes it here.
+  // In the recording, the system disk was /dev/sdb, between the LUNs' device names. An extra LUN takes that name here.
   array.volumes.splice(1, 0, makeLun(4, MIB))
   await scene.play('array.groups', { ignoreMembers: ['pve'] })
 
@@ -61,10 +65,11 @@ export async function playLostArray(scene: Scene): Promise<void> {
   setStorageNetwork(cluster, array, 'cut')
   await holdAllWorkers(scene)
   for (const name of ['probe', 'status', 'storages', 'resources'])
-    await scene.play(`array.down.no-base.${name}`, measured)
+    await scene.play(`array.down.no-base.${name}`, usageMayDiffer)
 }
 
-async function connect(scene: Scene): Promise<Backing> {
+/** Adds the array, an LVM group on its first LUN and an NFS share as storages. Returns the array. */
+async function addStorages(scene: Scene): Promise<Backing> {
   const { shared, nodes } = scene.cluster
   const { storages } = scene.pve1.config
   for (const name of storages.keys()) if (name !== 'local') storages.delete(name)
@@ -75,7 +80,12 @@ async function connect(scene: Scene): Promise<Backing> {
   shared.set(`iscsi:${portal}:${target}`, array)
   shared.set('nfs:172.16.1.20:/nas', makeBacking(8_350_302_208))
   await scene.send('POST /storage', { storage: 'array', type: 'iscsi', portal, target, content: 'none' })
-  await scene.send('POST /storage', { ...group, storage: 'Storage', vgname: 'vg_array', base: `array:${lunName(1)}` })
+  await scene.send('POST /storage', {
+    ...lvmGroup,
+    storage: 'Storage',
+    vgname: 'vg_array',
+    base: `array:${lunName(1)}`,
+  })
   await scene.send('POST /storage', {
     storage: 'NASAccess',
     type: 'nfs',
@@ -86,7 +96,10 @@ async function connect(scene: Scene): Promise<Backing> {
   return array
 }
 
-/** These first 130 seconds were observed, but not recorded. */
+/**
+ * Sends requests that hang on the lost array until all of pve2's pvedaemon workers are blocked. We observed these first
+ * 130 seconds on the real cluster, but didn't record them.
+ */
 async function holdAllWorkers(scene: Scene): Promise<void> {
   await expect(scene.send('GET /nodes/pve2/storage/array/content')).rejects.toThrow('is not online')
   for (const path of ['storage', 'storage/Storage/content', 'storage/grp/content']) {

@@ -1,4 +1,8 @@
-/** The cluster of `recordings/qdevice`: pve3 is removed, and the two others get a QDevice. */
+/**
+ * Recreates the situations of `recordings/qdevice` in the simulator and replays their calls. pve3 is removed, and the
+ * other two nodes get a QDevice (an external tie-breaking vote). Then its services are stopped, and the nodes and the
+ * QDevice's host fail in turn. See scene.ts for how scenes work.
+ */
 import { cutPower, healNetwork, powerOn, shutDown } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { cutQnetdHost, splitNetwork } from '../../../src/simulator/faults/node-faults.ts'
 import { isRunning, lacksProxy } from '../../../src/simulator/model/model.ts'
@@ -20,6 +24,7 @@ export async function playPair(scene: Scene): Promise<void> {
   await playLosses(scene)
 }
 
+/** Replays the recordings named `STATE.CALL`, such as `both-up.status`. */
 async function playCalls(scene: Scene, state: string, calls = ['qdevice', 'status']): Promise<void> {
   for (const call of calls) await scene.play(`${state}.${call}`)
 }
@@ -28,7 +33,7 @@ async function playRemovedNode(scene: Scene): Promise<void> {
   const { cluster, pve1 } = scene
   const pve3 = cluster.nodes[2]!
 
-  // With pve1 off, pve2 becomes the HA manager.
+  // Turn pve1 off for a while, so that pve2 becomes the HA manager.
   addSmallVm(scene, { vmid: 100, name: 'web1', node: 'pve3', state: 'ha' })
   cutPower(cluster, pve1)
   await scene.wait(60)
@@ -47,6 +52,7 @@ async function playRemovedNode(scene: Scene): Promise<void> {
   await scene.play('removed-node.manager_status', { volatile: ['uid'], ignore: ['results'] })
 }
 
+/** Reboots a VM that can't start again, because its ISO image is missing. */
 async function playFailedReboot(scene: Scene): Promise<void> {
   const { pve1, player } = scene
   addSmallVm(scene, { vmid: 102, name: 'db1', node: 'pve1', state: 'running' })

@@ -1,9 +1,10 @@
 /**
- * Replays the recordings of `storage/`, `signals/`, `qdevice/` and `version-8/`, which are single calls and no complete
- * story.
+ * Replays the recordings in `storage/`, `signals/`, `qdevice/` and `version-8/` against the simulator. These are
+ * isolated API calls to a real Proxmox, and the calls that led up to them weren't kept.
  *
- * The calls that led to them were not kept. So a scene brings a simulated cluster into the same situation, through its
- * API where it can, and then plays the recordings by name. The clock moves only while something waits.
+ * A scene therefore puts a simulated cluster into the same situation, through its API where possible, and then plays
+ * the recordings by name. It collects how the responses differ, for scenes.test.ts to check. The simulated clock only
+ * moves while something is waiting.
  */
 import { readdirSync } from 'node:fs'
 import type { SimCluster, SimNode } from '../../../src/simulator/model/model.ts'
@@ -26,6 +27,7 @@ function findRecordings(name: string): Recording[] {
   return recordings
 }
 
+/** Returns the `data` of the first recorded response with this name. */
 export const recordedData = <Data>(name: string): Data => dataOf(findRecordings(name)[0]!) as Data
 
 const maxWaitSeconds = 900
@@ -34,7 +36,7 @@ export class Scene {
   readonly player: Player
   readonly cluster: SimCluster
   readonly pve1: SimNode
-  /** Has each recording that was played. */
+  /** The differences for each recording that has been played. An empty array means that the response matched. */
   readonly differences = new Map<Recording, string[]>()
 
   constructor(sim: RunningSim) {
@@ -54,7 +56,7 @@ export class Scene {
     }
   }
 
-  /** Sends a call that was not recorded, such as `POST /storage`, and returns its data. */
+  /** Sends a request that wasn't recorded, such as `POST /storage`, and returns its data. Throws if it fails. */
   async send(call: string, params: Record<string, unknown> = {}): Promise<unknown> {
     const [method = '', path = ''] = call.split(' ')
     const answer = await this.player.call('pve1', { auth: 'token root@pam!adm', method, path, params })
@@ -62,7 +64,7 @@ export class Scene {
     return dataOf(answer)
   }
 
-  /** Starts a task on pve1, waits for its end, and returns its UPID. */
+  /** Starts a task on pve1, waits for it to finish, and returns its UPID. */
   async run(call: string, params: Record<string, unknown> = {}): Promise<string> {
     const upid = String(await this.send(call, params))
     if (!isUpid(upid)) throw new Error(`${call} started no task.`)
@@ -70,6 +72,7 @@ export class Scene {
     return upid
   }
 
+  /** Replays all recordings with this name, and stores their differences. */
   async play(name: string, rules: Rules = {}): Promise<void> {
     for (const recording of findRecordings(name)) {
       const hasRows = recording.path.endsWith('/rrddata') && recording.status === 200
@@ -80,11 +83,12 @@ export class Scene {
     }
   }
 
-  /** For a call that was repeated while its answer changed: plays the first that has not been played. */
+  /** Replays the first recording with this name that hasn't been played, for calls whose response changed over time. */
   async playNext(name: string): Promise<void> {
     const recording = findRecordings(name).find((candidate) => !this.differences.has(candidate))!
-    const judgeSilence = (error: Error) => (recording.status ? [error.message] : [])
-    this.differences.set(recording, await this.player.play(recording).catch(judgeSilence))
+    // A failed connection is only a difference if the recorded request got a response.
+    const onConnectionError = (error: Error) => (recording.status ? [error.message] : [])
+    this.differences.set(recording, await this.player.play(recording).catch(onConnectionError))
   }
 
   /** Runs a task, and compares its log with the recorded one. */
@@ -95,14 +99,16 @@ export class Scene {
     this.differences.set(recording, await compareTask(this.player, recording, task, {}))
   }
 
-  /** Gives the nodes the tasks that these recordings list, so that filters, limits and fields can be compared. */
+  /** Copies the tasks listed in these recordings to the nodes, so that filters, limits and fields can be compared. */
   adoptTasks(...names: string[]): void {
     const tasks = [...recordedTasks(names.flatMap(findRecordings)).values()]
     for (const node of this.cluster.nodes) applyTasks(node, tasks, Number.POSITIVE_INFINITY)
     for (const { upid } of tasks) this.player.ourNames.delete(upid)
   }
 
-  /** Returns the id of the storage's only backup, which stands for the recorded one from now on. */
+  /**
+   * Returns the volume ID of the storage's only backup, and uses that backup in place of `recordedFile` from now on.
+   */
   async adoptBackup(storage: string, recordedFile: string): Promise<string> {
     const backups = await this.send(`GET /nodes/pve1/storage/${storage}/content`, { content: 'backup' })
     const [{ volid }] = backups as [{ volid: string }]
@@ -111,7 +117,10 @@ export class Scene {
   }
 }
 
-/** The tokens of `quorum setup --screens`, one of root, an auditor's, and one without privileges. */
+/**
+ * Adds the tokens that the recordings use: those of `quorum setup --screens`, root's, an auditor's and one without
+ * privileges.
+ */
 function addRecordedTokens({ config: { access } }: SimNode): void {
   addQuorumAccounts(access, { bot: SECRET, read: SECRET, access: SECRET }, 'setup-with-screens')
   access.users.set('check@pve', { userid: 'check@pve', enable: true, expire: 0, groups: [], tokens: new Map() })

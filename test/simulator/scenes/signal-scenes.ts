@@ -1,4 +1,9 @@
-/** The cluster of `recordings/signals`: three nodes with the shared directory `nas`. Only VM 110 has a system and an agent. */
+/**
+ * Recreates the situations of `recordings/signals` in the simulator and replays their calls, which cover node services,
+ * a VM's charts, backup and guest agent, and booting nodes. See scene.ts for how scenes work.
+ *
+ * The cluster has three nodes and the shared directory `nas`. Only VM 110 has an operating system and a guest agent.
+ */
 import { GIB } from '../../../src/simulator/base/sizes.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
@@ -7,16 +12,19 @@ import { recordedData, type Scene } from './scene.ts'
 
 const pressures = ['cpu', 'io', 'memory'].flatMap((resource) => [`pressure${resource}some`, `pressure${resource}full`])
 
-/** Proxmox passes on more of QEMU's monitor than Quorum reads or the simulator has. */
+/**
+ * Ignores the fields from QEMU's monitor that Proxmox passes on, but Quorum doesn't read and the simulator doesn't
+ * have.
+ */
 const fullListRules: Rules = {
   volatile: pressures,
   ignore: ['balloon', 'ballooninfo', 'blockstat', 'freemem', 'proxmox-support', 'running-machine', 'running-qemu'],
 }
 
-/** The simulator makes elliptic keys, which is faster, and writes IPv6 addresses in their short form. */
+/** Allows for the simulator using elliptic-curve keys, which is faster, and writing IPv6 addresses in short form. */
 const certificateRules: Rules = { volatile: ['san', 'public-key-type', 'public-key-bits'] }
 
-/** An installation from Proxmox's ISO image has these units, and the recording machines did not. */
+/** Services that an installation from Proxmox's ISO image has, but the recording machines didn't. */
 const missingUnits = [
   'ksmtuned',
   'lxcfs',
@@ -27,6 +35,7 @@ const missingUnits = [
   'spiceproxy',
 ]
 
+/** Gives the cluster the recorded one's name (`office`), memory, second bridge and shared storage. */
 export function prepareOffice({ cluster, pve1, player }: Scene): void {
   player.ourNames.set('10.77.0.', '10.99.0.')
   pve1.config.corosync!.name = 'office'
@@ -80,7 +89,8 @@ export async function playLinuxVm(scene: Scene): Promise<void> {
   addSmallVm(scene, { vmid: 102, name: 'db1', node: 'pve1', state: 'running' })
   addSmallVm(scene, { vmid: 900, name: 'tiny-template', node: 'pve1', state: 'template' })
 
-  // A year has steps of six hours, and none of them ended while the recorded VM existed.
+  // The yearly chart has six-hour steps, none of which ended while the recorded VM existed. Wait for a new one to
+  // begin.
   const yearStepSeconds = 6 * 3600
   await scene.wait(yearStepSeconds - (scene.cluster.clock.now() % yearStepSeconds) + 60)
   await scene.run('POST /nodes/pve1/qemu', {
@@ -134,7 +144,7 @@ async function playBackup(scene: Scene): Promise<void> {
 }
 
 async function playAgent(scene: Scene): Promise<void> {
-  // The simulated agent lists only the commands that it has.
+  // The simulated agent only lists the commands that it implements.
   await scene.play('agent-info.answers', { volatile: ['version'], openLists: true })
   await scene.play('agent-info.not-configured')
   await scene.play('agent-info.forbidden')
@@ -147,7 +157,7 @@ async function playAgent(scene: Scene): Promise<void> {
   await scene.play('status-current.kernel-panic', { volatile: pressures })
 }
 
-/** VM 100 prefers pve3. First that node loses its power and boots, then the node of the HA manager does. */
+/** Cuts and restores the power of pve3, which VM 100 prefers, and then of pve1, which runs the HA manager. */
 export async function playBoots(scene: Scene): Promise<void> {
   const { cluster, pve1 } = scene
   const pve3 = cluster.nodes[2]!
@@ -168,7 +178,7 @@ export async function playBoots(scene: Scene): Promise<void> {
   await scene.waitUntil(() => getService()?.state === 'migrate')
   for (const call of ['cluster-status', 'resources', 'ha-status', 'node-status']) await scene.play(`boot.${call}`)
 
-  // The manager was lost before it had learned that the VM runs on pve3.
+  // In the recording, the manager failed before it had learned that the VM was running on pve3.
   await scene.waitUntil(() => getService()?.node === 'pve3')
   cutPower(cluster, pve1)
   await scene.wait(80)

@@ -1,4 +1,11 @@
-/** The three lone nodes of `recordings/storage`: one with an array and a NAS, one with LVM-thin and a bond, one with a directory. */
+/**
+ * Recreates the situations of `recordings/storage` in the simulator and replays their calls. See scene.ts for how
+ * scenes work. Each exported `play…` function covers one standalone node:
+ *
+ * - `playArrayAndNas`: an iSCSI storage array and an NFS server.
+ * - `playThinPool`: LVM-thin storage and a network bond.
+ * - `playDirectory`: an Active Directory realm.
+ */
 
 import { expect } from 'vitest'
 import { GIB, MIB } from '../../../src/simulator/base/sizes.ts'
@@ -12,11 +19,12 @@ const targetPrefix = 'iqn.2001-05.com.example:array'
 const template = 'vztmpl/alpine-3.22-default_20260101_amd64.tar.gz'
 const backupOptions = { compress: 'zstd', mode: 'snapshot', 'notes-template': '{{guestname}}', remove: 0 }
 
+/** Creates the simulated disk space behind a storage, with a size of `total` bytes. */
 export const makeBacking = (total: number, volumes: Volume[] = []): Backing => ({ total, baseUsed: 0, volumes })
 const makeTemplate = (): Volume => ({ name: template, content: 'vztmpl', format: 'tgz', size: 1_067_563, ctime: 1 })
 export const lunName = (lun: number): string => `0.0.${lun}.scsi-360000000000000000e0000000001000${lun}`
 
-/** Gives pve1 the hardware of the recordings, and the two storages of an installation. */
+/** Gives pve1 the recorded hardware, and the two storages of a default installation. */
 function install({ pve1 }: Scene): void {
   const rootTotal = 42_843_996_160
   Object.assign(pve1.hardware, { cpus: 1, memory: 3_584_188_416, rootTotal })
@@ -110,7 +118,7 @@ async function playGuests(scene: Scene): Promise<void> {
   const copy = { vmid: 102, name: 'nfs1-restored', tags: 'restored', storage: 'Storage' }
   await scene.playTask('lvm.restore', 'POST /nodes/pve1/qemu', { ...copy, archive })
   await scene.play('lvm.content')
-  // The group of the system was on a device of user-mode Linux.
+  // Ignore the system's volume group, which was on a User-mode Linux device in the recording.
   await scene.play('lvm.groups', { ignoreMembers: ['pve'] })
 }
 
@@ -163,6 +171,7 @@ async function playContainer(scene: Scene): Promise<void> {
   })
 
   await scene.run('POST /nodes/pve1/lxc/100/status/start')
+  // Make the container ignore the shutdown request.
   delete scene.pve1.processes.get(100)!.shutdownSeconds
   await scene.playTask('lxc.shutdown-ignored', 'POST /nodes/pve1/lxc/100/status/shutdown')
 }
@@ -178,10 +187,11 @@ async function playBond(scene: Scene): Promise<void> {
   ]
   for (const settings of added) await scene.send('POST /nodes/pve1/network', { ...settings, autostart: 1 })
   await scene.run('PUT /nodes/pve1/network')
-  // The priority is the position in the file of interfaces, which the simulator does not sort.
+  // `priority` is the position in the interfaces file, which the simulator doesn't sort.
   await scene.play('net.list.bond-port-down', { volatile: ['priority'] })
 }
 
+/** Replays adding and syncing an Active Directory realm, whose users and groups are taken from a recorded sync log. */
 export async function playDirectory(scene: Scene): Promise<void> {
   const log = recordedData<{ t: string }[]>('ad.sync-test-remove.task-log')
   const listNames = (pattern: RegExp): string[] => log.flatMap(({ t }) => pattern.exec(t)?.[1] ?? [])

@@ -1,4 +1,7 @@
-/** Plays the calls that were recorded on three nodes of Proxmox VE 8.4: HA groups, logins, migrations and figures. */
+/**
+ * Replays the calls that were recorded on a three-node Proxmox VE 8.4 cluster against the simulator. They cover HA
+ * groups, logins, migrations and statistics. See scene.ts for how scenes work.
+ */
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest, addSharedStorage } from '../../cluster/ha/recorded-site.ts'
 import { type Scene, singleCalls } from './scene.ts'
@@ -30,7 +33,7 @@ async function prepareSite(scene: Scene): Promise<void> {
     { vmid: 210, name: 'tpl', node: 'pve1', template: true },
   ]
   for (const guest of guests) addGuest(cluster, pve1.config, { ...guest, cores: 1, gigabytes: 1 }).keys.memory = '128'
-  // The disk has no volume behind it, and db1 must be able to start on another node.
+  // Remove db1's disk, which has no volume behind it, so that db1 can start on another node.
   delete pve1.config.guests.get(202)!.keys.scsi0
   await scene.run('POST /nodes/pve1/qemu', { vmid: 900, name: 'rec1', memory: 64 })
 
@@ -53,11 +56,11 @@ async function playRunningVm(scene: Scene): Promise<void> {
   await scene.play('qemu.list')
   await scene.play('rrd.node-day')
 
-  // The values in these are the test machine's own. The keys within them are still compared.
-  const particular = ['cpuinfo', 'current-kernel', 'kversion', 'pveversion']
-  await scene.play('node.status', { volatile: particular })
+  // These values are specific to the recording machine. The keys within them are still compared.
+  const machineSpecific = ['cpuinfo', 'current-kernel', 'kversion', 'pveversion']
+  await scene.play('node.status', { volatile: machineSpecific })
 
-  // Any node can have the HA manager, and db1 happened to be starting when the status was recorded.
+  // Any node can be the HA manager, and db1 happened to be starting when the status was recorded.
   await scene.play('ha.status', { ignoreMembers: ['master', 'service:vm:202'] })
 }
 

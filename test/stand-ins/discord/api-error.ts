@@ -1,7 +1,13 @@
+/**
+ * The errors that the fake Discord server returns. A request handler throws `new ApiError(10003)`, for example, and the
+ * bot receives Discord's "Unknown Channel" response.
+ */
 import type { Fields } from '../slack/fields.ts'
 
-/** Discord's JSON error codes that the stand-in answers with, their HTTP status and text (topics/opcodes-and-status-codes). */
-const TEXTS = {
+/**
+ * The HTTP status and message for each JSON error code that we use (see "Opcodes and Status Codes" in Discord's docs).
+ */
+const ERRORS = {
   0: [404, '404: Not Found'],
   10003: [404, 'Unknown Channel'],
   10004: [404, 'Unknown Guild'],
@@ -28,20 +34,20 @@ const TEXTS = {
   400001: [403, 'Access to file uploads has been limited for this guild'],
 } as const satisfies Record<number, readonly [status: number, message: string]>
 
-export type ApiErrorCode = keyof typeof TEXTS
+export type ApiErrorCode = keyof typeof ERRORS
 
-/** What Discord answers instead of doing it. */
+/** An error response from Discord. `toJSON` returns its body. */
 export class ApiError extends Error {
   override readonly name = 'ApiError'
   readonly code: number
   readonly status: number
-  /** What is wrong with the body, each with its path. */
+  /** What is wrong with the request body. Each message includes the path of the field. */
   readonly problems: string[]
 
   constructor(code: ApiErrorCode, problems: string[] = []) {
-    super(TEXTS[code][1])
+    super(ERRORS[code][1])
     this.code = code
-    this.status = TEXTS[code][0]
+    this.status = ERRORS[code][0]
     this.problems = problems
   }
 

@@ -1,104 +1,128 @@
+/**
+ * Validates the slash commands that a bot registers with the fake Discord server. It covers the rules that Discord's
+ * OpenAPI specification doesn't express, such as unique names, required options before optional ones, and the total
+ * length.
+ *
+ * Each `…Problems` function returns the violations as messages, such as `/pve vm: two options have one name`.
+ */
 import { type Fields, fields, list, string } from '../slack/fields.ts'
 
+// Discord's option types for a subcommand and a subcommand group.
 const SUBCOMMAND = 1
 const GROUP = 2
-const CHAT_INPUT_COMMANDS = 100
-const CHARACTERS = 8000
+const MAX_SLASH_COMMANDS = 100
+const MAX_CHARACTERS_PER_COMMAND = 8000
 
-/** docs: reference#locales */
+/** The locales that Discord supports (see reference#locales in its docs). */
 const LOCALES = new Set(
   `id da de en-GB en-US es-ES es-419 fr hr it lt hu nl no pl pt-BR ro fi sv-SE vi tr cs el bg ru uk hi th zh-CN ja zh-TW ko ar`.split(
     ' ',
   ),
 )
 
-const nameIsFine = (name: string) =>
+const isValidName = (name: string) =>
   /^[-_'\p{L}\p{N}\p{sc=Deva}\p{sc=Thai}]{1,32}$/u.test(name) && name === name.toLowerCase()
 
-const longest = (text: unknown, localized: unknown): number =>
+const longestLength = (text: unknown, localized: unknown): number =>
   Math.max(string(text).length, ...Object.values(fields(localized)).map((other) => string(other).length))
 
-/** Names, descriptions and values of a command and all below it; of a localised text the longest counts. */
-function characters(part: Fields): number {
-  const own = longest(part.name, part.name_localizations) + longest(part.description, part.description_localizations)
+/**
+ * Counts the characters in the names, descriptions and choice values of a command and its options. For a localized
+ * text, the longest translation counts.
+ */
+function countCharacters(part: Fields): number {
+  const inTexts =
+    longestLength(part.name, part.name_localizations) + longestLength(part.description, part.description_localizations)
   const inChoices = list(part.choices)
     .map(fields)
-    .reduce((sum, choice) => sum + longest(choice.name, choice.name_localizations) + String(choice.value).length, 0)
-  const inOptions = list(part.options).reduce((sum: number, option) => sum + characters(fields(option)), 0)
-  return own + inChoices + inOptions
+    .reduce(
+      (sum, choice) => sum + longestLength(choice.name, choice.name_localizations) + String(choice.value).length,
+      0,
+    )
+  const inOptions = list(part.options).reduce((sum: number, option) => sum + countCharacters(fields(option)), 0)
+  return inTexts + inChoices + inOptions
 }
 
 function namingProblems(part: Fields, path: string): string[] {
-  const says: string[] = []
-  if (!nameIsFine(string(part.name))) says.push(`${path}: the name must be 1 to 32 lower-case characters`)
+  const problems: string[] = []
+  if (!isValidName(string(part.name))) problems.push(`${path}: the name must be 1 to 32 lower-case characters`)
   for (const [locale, name] of Object.entries(fields(part.name_localizations)))
-    if (!nameIsFine(string(name))) says.push(`${path}: the name in ${locale} must be 1 to 32 lower-case characters`)
-  if (string(part.description) === '') says.push(`${path}: the description is required`)
+    if (!isValidName(string(name)))
+      problems.push(`${path}: the name in ${locale} must be 1 to 32 lower-case characters`)
+  if (string(part.description) === '') problems.push(`${path}: the description is required`)
   const localized = [part.name_localizations, part.description_localizations].flatMap((texts) =>
     Object.keys(fields(texts)),
   )
-  for (const locale of localized) if (!LOCALES.has(locale)) says.push(`${path}: "${locale}" is not a locale of Discord`)
-  return says
+  for (const locale of localized)
+    if (!LOCALES.has(locale)) problems.push(`${path}: "${locale}" is not a locale of Discord`)
+  return problems
 }
 
 function valueProblems(option: Fields, path: string): string[] {
-  const says: string[] = []
+  const problems: string[] = []
   const choices = list(option.choices).map(fields)
-  if (option.autocomplete === true && choices.length > 0) says.push(`${path}: either choices or autocomplete`)
+  if (option.autocomplete === true && choices.length > 0) problems.push(`${path}: either choices or autocomplete`)
   const names = choices.map(({ name }) => name)
-  if (new Set(names).size < names.length) says.push(`${path}: two choices have one name`)
+  if (new Set(names).size < names.length) problems.push(`${path}: two choices have one name`)
   for (const [low, high] of [
     [option.min_value, option.max_value],
     [option.min_length, option.max_length],
   ])
     if (typeof low === 'number' && typeof high === 'number' && low > high)
-      says.push(`${path}: ${low} is more than ${high}`)
-  return says
+      problems.push(`${path}: ${low} is more than ${high}`)
+  return problems
 }
 
 function orderProblems(options: Fields[], path: string): string[] {
-  const says: string[] = []
+  const problems: string[] = []
   const plain = options.filter(({ type }) => type !== SUBCOMMAND && type !== GROUP)
-  if (plain.length > 0 && plain.length < options.length) says.push(`${path}: subcommands and options do not mix`)
+  if (plain.length > 0 && plain.length < options.length) problems.push(`${path}: subcommands and options do not mix`)
   const firstOptional = plain.findIndex(({ required }) => required !== true)
   if (firstOptional >= 0 && plain.slice(firstOptional).some(({ required }) => required === true))
-    says.push(`${path}: required options must stand before optional ones`)
+    problems.push(`${path}: required options must stand before optional ones`)
   const names = options.map(({ name }) => name)
-  if (new Set(names).size < names.length) says.push(`${path}: two options have one name`)
-  return says
+  if (new Set(names).size < names.length) problems.push(`${path}: two options have one name`)
+  return problems
 }
 
-/** `above` is the type of what the options are in; undefined: the command itself. */
-function optionProblems(part: Fields, path: string, above?: number): string[] {
+/**
+ * Checks options recursively. `parentType` is the option type of `part`, or `undefined` if `part` is the command
+ * itself.
+ */
+function optionProblems(part: Fields, path: string, parentType?: number): string[] {
   const options = list(part.options).map(fields)
   return [
     ...orderProblems(options, path),
     ...options.flatMap((option) => {
-      const here = `${path} ${string(option.name)}`
+      const optionPath = `${path} ${string(option.name)}`
       const type = Number(option.type)
-      const isDeep = (type === GROUP && above !== undefined) || (type === SUBCOMMAND && above === SUBCOMMAND)
+      const isTooDeep =
+        (type === GROUP && parentType !== undefined) || (type === SUBCOMMAND && parentType === SUBCOMMAND)
       return [
-        ...(isDeep ? [`${here}: command, group, subcommand is the deepest`] : []),
-        ...namingProblems(option, here),
-        ...valueProblems(option, here),
-        ...optionProblems(option, here, type),
+        ...(isTooDeep ? [`${optionPath}: command, group, subcommand is the deepest`] : []),
+        ...namingProblems(option, optionPath),
+        ...valueProblems(option, optionPath),
+        ...optionProblems(option, optionPath, type),
       ]
     }),
   ]
 }
 
-/** The rules for the commands of one place (global, or a guild) that the OpenAPI does not express. */
+/** Checks all the commands of one scope (global, or a guild), and returns the violations. */
 export function commandProblems(value: unknown): string[] {
   const commands = list(value).map(fields)
-  const typed = commands.filter(({ type }) => (type ?? 1) === 1)
-  const says = typed.length > CHAT_INPUT_COMMANDS ? [`${typed.length} commands, at most ${CHAT_INPUT_COMMANDS}`] : []
-  const names = typed.map(({ name }) => name)
-  if (new Set(names).size < names.length) says.push('two commands have one name')
-  for (const command of typed) {
+  // Only check slash commands, which have type 1, the default.
+  const slashCommands = commands.filter(({ type }) => (type ?? 1) === 1)
+  const problems =
+    slashCommands.length > MAX_SLASH_COMMANDS ? [`${slashCommands.length} commands, at most ${MAX_SLASH_COMMANDS}`] : []
+  const names = slashCommands.map(({ name }) => name)
+  if (new Set(names).size < names.length) problems.push('two commands have one name')
+  for (const command of slashCommands) {
     const path = `/${string(command.name)}`
-    says.push(...namingProblems(command, path), ...optionProblems(command, path))
-    const sum = characters(command)
-    if (sum > CHARACTERS) says.push(`${path}: ${sum} characters in all, at most ${CHARACTERS}`)
+    problems.push(...namingProblems(command, path), ...optionProblems(command, path))
+    const sum = countCharacters(command)
+    if (sum > MAX_CHARACTERS_PER_COMMAND)
+      problems.push(`${path}: ${sum} characters in all, at most ${MAX_CHARACTERS_PER_COMMAND}`)
   }
-  return says
+  return problems
 }

@@ -1,6 +1,10 @@
+/**
+ * Helpers for the component trees (containers, text, buttons and so on) in Discord messages and modals. They're used by
+ * the fake Discord server and by tests that inspect what the bot posted.
+ */
 import { type Fields, fields, list, string } from '../slack/fields.ts'
 
-/** Component types (docs: components/reference). */
+/** Discord's component types (see components/reference in its docs). */
 export const Component = {
   actionRow: 1,
   button: 2,
@@ -16,7 +20,7 @@ export const Component = {
   label: 18,
 } as const
 
-/** A component with everything inside it, parents first. */
+/** Flattens a component tree into a list, with each parent before its children. */
 export function flat(components: unknown): Fields[] {
   return list(components)
     .map(fields)
@@ -26,33 +30,33 @@ export function flat(components: unknown): Fields[] {
     })
 }
 
-/** The components as Discord keeps them: each with an `id`, given or the next free number. */
+/** Returns a copy in which each component without an `id` gets the next free number, as Discord does. */
 export function withIds(components: unknown): Fields[] {
   const taken = new Set(flat(components).map(({ id }) => id))
   let next = 0
-  const number = (): number => {
+  const nextFreeId = (): number => {
     do next += 1
     while (taken.has(next))
     return next
   }
   const assign = (component: unknown): Fields => {
-    const whole: Fields = { ...fields(component) }
-    whole.id = whole.id || number()
-    if (whole.components !== undefined) whole.components = list(whole.components).map(assign)
-    if (whole.component) whole.component = assign(whole.component)
-    if (whole.accessory) whole.accessory = assign(whole.accessory)
-    return whole
+    const copy: Fields = { ...fields(component) }
+    copy.id = copy.id || nextFreeId()
+    if (copy.components !== undefined) copy.components = list(copy.components).map(assign)
+    if (copy.component) copy.component = assign(copy.component)
+    if (copy.accessory) copy.accessory = assign(copy.accessory)
+    return copy
   }
   return list(components).map(assign)
 }
 
-/** Every text that a person reads in text displays, in order. */
+/** Returns the contents of all text displays, in order. */
 export const textsIn = (components: unknown): string[] =>
   flat(components)
     .filter(({ type }) => type === Component.textDisplay)
     .map(({ content }) => string(content))
 
-/** The buttons that can be pressed, with their custom_id. */
+/** Returns the enabled buttons that have a `custom_id`. */
 export const buttonsIn = (components: unknown): { customId: string; label: string; style: number }[] =>
   flat(components)
     .filter(({ type, custom_id, disabled }) => type === Component.button && custom_id && disabled !== true)

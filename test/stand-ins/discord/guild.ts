@@ -1,42 +1,47 @@
+/**
+ * The fake Discord server's only guild, with its users, roles and channels. Tests describe these by name. This file
+ * assigns their IDs, and builds the JSON objects that Discord's API and gateway would send for them.
+ */
 import type { Fields } from '../slack/fields.ts'
 
-/** A person (or another bot); what is left out is a full member with no role but @everyone. */
+/** A user or another bot. By default, a full member of the guild whose only role is @everyone. */
 export interface StandInUser {
   name: string
-  /** Names of `roles`. */
+  /** The user's roles, as names from `GuildOptions.roles`. */
   roles?: string[]
-  /** The language of their client; `en-US` when left out. */
+  /** The language of the user's client. Defaults to `en-US`. */
   locale?: string
   isBot?: boolean
-  /** Has not agreed to the guild's rules yet. */
+  /** Whether the user has yet to accept the guild's rules. */
   isPending?: boolean
-  /** Came by a voice channel's guest invite. */
+  /** Whether the user joined through a voice channel's guest invite. */
   isGuest?: boolean
-  /** No member of the guild. */
+  /** Set if the user isn't a member of the guild. */
   isStranger?: boolean
-  /** Takes direct messages from bots; true when left out. */
+  /** Whether the user accepts direct messages from bots. Defaults to true. */
   takesDms?: boolean
 }
 
 export interface StandInChannel {
   name: string
-  /** What the bot may not do there. */
+  /** The permissions that the bot doesn't have in this channel. */
   lacks?: (keyof typeof PERMISSION_BITS)[]
-  /** A forum takes messages only in its posts, which are threads. */
+  /** Whether this is a forum, which only accepts messages in its posts (threads). */
   isForum?: boolean
-  /** The gateway does not announce them, as with threads that were archived when the bot connected. */
+  /** Existing threads. The gateway doesn't announce them, as if they had been archived when the bot connected. */
   threads?: { name: string; isPrivate?: boolean; hasBot?: boolean }[]
 }
 
 export interface Channel {
   id: string
   name: string
+  /** Discord's channel type: 0 is text, 1 direct messages, 11 a public thread, 12 a private thread and 15 a forum. */
   type: 0 | 1 | 11 | 12 | 15
   parentId?: string
   lacks: readonly (keyof typeof PERMISSION_BITS)[]
-  /** A private thread to which nobody has added the bot. */
+  /** Set on a private thread to which the bot hasn't been added. */
   excludesBot?: boolean
-  /** A locked thread is archived too, and no new message opens it again. */
+  /** Set on a closed thread. A locked thread is also archived, but a new message doesn't reopen it. */
   closed?: 'archived' | 'locked' | undefined
 }
 
@@ -45,13 +50,13 @@ export interface GuildOptions {
   channels: StandInChannel[]
   roles?: string[]
   guildLocale?: string
-  /** What the bot's roles allow it in the guild, a bit field; everything when left out. */
+  /** The bot's permissions in the guild, as a bit field. Defaults to all permissions. */
   botPermissions?: string
 }
 
 export type User = StandInUser & { id: string }
 
-/** One guild with its people and places, ids by name. */
+/** A guild with its users, roles and channels. The maps are keyed by name. */
 export interface Guild {
   id: string
   applicationId: string
@@ -59,30 +64,31 @@ export interface Guild {
   users: ReadonlyMap<string, User>
   roles: ReadonlyMap<string, string>
   channels: Map<string, Channel>
-  /** A name or an id; throws for one that nobody has. */
+  /** Looks up a user by name or ID. Throws if there is none. */
   user(nameOrId: string): User
   channel(nameOrId: string): Channel
-  /** Adds a thread, or the direct messages with a person. */
+  /** Adds a thread or a direct message channel. */
   open(channel: Channel): Channel
   userJson(user: User): Fields
   memberJson(user: User): Fields
   channelJson(channel: Channel): Fields
-  /** What GUILD_CREATE carries. */
+  /** Returns the data of the `GUILD_CREATE` event. */
   json(): Fields
 }
 
 const JOINED = '2026-01-01T00:00:00.000000+00:00'
 const GUEST_FLAG = 1 << 4
-/** Permissions as a bit field: all that there are. */
+/** A permission bit field with all permissions set. */
 export const EVERY_PERMISSION = '562949953421311'
 
 const ADMINISTRATOR = 1n << 3n
 const PERMISSION_BITS = { view: 10n, send: 11n, files: 15n, threads: 35n, sendInThreads: 38n }
 
-/** What an interaction reports as `app_permissions`. */
+/** Returns the `app_permissions` of an interaction in this channel: all except Administrator and those in `lacks`. */
 export const botPermissionsIn = ({ lacks }: Channel): string =>
   String(lacks.reduce((bits, name) => bits & ~(1n << PERMISSION_BITS[name]), BigInt(EVERY_PERMISSION) & ~ADMINISTRATOR))
 
+/** Returns whether the channel is a text channel or a forum, rather than a thread or direct messages. */
 export const isTopLevel = ({ type }: Channel): boolean => type === 0 || type === 15
 
 export const botJson = (id: string): Fields => ({
