@@ -1,3 +1,9 @@
+/**
+ * A fake Discord server for tests, with a REST API and a WebSocket gateway that the real discord.js can connect to.
+ *
+ * A test calls `startDiscord`, points the bot at `apiUrl`, acts as a user with methods such as `slash` and `click`, and
+ * inspects what the bot posted. This file wires the parts together. The interface is documented in stand-in.ts.
+ */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { defaultAckTimeoutMs } from '../ack-timeout.ts'
@@ -24,10 +30,11 @@ export { textOf } from './transcript.ts'
 
 const TOKEN = 'stand-in.discord.bot-token'
 
-/** Starts a Discord on a free port of 127.0.0.1. */
+/** Starts the fake Discord on a free port of 127.0.0.1. */
 export async function startDiscord(options: DiscordStandInOptions): Promise<DiscordStandIn> {
   const server = createServer((request, response) => void route(request, response))
-  // The client is in this process too. After a long stall it would send on an idle connection just as the server closes it.
+  // Never close idle connections. The client runs in this process too, so after a long stall it could send a request
+  // just as the server closes the connection.
   server.keepAliveTimeout = 0
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const port = (server.address() as AddressInfo).port
@@ -65,7 +72,7 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
       ...commands.handlers,
       ...createMessagesApi({ guild, transcript, newId, now, threadCreated }),
       ...createWebhooksApi({ interactions, transcript, applicationId: guild.applicationId, newId }),
-      ...ownHandlers(guild, bot, gatewayUrl, options.botPermissions ?? EVERY_PERMISSION),
+      ...createBotAndGuildHandlers(guild, bot, gatewayUrl, options.botPermissions ?? EVERY_PERMISSION),
       create_interaction_response: ({ params, body, files }) =>
         void interactions.respond(params, body as Fields, files),
     } as Parameters<typeof createRest>[0]['handlers'],
@@ -137,8 +144,8 @@ const readyJson = (guild: Guild, bot: Fields): Fields => ({
   application: { id: guild.applicationId, flags: 0 },
 })
 
-/** What concerns the bot itself and the members of its guild. */
-function ownHandlers(
+/** Returns the handlers for requests about the bot itself, and about its guild's channels and members. */
+function createBotAndGuildHandlers(
   guild: Guild,
   bot: Fields,
   gatewayUrl: () => string,
@@ -164,9 +171,9 @@ function ownHandlers(
     },
     search_guild_members({ params, query }) {
       if (params.guild_id !== guild.id) throw new ApiError(10004)
-      const start = (query.get('query') ?? '').toLowerCase()
+      const namePrefix = (query.get('query') ?? '').toLowerCase()
       return [...guild.users.values()]
-        .filter(({ name, isStranger }) => !isStranger && name.toLowerCase().startsWith(start))
+        .filter(({ name, isStranger }) => !isStranger && name.toLowerCase().startsWith(namePrefix))
         .slice(0, Number(query.get('limit') ?? 1))
         .map(guild.memberJson)
     },

@@ -1,13 +1,21 @@
+/**
+ * Builds the interaction payloads that the fake Discord server sends to the bot when a user runs a slash command. Input
+ * that Discord's client wouldn't let a user send, such as a missing required option, makes the test throw.
+ */
 import { type Fields, fields, list, string } from '../slack/fields.ts'
 import { botPermissionsIn, EVERY_PERMISSION, type Guild } from './guild.ts'
 import { newToken } from './interactions.ts'
 
+/** The JavaScript type for each of Discord's option types: string, integer, boolean and number. */
 const TYPES: Record<number, string> = { 3: 'string', 4: 'number', 5: 'boolean', 10: 'number' }
 const [SUBCOMMAND, GROUP] = [1, 2]
 
 export type Values = Record<string, string | number | boolean>
 
-/** What every interaction carries (docs: receiving-and-responding#interaction-object; shapes as in discord-api-types). */
+/**
+ * Returns the fields that all interactions have (docs: receiving-and-responding#interaction-object). The shapes follow
+ * discord-api-types.
+ */
 export function envelope(at: {
   guild: Guild
   newId: () => string
@@ -18,7 +26,7 @@ export function envelope(at: {
   const { guild } = at
   const user = guild.user(at.user)
   const channel = guild.channel(at.channel)
-  const who = { ...guild.memberJson(user), permissions: EVERY_PERMISSION }
+  const member = { ...guild.memberJson(user), permissions: EVERY_PERMISSION }
   const common = {
     id: at.newId(),
     application_id: guild.applicationId,
@@ -32,11 +40,12 @@ export function envelope(at: {
     entitlements: [],
     attachment_size_limit: 10_485_760,
   }
+  // In direct messages, Discord sends `user` instead of `member` and the guild's fields.
   if (channel.type === 1)
     return { ...common, user: guild.userJson(user), context: 1, authorizing_integration_owners: { 0: '0' } }
   return {
     ...common,
-    member: who,
+    member,
     guild_id: guild.id,
     guild: { id: guild.id, locale: guild.locale, features: [] },
     guild_locale: guild.locale,
@@ -45,10 +54,13 @@ export function envelope(at: {
   }
 }
 
-/** The registered command of a path such as `vm create`, and the part that takes the options. */
+/**
+ * Looks up a path such as `vm create`. Returns the top-level `command`, the `leaf` that has the options, and the
+ * `names` after the first word. Throws if the path isn't a complete registered command.
+ */
 export function findCommand(registered: Fields[], path: string): { command: Fields; leaf: Fields; names: string[] } {
   const [name, ...names] = path.split(' ')
-  const command = registered.find((one) => one.name === name)
+  const command = registered.find((candidate) => candidate.name === name)
   if (!command) throw new Error(`no command /${name} is registered`)
   let leaf = command
   for (const next of names) {
@@ -62,9 +74,10 @@ export function findCommand(registered: Fields[], path: string): { command: Fiel
   return { command, leaf, names }
 }
 
-function valueProblem(option: Fields, value: string | number | boolean, isWhole: boolean): string | undefined {
+/** Returns what is wrong with an option's value, if anything. While the user is typing, only the type is checked. */
+function valueProblem(option: Fields, value: string | number | boolean, isComplete: boolean): string | undefined {
   if (typeof value !== TYPES[Number(option.type)]) return `wants a ${TYPES[Number(option.type)]}`
-  if (!isWhole) return undefined
+  if (!isComplete) return undefined
   if (option.type === 4 && !Number.isInteger(value)) return 'wants a whole number'
   const size = typeof value === 'string' ? value.length : Number(value)
   if (size < Number(option.min_value ?? option.min_length ?? Number.NEGATIVE_INFINITY)) return `${value} is too small`
@@ -73,7 +86,7 @@ function valueProblem(option: Fields, value: string | number | boolean, isWhole:
   return offered.length > 0 && !offered.includes(value) ? `${value} is not offered` : undefined
 }
 
-/** The options as Discord sends them; throws where its client would not let a person send them. */
+/** Returns the options as Discord sends them. Throws if Discord's client wouldn't let a user send them. */
 function optionsOf(leaf: Fields, values: Values, focused?: string): Fields[] {
   const known = new Map(list(leaf.options).map((option) => [string(fields(option).name), fields(option)]))
   for (const [name, option] of known)
@@ -88,7 +101,7 @@ function optionsOf(leaf: Fields, values: Values, focused?: string): Fields[] {
   })
 }
 
-/** The `data` of a slash command or of its completion. */
+/** Returns the `data` of a slash command, or of an autocomplete request if `focused` names the option being typed. */
 export function commandData(registered: Fields[], path: string, values: Values, focused?: string): Fields {
   const { command, leaf, names } = findCommand(registered, path)
   if (
@@ -97,8 +110,9 @@ export function commandData(registered: Fields[], path: string, values: Values, 
   )
     throw new Error(`option ${focused} of /${path} has no autocomplete`)
   let options = optionsOf(leaf, values, focused)
+  // Wrap the options in the subcommand, and that in its group if the path has one.
   for (const [index, name] of [...names.entries()].reverse())
     options = [{ name, type: index === 0 && names.length === 2 ? GROUP : SUBCOMMAND, options }]
-  const where = command.guild_id ? { guild_id: command.guild_id } : {}
-  return { id: command.id, name: command.name, type: 1, ...where, options }
+  const guildField = command.guild_id ? { guild_id: command.guild_id } : {}
+  return { id: command.id, name: command.name, type: 1, ...guildField, options }
 }

@@ -1,3 +1,8 @@
+/**
+ * Lets tests act as a Discord user: run slash commands, click buttons, pick from menus and submit modals. Each action
+ * sends an interaction to the bot and resolves with its first response. Actions that Discord's client wouldn't allow,
+ * such as submitting a modal with an empty required field, throw an error.
+ */
 import { until } from '../../until.ts'
 import { type Fields, fields, list, string } from '../slack/fields.ts'
 import { Interaction } from './answer-rules.ts'
@@ -13,29 +18,30 @@ export interface Place {
   channel: string
 }
 
-/** What people do in Discord. Users and channels are named or given by id. */
+/** The actions of a Discord user. Users and channels can be given by name or ID. */
 export interface Person {
-  /** Sends a slash command, `vm create` with its options; throws where Discord's client would not let it be sent. */
+  /** Runs a slash command, such as `vm create`, with these option values. */
   slash(path: string, values: Values, at: Place): Promise<Delivery>
-  /** Types into an option; `choices` is what the bot offered. */
+  /** Types into the option `focused`. The result's `choices` are the bot's suggestions. */
   autocomplete(
     path: string,
     values: Values,
     focused: string,
     at: Place,
   ): Promise<Delivery & { choices: { name: string; value: string | number }[] }>
-  /** Presses a button: `button` is its custom_id, the beginning of it, or its label. */
+  /** Presses a button. `button` is its `custom_id`, a prefix of that, or its label. */
   click(at: { user: string; message: DiscordMessage; button: string }): Promise<Delivery>
   /**
-   * Picks options, by their values, in the menu of a message. The menu keeps a person's pick until the message is
-   * edited, and Discord drops the same pick meanwhile (discord-api-docs, issues 3441 and 4801).
+   * Picks options by value in a message's select menu. The menu keeps a user's selection until the message is edited,
+   * and until then Discord ignores the same selection (discord-api-docs issues 3441 and 4801). The result is then
+   * `dropped`.
    */
   pick(at: { user: string; message: DiscordMessage; values: string[] }): Promise<Delivery | 'dropped'>
-  /** The modal this person has in front. */
+  /** Returns the modal that is open for this user, if any. */
   modal(user: string): Modal | undefined
-  /** Fills in the modal in front and submits it; throws where Discord's client would not let it be sent. */
+  /** Fills in and submits the user's open modal. `values` is keyed by `custom_id`. */
   submitModal(at: { user: string; values?: Record<string, string> }): Promise<Delivery>
-  /** Discord sends the same interaction again, as a resumed session may. */
+  /** Sends the same interaction again, as Discord may do when a session is resumed. */
   redeliver(delivery: Delivery): void
 }
 
@@ -50,8 +56,11 @@ export interface PersonParts {
 const directChannelType = 1
 const Context = { guild: 0, botDirectMessage: 1 }
 
-/** One field as it is submitted: what was typed, else what it was filled with. */
-function submitted(field: Fields, typed: string | undefined): Fields {
+/**
+ * Returns a field as it is submitted, with the typed value or else its default. For a select menu, `typed` is a
+ * comma-separated list of values. Throws if the value isn't allowed.
+ */
+function toSubmittedField(field: Fields, typed: string | undefined): Fields {
   const { type, id, custom_id } = field
   const name = string(custom_id)
   if (type === Component.stringSelect) {
@@ -63,7 +72,7 @@ function submitted(field: Fields, typed: string | undefined): Fields {
     if (chosen.length > Number(field.max_values ?? 1)) throw new Error(`field ${name} takes fewer options`)
     if (typed && chosen.length === 0) throw new Error(`field ${name} does not offer ${typed}`)
     if (chosen.length === 0 && field.required !== false) throw new Error(`field ${name} must be filled in`)
-    // The phone apps keep one option chosen (discord-api-docs, issue 8272).
+    // The phone apps don't let a user clear the selection (discord-api-docs issue 8272).
     const isCleared = chosen.length === 0 && options.some((option) => option.default === true)
     if (isCleared && field.min_values !== 0) throw new Error(`field ${name} cannot be cleared`)
     return { type, id, custom_id, values: chosen.map(({ value }) => value) }
@@ -75,14 +84,15 @@ function submitted(field: Fields, typed: string | undefined): Fields {
   return { type, id, custom_id, value }
 }
 
+/** Returns a submitted modal's components. Each is a label or row around one field, with IDs counting up from 1. */
 function submittedParts(modal: Modal, values: Record<string, string>): Fields[] {
   const known = flat(modal.components).flatMap(({ custom_id }) => (custom_id ? [string(custom_id)] : []))
   for (const name of Object.keys(values)) if (!known.includes(name)) throw new Error(`there is no field ${name}`)
   return modal.components.map((part, index) => {
     const inner = fields(part.component ?? list(part.components)[0])
-    const field = submitted({ id: index * 2 + 2, ...inner }, values[string(inner.custom_id)])
-    const here = { type: part.type, id: index * 2 + 1 }
-    return part.component ? { ...here, component: field } : { ...here, components: [field] }
+    const field = toSubmittedField({ id: index * 2 + 2, ...inner }, values[string(inner.custom_id)])
+    const wrapper = { type: part.type, id: index * 2 + 1 }
+    return part.component ? { ...wrapper, component: field } : { ...wrapper, components: [field] }
   })
 }
 
@@ -90,12 +100,15 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
   function send(type: number, at: Place, data: Fields, message?: DiscordMessage): Promise<Delivery> {
     const user = guild.user(at.user).id
     const channel = guild.channel(at.channel).id
-    const carried = message ? { message: messageJson(message, guild.applicationId) } : {}
-    const payload = { ...envelope({ guild, newId, ...at, type }), data, ...carried }
+    const messageField = message ? { message: messageJson(message, guild.applicationId) } : {}
+    const payload = { ...envelope({ guild, newId, ...at, type }), data, ...messageField }
     return interactions.deliver({ type, user, channel, message }, payload)
   }
 
-  /** A server's own commands are not offered in direct messages, and a global one only in its `contexts`. */
+  /**
+   * Returns the commands available in a channel. Guild commands aren't offered in direct messages, and global commands
+   * are only offered in their `contexts`.
+   */
   function offeredAt({ channel }: Place): Fields[] {
     const isDirect = guild.channel(channel).type === directChannelType
     const context = isDirect ? Context.botDirectMessage : Context.guild
@@ -105,10 +118,10 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
     })
   }
 
-  /** A new bot registers its commands just after its start, and a person can pick none before. */
+  /** Waits until there are commands to pick, because a bot only registers them shortly after it starts. */
   const waitForCommands = (at: Place) => until(() => offeredAt(at).length > 0, 'commands in the picker')
 
-  /** The last pick of each person in each drawing of a message. */
+  /** Each user's last selection, keyed by user, message and the message's number of edits. */
   const picks = new Map<string, string>()
 
   return {
@@ -136,7 +149,7 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
     async pick({ user, message, values }) {
       const menu = flat(message.components).find(({ type }) => type === Component.stringSelect)
       if (message.deleted || !menu) throw new Error('there is no menu')
-      const { type: component_type, ...picked } = submitted(menu, values.join())
+      const { type: component_type, ...picked } = toSubmittedField(menu, values.join())
 
       const drawnMenu = `${guild.user(user).id} ${message.id} ${message.edits}`
       const choice = JSON.stringify(picked.values)
@@ -151,7 +164,7 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
       if (!modal) throw new Error(`${user} has no modal open`)
       const data = { custom_id: modal.customId, components: submittedParts(modal, values) }
       interactions.modals.delete(id)
-      // Discord does not document that a deleted message is still sent along.
+      // Leave out a deleted message, since Discord's docs don't promise that it is still included.
       return send(
         Interaction.modal,
         { user, channel: modal.channel },

@@ -1,3 +1,13 @@
+/**
+ * The HTTP layer of the fake Discord server. For each request it:
+ *
+ * 1. Finds the route, and records the call in the transcript.
+ * 2. Applies a fault if the test has queued one, such as a rate limit or a hang.
+ * 3. Checks the bot's token, and validates the body against Discord's OpenAPI specification.
+ * 4. Calls the operation's handler.
+ *
+ * Unknown routes and invalid bodies are also recorded as violations, which tests can assert on.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import type { Fault, Faults } from '../slack/faults.ts'
@@ -13,24 +23,25 @@ interface Reply {
   headers: Record<string, string>
   body: string
 }
+/** A response to send, or `hang` to never respond, or `drop` to reset the connection. */
 type Outcome = Reply | 'hang' | 'drop'
 
 export interface RestParts {
   transcript: Transcript
   faults: Faults
   handlers: Record<Operation, Handler>
-  /** False: the token is wrong. */
+  /** Returns whether the `Authorization` header has the right token. */
   accepts: (authorization: string) => boolean
   now: () => number
 }
 
 function json(body: unknown, status = 200, headers: Record<string, string> = {}): Reply {
-  // discord.js parses whatever says it is JSON, an empty 204 too.
+  // Send no content type with a 204, because discord.js would try to parse the empty body as JSON.
   if (body === undefined) return { status: 204, headers, body: '' }
   return { status, headers: { 'content-type': 'application/json', ...headers }, body: JSON.stringify(body) }
 }
 
-/** The JSON of the body, and the files beside it. */
+/** Parses a request's JSON body and, in a multipart request, its attached files. */
 async function readBody(
   request: IncomingMessage,
 ): Promise<{ body: unknown; files: { name: string; bytes: Buffer }[] }> {
@@ -46,7 +57,8 @@ async function readBody(
   return { body: JSON.parse(String(form.get('payload_json') ?? '{}')), files }
 }
 
-function faulty(fault: Fault | undefined): Outcome | undefined {
+/** Returns the outcome for a fault that replaces the handler, or `undefined` if the handler should run. */
+function toFaultOutcome(fault: Fault | undefined): Outcome | undefined {
   if (fault?.kind === 'hang') return 'hang'
   if (fault?.kind === 'fail') return { status: fault.status, headers: {}, body: '' }
   if (fault?.kind === 'error') {
@@ -58,12 +70,12 @@ function faulty(fault: Fault | undefined): Outcome | undefined {
   return json(limited, 429, { 'retry-after': String(fault.retryAfterSeconds), 'x-ratelimit-scope': 'user' })
 }
 
-/** The front of the API: faults, tokens, the OpenAPI's word on the body; then the operation's own answer. */
+/** Returns the HTTP request listener for the REST API. */
 export function createRest(parts: RestParts) {
   const { transcript } = parts
 
-  function violation(operation: string, says: string): void {
-    transcript.violations.push(`${operation}: ${says}`)
+  function recordViolation(operation: string, problem: string): void {
+    transcript.violations.push(`${operation}: ${problem}`)
   }
 
   function perform(operation: Operation, call: ApiCall, query: URLSearchParams, files: string[]): Reply {
@@ -73,15 +85,15 @@ export function createRest(parts: RestParts) {
     return json(parts.handlers[operation]({ params: call.params, query, body: call.body, files }))
   }
 
-  function refused(operation: string, error: unknown): Reply {
+  function toErrorReply(operation: string, error: unknown): Reply {
     if (!(error instanceof ApiError)) throw error
-    for (const says of error.problems) violation(operation, says)
+    for (const problem of error.problems) recordViolation(operation, problem)
     return json(error.toJSON(), error.status)
   }
 
   function answer(operation: Operation, call: ApiCall, request: IncomingMessage, files: string[]): Outcome {
     const fault = parts.faults.take(operation)
-    const faultReply = faulty(fault)
+    const faultReply = toFaultOutcome(fault)
     if (faultReply) return faultReply
     if (!byInteractionToken(operation) && !parts.accepts(request.headers.authorization ?? ''))
       return json({ message: '401: Unauthorized', code: 0 }, 401)
@@ -90,11 +102,12 @@ export function createRest(parts: RestParts) {
       const reply = perform(operation, call, searchParams, files)
       return fault?.kind === 'dropAfterProcessing' ? 'drop' : reply
     } catch (error) {
-      return refused(operation, error)
+      return toErrorReply(operation, error)
     }
   }
 
-  function outcomeOf(outcome: Outcome): string {
+  /** Summarizes an outcome for the transcript: `ok`, `hang`, `drop`, Discord's error code or the HTTP status. */
+  function summarizeOutcome(outcome: Outcome): string {
     if (typeof outcome === 'string') return outcome
     if (outcome.status < 300) return 'ok'
     const code = outcome.body === '' ? undefined : (JSON.parse(outcome.body) as Fields).code
@@ -107,7 +120,7 @@ export function createRest(parts: RestParts) {
     const found = findRoute(method, path)
     const { body, files: attached } = await readBody(request)
     const files = attached.map(({ name }) => name)
-    const bytes = attached.map((one) => one.bytes)
+    const bytes = attached.map((file) => file.bytes)
     const operation = found?.operation ?? `${method} ${path}`
     const call: ApiCall = {
       operation,
@@ -118,10 +131,10 @@ export function createRest(parts: RestParts) {
       outcome: undefined,
     }
     transcript.calls.push(call)
-    if (!found) violation(operation, 'no such route in the stand-in')
-    const unknown = () => json({ message: '404: Not Found', code: 0 }, 404)
-    const outcome = found ? answer(found.operation, call, request, files) : unknown()
-    call.outcome = outcomeOf(outcome)
+    if (!found) recordViolation(operation, 'no such route in the stand-in')
+    const notFound = () => json({ message: '404: Not Found', code: 0 }, 404)
+    const outcome = found ? answer(found.operation, call, request, files) : notFound()
+    call.outcome = summarizeOutcome(outcome)
     transcript.changed()
     if (outcome === 'drop') request.socket.resetAndDestroy()
     else if (outcome !== 'hang') response.writeHead(outcome.status, outcome.headers).end(outcome.body)

@@ -1,6 +1,8 @@
 /**
- * The routes that discord.js uses here, under the names of Discord's OpenAPI: operation → method and path. The
- * package discord-api-spec lists the paths but does not say which schema belongs to which, so `spec.ts` does.
+ * The REST routes that the fake Discord server implements, keyed by their operation names in Discord's OpenAPI
+ * specification. These are the routes that discord.js uses in our tests.
+ *
+ * The discord-api-spec package lists the paths but not which schema belongs to each, so spec.ts has that mapping.
  */
 export const ROUTES = {
   get_bot_gateway: 'GET /gateway/bot',
@@ -34,16 +36,20 @@ export const ROUTES = {
 
 export type Operation = keyof typeof ROUTES
 
-/** These prove who they are by the token in their path, not by the bot's. */
+/** Returns whether the operation is authenticated by an interaction token in its path, instead of the bot's token. */
 export const byInteractionToken = (operation: Operation): boolean =>
   operation === 'create_interaction_response' || operation.includes('webhook')
 
+/** A regular expression for each route, in which a placeholder such as `{channel_id}` becomes a named group. */
 const patterns = (Object.entries(ROUTES) as [Operation, string][]).map(([operation, route]) => {
   const [method, path] = route.split(' ') as [string, string]
   return { operation, method, matcher: new RegExp(`^${path.replace(/\{(\w+)\}/g, '(?<$1>[^/]+)')}$`) }
 })
 
-/** What a request asks for; `path` is without `/api/v10`. Undefined: Discord may know it, the stand-in does not. */
+/**
+ * Returns a request's operation and path parameters, or `undefined` if we don't implement the route. `path` must not
+ * include `/api/v10`.
+ */
 export function findRoute(
   method: string,
   path: string,

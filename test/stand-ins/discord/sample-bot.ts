@@ -1,3 +1,10 @@
+/**
+ * A small bot built on the real discord.js, for testing the fake Discord server itself. It uses slash commands,
+ * autocomplete, buttons, a modal, a thread and a file upload.
+ *
+ * The numeric `type` values are Discord's option types in the commands, and its component types (see components.ts) in
+ * the modal and the card.
+ */
 import {
   type ChatInputCommandInteraction,
   Client,
@@ -65,6 +72,7 @@ const modal = {
   ],
 } as const
 
+/** Returns a message with the text and a Cancel button in a container. */
 export const card = (text: string) => ({
   flags: MessageFlags.IsComponentsV2 as const,
   components: [
@@ -81,15 +89,15 @@ export const card = (text: string) => ({
 
 export interface SampleBot {
   client: Client
-  /** What went wrong in its listeners, and on its sockets. */
+  /** The errors from the bot's interaction handler and its gateway connection. */
   errors: { message: string; code?: unknown }[]
-  /** The interactions it was handed, duplicates too. */
+  /** The IDs of the interactions that the bot received, including duplicates. */
   heard: string[]
-  /** Lets `/late` respond. */
+  /** Lets `/late` respond. It waits until this is called. */
   letGo(): void
 }
 
-async function command(interaction: ChatInputCommandInteraction, released: Promise<void>): Promise<void> {
+async function handleCommand(interaction: ChatInputCommandInteraction, released: Promise<void>): Promise<void> {
   const { commandName, options } = interaction
   if (commandName === 'late') await released
   if (commandName === 'private') {
@@ -113,12 +121,12 @@ async function command(interaction: ChatInputCommandInteraction, released: Promi
   await interaction.deleteReply()
 }
 
-async function take(interaction: Interaction, released: Promise<void>): Promise<void> {
+async function handleInteraction(interaction: Interaction, released: Promise<void>): Promise<void> {
   if (interaction.isAutocomplete()) {
     const typed = interaction.options.getFocused()
     const nodes = ['pve1', 'pve2'].filter((node) => node.startsWith(typed))
     await interaction.respond(nodes.map((node) => ({ name: node, value: node })))
-  } else if (interaction.isChatInputCommand()) await command(interaction, released)
+  } else if (interaction.isChatInputCommand()) await handleCommand(interaction, released)
   else if (interaction.isButton()) await interaction.update(card('cancelled'))
   else if (interaction.isModalSubmit()) {
     const { fields } = interaction
@@ -127,7 +135,7 @@ async function take(interaction: Interaction, released: Promise<void>): Promise<
   }
 }
 
-/** A small bot on the real discord.js, to prove the stand-in with. Resolves when it is ready, its commands registered. */
+/** Starts the bot, and resolves once it is ready and has registered its commands. */
 export async function sampleBot(discord: DiscordStandIn): Promise<SampleBot> {
   const heard: string[] = []
   const errors: SampleBot['errors'] = []
@@ -139,7 +147,7 @@ export async function sampleBot(discord: DiscordStandIn): Promise<SampleBot> {
   client.on(Events.ShardError, (error) => errors.push(error))
   client.on(Events.InteractionCreate, (interaction) => {
     heard.push(interaction.id)
-    take(interaction, released).catch((error) => errors.push(error))
+    handleInteraction(interaction, released).catch((error) => errors.push(error))
   })
   const ready = new Promise((resolve) => client.once(Events.ClientReady, resolve))
   await client.login(discord.token)

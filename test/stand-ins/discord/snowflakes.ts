@@ -1,6 +1,11 @@
+/** Generates IDs in Discord's "snowflake" format for the fake Discord server. */
+
 const DISCORD_EPOCH_MS = 1_420_070_400_000n
 
-/** Ids as Discord makes them: milliseconds since 2015, then a counter; later ones are larger. */
+/**
+ * Returns an ID generator. Each ID has the milliseconds since 2015 followed by a 22-bit counter, so later IDs are
+ * larger.
+ */
 export function createSnowflakes(now: () => number): () => string {
   let count = 0
   return () => {

@@ -1,9 +1,13 @@
+/**
+ * Validates request bodies against the Zod schemas of Discord's OpenAPI specification, for the fake Discord server. It
+ * reports errors as `PATH: CODE MESSAGE`, and separately lists the keys that Discord would silently ignore.
+ */
 import * as spec from 'discord-api-spec/zod'
 import { z } from 'zod'
 import { fields, list } from '../slack/fields.ts'
 import type { Operation } from './routes.ts'
 
-/** By the `type` of an interaction response. */
+/** The schema for each `type` of interaction response. */
 const RESPONSES: Record<number, z.core.$ZodType> = {
   1: spec.PongInteractionCallbackRequestSchema,
   4: spec.CreateMessageInteractionCallbackRequestSchema,
@@ -16,6 +20,7 @@ const RESPONSES: Record<number, z.core.$ZodType> = {
 
 const commands = z.array(spec.ApplicationCommandUpdateRequestSchema).max(130)
 
+/** The body schema for each other operation. Operations that aren't listed aren't validated. */
 const BODIES: Partial<Record<Operation, z.core.$ZodType>> = {
   create_dm: spec.CreatePrivateChannelRequestSchema,
   bulk_set_application_commands: commands,
@@ -28,7 +33,10 @@ const BODIES: Partial<Record<Operation, z.core.$ZodType>> = {
   update_webhook_message: spec.IncomingWebhookUpdateRequestPartialSchema,
 }
 
-/** The OpenAPI has an integer there; Discord itself and every SDK write a string of digits. */
+/**
+ * Converts each command's `default_member_permissions` to a number. The specification expects an integer, although
+ * Discord itself and every SDK use a string of digits.
+ */
 function withPermissionsAsNumbers(body: unknown): unknown {
   return list(body).map((command) => {
     const { default_member_permissions: permissions } = fields(command)
@@ -44,23 +52,26 @@ function schemaOf(operation: Operation, body: unknown): z.core.$ZodType | undefi
 
 const pathOf = (path: readonly PropertyKey[]) => path.map(String).join('.') || 'body'
 
-/** Of a union the branch that is meant: the one whose `type` fits, else the one with the fewest faults. */
-function meant(branches: string[][]): string[] | undefined {
-  const fitting = branches.filter((branch) => !branch.some((says) => /(^|\.)type: invalid_value/.test(says)))
+/**
+ * Given the errors for each branch of a union, returns those of the branch that the sender probably meant. That is the
+ * branch with the fewest errors, preferring those whose `type` matches.
+ */
+function pickIntendedBranch(branches: string[][]): string[] | undefined {
+  const fitting = branches.filter((branch) => !branch.some((problem) => /(^|\.)type: invalid_value/.test(problem)))
   return (fitting.length > 0 ? fitting : branches).sort((a, b) => a.length - b.length)[0]
 }
 
-/** Why not, the innermost reasons first. */
-function reasons(issues: readonly z.core.$ZodIssue[], above: readonly PropertyKey[] = []): string[] {
+/** Formats Zod issues as messages. For a union, reports the errors inside the intended branch. */
+function formatIssues(issues: readonly z.core.$ZodIssue[], parentPath: readonly PropertyKey[] = []): string[] {
   return issues.flatMap((issue) => {
-    const here = [...above, ...issue.path]
-    const branches = issue.code === 'invalid_union' ? issue.errors.map((branch) => reasons(branch, here)) : []
-    const inner = meant(branches)
-    return inner && inner.length > 0 ? inner : [`${pathOf(here)}: ${issue.code} ${issue.message}`]
+    const path = [...parentPath, ...issue.path]
+    const branches = issue.code === 'invalid_union' ? issue.errors.map((branch) => formatIssues(branch, path)) : []
+    const inner = pickIntendedBranch(branches)
+    return inner && inner.length > 0 ? inner : [`${pathOf(path)}: ${issue.code} ${issue.message}`]
   })
 }
 
-/** The keys that the schema does not know. Discord ignores them too. */
+/** Returns the paths of the keys in `given` that parsing removed from `known`. Discord ignores such keys too. */
 function unknownKeys(given: unknown, known: unknown, path: string): string[] {
   if (Array.isArray(given)) return given.flatMap((item, i) => unknownKeys(item, list(known)[i], `${path}.${i}`))
   if (given === null || typeof given !== 'object') return []
@@ -69,12 +80,12 @@ function unknownKeys(given: unknown, known: unknown, path: string): string[] {
   )
 }
 
-/** What Discord's OpenAPI holds against this body, and which of its keys it does not know. */
+/** Returns the body's schema violations or, if it is valid, the paths of its unknown keys. */
 export function specProblems(operation: Operation, body: unknown): { problems: string[]; unknown: string[] } {
   const schema = schemaOf(operation, body)
   if (!schema) return { problems: [], unknown: [] }
   const given = operation.startsWith('bulk_set') ? withPermissionsAsNumbers(body) : body
   const parsed = z.core.safeParse(schema, given)
-  if (!parsed.success) return { problems: reasons(parsed.error.issues), unknown: [] }
+  if (!parsed.success) return { problems: formatIssues(parsed.error.issues), unknown: [] }
   return { problems: [], unknown: unknownKeys(given, parsed.data, operation) }
 }

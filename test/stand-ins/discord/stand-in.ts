@@ -1,3 +1,7 @@
+/**
+ * The interface through which tests control and inspect the fake Discord server. `startDiscord` in index.ts implements
+ * it.
+ */
 import type { ApiErrorCode } from './api-error.ts'
 import type { GatewayControls } from './gateway.ts'
 import type { GuildOptions } from './guild.ts'
@@ -6,69 +10,80 @@ import type { Operation } from './routes.ts'
 import type { ApiCall, DiscordMessage } from './transcript.ts'
 
 export interface DiscordStandInOptions extends GuildOptions {
-  /** For tests of an app that does not answer. @default see ../ack-timeout.ts */
+  /**
+   * How long the bot has to respond to an interaction. Lower it to test timeouts. For the default, see
+   * ../ack-timeout.ts.
+   */
   ackTimeoutMs?: number
-  /** How often the bot is to send a heartbeat; Discord's own 41.25 s when left out. */
+  /** The heartbeat interval to ask of the bot. Defaults to Discord's 41.25 s. */
   heartbeatMs?: number
 }
 
-/** Each fault is used up in the order it was asked for. Operations have the names of Discord's OpenAPI. */
+/**
+ * Makes upcoming API calls fail. An operation's faults apply in the order in which they were added. Operations have
+ * their names from Discord's OpenAPI specification.
+ */
 export interface FaultControls {
-  /** The next `times` calls get 429 with this Retry-After. */
+  /** Responds to the next `times` calls with 429 and this `Retry-After`. */
   rateLimit(operation: Operation, times: number, retryAfterSeconds: number): void
-  /** The next calls get this HTTP status and no JSON. */
+  /** Responds to the next calls with this HTTP status and an empty body. */
   fail(operation: Operation, status: number, times?: number): void
-  /** The next calls get this error of Discord's. */
+  /** Responds to the next calls with this Discord error code. */
   error(operation: Operation, code: ApiErrorCode, times?: number): void
-  /** The next calls are taken and never answered. Nothing is done. */
+  /** Accepts the next calls, but never processes or answers them. */
   hang(operation: Operation, times?: number): void
-  /** The next calls take effect, then their socket is reset before the answer. */
+  /** Processes the next calls, and then resets the connection instead of responding. */
   dropAfterProcessing(operation: Operation, times?: number): void
 }
 
 /**
- * A Discord for tests on loopback: every REST body is held against Discord's own OpenAPI and the rules that it leaves
- * out, the gateway is the stand-in's own. `violations` holds every rule that the bot broke, and every time a person
- * would have seen "did not respond"; a good test ends with it empty.
+ * A fake Discord on loopback, with its own gateway. It validates request bodies against Discord's OpenAPI
+ * specification, and against the rules that the specification leaves out.
  */
 export interface DiscordStandIn extends Person, FaultControls, GatewayControls {
-  /** Ends in `/api`. */
+  /** The base URL for the bot's REST client. Ends in `/api`. */
   apiUrl: string
   token: string
   applicationId: string
   guildId: string
-  /** Their ids by name. */
+  /** User IDs by name. `roles` and `channels` work the same way. */
   users: Record<string, string>
   roles: Record<string, string>
   channels: Record<string, string>
-  /** What the bot has registered, as it sent it. */
+  /** Returns the commands that the bot has registered. */
   commands(): Record<string, unknown>[]
-  /** The messages of a channel or thread (name or id) that everybody sees, oldest first. */
+  /** Returns the public messages in a channel or thread (given by name or ID), oldest first. */
   messages(channel: string): DiscordMessage[]
-  /** What this person alone was shown and has not lost since, oldest first. */
+  /** Returns the messages that only this user can see and that haven't been deleted, oldest first. */
   ephemerals(user: string): DiscordMessage[]
-  /** Somebody deletes it. */
+  /** Deletes a message, as a user would. */
   deleteMessage(message: DiscordMessage): void
-  /** Somebody deletes the channel. */
+  /** Deletes a channel, as a user would. */
   deleteChannel(channel: string): void
-  /** The thread is archived, as after a time without messages, or a moderator locks it. */
+  /** Archives a thread, as happens after inactivity, or locks it, as a moderator would. */
   closeThread(thread: string, how: 'archived' | 'locked'): void
-  /** A person opens their direct messages with the bot, the channel `dm-NAME`. */
+  /** Opens the user's direct messages with the bot, as the channel `dm-NAME`. */
   openDirectMessages(user: string): void
-  /** Gives a person these roles (names), in place of those they had. */
+  /** Replaces the user's roles with these, given by name. */
   setRoles(user: string, roles: string[]): void
-  /** Every call, of one operation if named, oldest first. */
+  /** Returns the bot's API calls, oldest first, optionally only those of one operation. */
   calls(operation?: Operation): ApiCall[]
-  /** Waits until `check` gives something; looks again whenever anything changed. Rejects after 10 s unless told. */
+  /**
+   * Waits until `check` returns a truthy value, calling it again after every change. Times out after 40 s by default.
+   */
   until<T>(check: () => T | undefined | null | false, timeoutMs?: number): Promise<T>
-  /** on: no connection succeeds and all sockets are cut. `silent`: requests get no answer instead of a reset. */
+  /**
+   * Starts or ends an outage, which drops the gateway's sockets and resets all requests. With `silent`, requests get no
+   * response instead of a reset.
+   */
   outage(on: boolean | 'silent'): void
-  /** The token is worth nothing any more: 401, and 4004 on the gateway. */
+  /** Invalidates the bot's token. Requests then get 401, and the gateway closes with 4004. */
   revokeToken(): void
-  /** Moves the stand-in's clock ahead: interaction tokens expire by it. */
+  /** Moves the server's clock forward, for example to make interaction tokens expire. */
   advance(ms: number): void
+  /** Every rule that the bot broke, and every time a user would have seen "did not respond". Should end up empty. */
   violations: string[]
-  /** Keys of bodies that the OpenAPI does not know; Discord ignores them. */
+  /** The keys in request bodies that the OpenAPI specification doesn't know. Discord ignores them. */
   unknown: string[]
   close(): Promise<void>
 }

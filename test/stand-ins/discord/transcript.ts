@@ -1,48 +1,58 @@
+/**
+ * The fake Discord server's record of what the bot did: its messages, its API calls and the rules that it broke. The
+ * request handlers write to it, and tests read it or wait for something to appear with `until`.
+ */
 import { type Fields, fields, list, string } from '../slack/fields.ts'
 import { textsIn, withIds } from './components.ts'
 import { Flag, pingsOf } from './message-rules.ts'
 
-/** One message as it stands now; the object follows later edits. */
+/** The current state of a message. Edits update this object in place. */
 export interface DiscordMessage {
   id: string
   channel: string
   content: string
   embeds: Fields[]
-  /** With the ids that Discord gives to each. */
+  /** The components, with the IDs that Discord assigns to them. */
   components: Fields[]
   flags: number
-  /** Names of the files it came with. */
+  /** The names of the attached files. */
   files: string[]
-  /** Who alone sees it; undefined: everybody. */
+  /** The ID of the only user who can see an ephemeral message. Undefined for a public message. */
   onlyTo: string | undefined
-  /** The message that it answers. */
+  /** The ID of the message that this one replies to. */
   replyTo: string | undefined
-  /** `@everyone`, `<@1>`…: whom it mentions. An edit of its text rebuilds them from its own `allowed_mentions`. */
+  /**
+   * The mentions that notify someone, such as `@everyone` or `<@1>`. Editing the text recomputes them with the edit's
+   * own `allowed_mentions`.
+   */
   pings: string[]
-  /** The text on a phone: the content that it was posted with, never its components (discord-api-docs, issue 7854). */
+  /**
+   * The text of the push notification. It is the original `content`, and never includes components (discord-api-docs
+   * issue 7854).
+   */
   pushText: string
-  /** How often it was edited. */
+  /** How many times the message has been edited. */
   edits: number
   deleted: boolean
 }
 
 export interface ApiCall {
-  /** Discord's own name of the operation, or `METHOD path` of a route that the stand-in does not have. */
+  /** Discord's name for the operation, or `METHOD path` for a route that we don't implement. */
   operation: string
   params: Record<string, string>
   body: unknown
-  /** The bytes of the files that came along. */
+  /** The contents of the attached files. */
   files: Buffer[]
   atMs: number
-  /** `ok`, Discord's error code, an HTTP status, or how the connection ended; undefined while under way. */
+  /** `ok`, Discord's error code, an HTTP status, `hang` or `drop`. Undefined while the call is being handled. */
   outcome: string | undefined
 }
 
-/** Everything that came of the bot's calls, and a way to wait for more of it. */
+/** The results of the bot's API calls, with a way to wait for more. */
 export interface Transcript {
   calls: ApiCall[]
   violations: string[]
-  /** Keys of bodies that Discord's OpenAPI does not know and would ignore. */
+  /** The keys in request bodies that Discord's OpenAPI specification doesn't know, and that Discord would ignore. */
   unknown: string[]
   messages(channel: string): DiscordMessage[]
   find(channel: string, id: string): DiscordMessage | undefined
@@ -50,11 +60,12 @@ export interface Transcript {
   edit(message: DiscordMessage, body: Fields): void
   remove(message: DiscordMessage): void
   ephemerals(user: string): DiscordMessage[]
+  /** Makes all pending `until` calls check their condition again. */
   changed(): void
   until<T>(check: () => T | undefined | null | false, timeoutMs?: number): Promise<T>
 }
 
-/** What people read of a message, line by line. */
+/** Returns a message's visible text: its content and text displays, joined by newlines. */
 export const textOf = (message: Pick<DiscordMessage, 'content' | 'components'>): string =>
   [message.content, ...textsIn(message.components)].filter((text) => text !== '').join('\n')
 
@@ -83,7 +94,8 @@ export function newMessage(at: {
   }
 }
 
-function change(message: DiscordMessage, body: Fields): void {
+/** Updates the fields that `body` has. An ephemeral message stays ephemeral, and the loading flag is cleared. */
+function applyEdit(message: DiscordMessage, body: Fields): void {
   if (body.content !== undefined) message.content = string(body.content)
   if (body.embeds !== undefined) message.embeds = list(body.embeds).map(fields)
   if (body.components !== undefined) message.components = withIds(body.components)
@@ -100,24 +112,26 @@ export function createTranscript(): Transcript {
   const calls: ApiCall[] = []
   const violations: string[] = []
   const waiting = new Set<() => void>()
-  let isTold = false
-  /** Tells the waiting once per turn, so that they never see a call half done. */
+  let isNotifyScheduled = false
+  /**
+   * Notifies the waiters once, after the current turn of the event loop, so that they never see a half-handled call.
+   */
   const changed = () => {
-    if (isTold) return
-    isTold = true
+    if (isNotifyScheduled) return
+    isNotifyScheduled = true
     setImmediate(() => {
-      isTold = false
-      for (const look of waiting) look()
+      isNotifyScheduled = false
+      for (const recheck of waiting) recheck()
     })
   }
-  const shown = () => [...all.values()].filter(({ deleted }) => !deleted)
+  const undeleted = () => [...all.values()].filter(({ deleted }) => !deleted)
   return {
     calls,
     violations,
     unknown: [],
     changed,
-    messages: (channel) => shown().filter((message) => message.channel === channel && message.onlyTo === undefined),
-    ephemerals: (user) => shown().filter(({ onlyTo }) => onlyTo === user),
+    messages: (channel) => undeleted().filter((message) => message.channel === channel && message.onlyTo === undefined),
+    ephemerals: (user) => undeleted().filter(({ onlyTo }) => onlyTo === user),
     find(channel, id) {
       const found = all.get(id)
       return found?.channel === channel && !found.deleted ? found : undefined
@@ -128,7 +142,7 @@ export function createTranscript(): Transcript {
       return message
     },
     edit(message, body) {
-      change(message, body)
+      applyEdit(message, body)
       changed()
     },
     remove(message) {
@@ -139,6 +153,9 @@ export function createTranscript(): Transcript {
   }
 }
 
+/**
+ * Resolves with the first truthy result of `check`. On a timeout, the error lists the last calls and the violations.
+ */
 function waitFor<T>(parts: {
   check: () => T | undefined | null | false
   timeoutMs: number
@@ -150,11 +167,11 @@ function waitFor<T>(parts: {
   return new Promise((resolve, reject) => {
     const end = (finish: () => void) => {
       clearTimeout(timer)
-      clearInterval(again)
-      waiting.delete(look)
+      clearInterval(pollTimer)
+      waiting.delete(recheck)
       finish()
     }
-    const look = () => {
+    const recheck = () => {
       try {
         const found = check()
         if (found) end(() => resolve(found))
@@ -164,12 +181,12 @@ function waitFor<T>(parts: {
     }
     const timer = setTimeout(() => {
       const last = calls.slice(-12).map((call) => `${call.operation} → ${call.outcome ?? 'under way'}`)
-      const told = `last calls: ${last.join(', ')}\nviolations: ${violations.join('; ')}`
-      end(() => reject(new Error(`not true after ${timeoutMs} ms: ${check}\n${told}`)))
+      const details = `last calls: ${last.join(', ')}\nviolations: ${violations.join('; ')}`
+      end(() => reject(new Error(`not true after ${timeoutMs} ms: ${check}\n${details}`)))
     }, timeoutMs)
-    // What a test waits for may be the bot's own doing, of which the stand-in hears nothing.
-    const again = setInterval(() => look(), 20)
-    waiting.add(look)
-    look()
+    // Also poll, because the test may be waiting for something inside the bot that this server never hears about.
+    const pollTimer = setInterval(() => recheck(), 20)
+    waiting.add(recheck)
+    recheck()
   })
 }

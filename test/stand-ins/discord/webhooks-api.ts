@@ -1,3 +1,7 @@
+/**
+ * The fake Discord server's webhook endpoints. After a bot has responded to an interaction, it can use the
+ * interaction's token here to read, edit or delete its reply (`@original`), and to send follow-up messages.
+ */
 import { fields } from '../slack/fields.ts'
 import { ApiError } from './api-error.ts'
 import type { Entry, Interactions } from './interactions.ts'
@@ -7,7 +11,7 @@ import type { ApiRequest, Handler } from './request.ts'
 import type { Operation } from './routes.ts'
 import { type DiscordMessage, newMessage, type Transcript } from './transcript.ts'
 
-/** What can be done with an interaction's token once it was answered. */
+/** Returns the handlers, keyed by operation name. */
 export function createWebhooksApi(parts: {
   interactions: Interactions
   transcript: Transcript
@@ -21,27 +25,28 @@ export function createWebhooksApi(parts: {
     return parts.interactions.byToken(params.webhook_token ?? '')
   }
 
-  /** `@original` or a follow-up of this interaction. */
+  /** Returns the message that the request is about: `@original`, or one of the interaction's follow-ups. */
   function messageOf(request: ApiRequest): DiscordMessage {
     const { original, followUps } = entryOf(request)
     const id = request.params.message_id
-    const message = id === undefined ? original : [original, ...followUps].find((one) => one?.id === id)
+    const message = id === undefined ? original : [original, ...followUps].find((candidate) => candidate?.id === id)
     if (!message || message.deleted) throw new ApiError(10008)
     return message
   }
 
-  function check(request: ApiRequest, before?: DiscordMessage): void {
+  function validateBody(request: ApiRequest, before?: DiscordMessage): void {
     const place = { before, mayBeEphemeral: true, files: request.files.length }
     const problems = messageProblems(request.body, place)
     if (problems.length > 0) throw new ApiError(50035, problems)
   }
 
-  const isWaiting = (message: DiscordMessage | undefined) =>
+  /** Returns whether the message is the "is thinking…" placeholder of a deferred response. */
+  const isPlaceholder = (message: DiscordMessage | undefined) =>
     message !== undefined && !message.deleted && (message.flags & Flag.loading) !== 0
 
   const update: Handler = (request) => {
     const message = messageOf(request)
-    check(request, isWaiting(message) ? undefined : message)
+    validateBody(request, isPlaceholder(message) ? undefined : message)
     const keepsFiles = fields(request.body).attachments === undefined
     message.files = keepsFiles ? [...message.files, ...request.files] : request.files
     transcript.edit(message, fields(request.body))
@@ -50,9 +55,9 @@ export function createWebhooksApi(parts: {
 
   const followUp: Handler = (request) => {
     const entry = entryOf(request)
-    // The first follow-up takes the place of "is thinking…", and is as visible as that was.
-    if (isWaiting(entry.original)) return update({ ...request, params: { ...request.params } })
-    check(request)
+    // The first follow-up replaces the "is thinking…" placeholder, and keeps the placeholder's visibility.
+    if (isPlaceholder(entry.original)) return update({ ...request, params: { ...request.params } })
+    validateBody(request)
     const { body, files } = request
     const onlyTo = (Number(fields(body).flags ?? 0) & Flag.ephemeral) === 0 ? undefined : entry.user
     const message = newMessage({ id: parts.newId(), channel: entry.channel, body: fields(body), files, onlyTo })

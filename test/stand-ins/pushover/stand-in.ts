@@ -1,4 +1,9 @@
-/** Pushover's message and receipt API on loopback, with the rules of https://pushover.net/api and /api/receipts. */
+/**
+ * A fake Pushover server on loopback, for testing push notifications. It implements sending messages, polling their
+ * receipts and cancelling them by tag, with the rules from https://pushover.net/api and /api/receipts.
+ *
+ * An emergency message (priority 2) keeps "ringing" until it is acknowledged, is cancelled or expires.
+ */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -11,11 +16,12 @@ export interface QueuedMessage {
   message: string
   priority: number
   tags: string[]
-  /** Only an emergency has these. */
+  /** Only emergency messages have a receipt and an expiry time. */
   receipt?: string
   expiresAtMs?: number
   isAcknowledged: boolean
   isCancelled: boolean
+  /** The times at which the receipt was polled. */
   polledAtMs: number[]
 }
 
@@ -24,12 +30,16 @@ interface Reply {
   body: object
 }
 
-/** What happens to a message in place of the usual answer. `lost-answer`: it is queued, and the connection breaks. */
+/**
+ * A failure to inject: an HTTP status instead of queuing the message, or `lost-answer`, which queues the message and
+ * then drops the connection.
+ */
 type Mishap = { status: number; headers?: Record<string, string> } | 'lost-answer'
 
+/** The minimum time between two polls of the same receipt. */
 const minGapMs = 5000
 
-/** Tokens, user keys and receipts are 30 letters and digits. */
+/** Generates a token, user key or receipt. Each has 30 letters and digits. */
 const makeKey = (): string => randomBytes(15).toString('hex')
 
 const refuse = (parameter: string, why: string): Reply => ({
@@ -42,11 +52,11 @@ const countCharacters = (text: string): number => Array.from(text).length
 export class PushoverStandIn {
   readonly token = makeKey()
   readonly messages: QueuedMessage[] = []
-  /** The next messages meet these, one each. */
+  /** Failures for the next messages. Each message uses up one. */
   readonly mishaps: Mishap[] = []
-  /** When a message was posted, accepted or not. */
+  /** The times of all attempts to post a message, whether accepted or not. */
   readonly postedAtMs: number[] = []
-  /** Rules that the documentation states, and that the real service answers by blocking the address later. */
+  /** Violations of documented rules that the real service doesn't reject, but later blocks the sender's address for. */
   readonly breaches: string[] = []
   readonly usersWithoutDevice = new Set<string>()
   readonly #users = new Set<string>()
@@ -67,7 +77,7 @@ export class PushoverStandIn {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/1`
   }
 
-  /** Returns the user's key. */
+  /** Creates a user and returns their key. */
   addUser(): string {
     const key = makeKey()
     this.#users.add(key)
