@@ -1,8 +1,12 @@
-/** The refusals that have neither a case in this folder nor an example of their command. */
+/**
+ * guards.test.ts checks that every error code of a risky command or a job is accounted for, so that no safety check
+ * that protects data or quorum goes untested. This file classifies the codes that have neither a case in this folder
+ * nor an example in their command.
+ */
 
 const codes = (text: string): string[] => text.trim().split(/\s+/)
 
-/** These guard data or quorum, and another file of `npm test` triggers them. */
+/** Codes that do protect data or quorum, listed under the other file in `npm test` that triggers them. */
 export const guardsByQuickTest: Record<string, string[]> = {
   'test/cluster/nodes/ownership.test.ts': ['ambiguous-entry', 'root-other-host'],
   'test/features/restore-tests/restore-tests.test.ts': [
@@ -32,7 +36,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
   'test/cluster/nodes/cluster-address.test.ts': ['join-already-member'],
 }
 
-/** These report a failure, or end a wait that has lasted too long. */
+/** Codes that report a failure or a timeout. */
 const results = codes(`
   all-failed apt-disconnected apt-locked apt-unfinished ceph-no-result chrony-not-running
   cluster-fell-silent create-failed create-no-quorum device-failed frozen-again frozen-in-ha guests-still-run ha-not-saved in-error
@@ -46,7 +50,7 @@ const results = codes(`
   update-guests-down update-old-kernel volume-still-there was-blocked
 `)
 
-/** These guard rights, secrets and the identity of a host. */
+/** Codes that protect permissions, secrets and the identity of a host. */
 const rights = codes(`
   access-no-role access-role access-wish access-wish-elsewhere decide-again fingerprint-of-listed-host
   join-certificate-changed join-foreign-certificate join-local-address join-name-reserved join-not-proxmox
@@ -55,7 +59,7 @@ const rights = codes(`
   root-untrusted startup-outside-pools team-changed url-local url-secret
 `)
 
-/** These keep guests available, or placed as people want them. Nothing is lost without them. */
+/** Codes that keep guests available, or on the nodes that users chose. No data would be lost without them. */
 const availability = codes(`
   booted-since comment-gone device-test-failed ha-avoids-nodes ha-unknown-keys
   ha-cannot-move ha-changed-meanwhile ha-error-first ha-in-maintenance
@@ -64,7 +68,9 @@ const availability = codes(`
   update-repositories update-storage-missing validate-closed
 `)
 
-/** The line names nothing, asks for what cannot be done, or needs a reading that has failed. */
+/**
+ * Codes for a command that refers to nothing that exists, asks for something impossible, or needs a read that failed.
+ */
 const impossible = codes(`
   ambiguous-person answer-misfit backup-elsewhere bad-id bad-name bad-path balloon-too-large blueprint-cannot
   cannot-disarm ceph-bad-name ceph-bad-network ceph-disk-other-class ceph-no-address ceph-no-network
@@ -86,4 +92,5 @@ const impossible = codes(`
   whole-class
 `)
 
+/** The codes that protect neither data nor quorum, and so don't need a case. */
 export const refusalsThatGuardNeither: string[] = [...results, ...rights, ...availability, ...impossible]

@@ -1,4 +1,8 @@
-/** The refusals that keep the quorum, keep a node from being fenced, and keep a guest from running on two nodes. */
+/**
+ * Test cases for the safety checks that preserve quorum, and prevent a node from being fenced or a guest from running
+ * on two nodes. Each case sets up a dangerous situation and expects a command to be rejected with an error `code` (see
+ * guard-case.ts).
+ */
 import { onTestFinished } from 'vitest'
 import { powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { publishUpdates } from '../../src/simulator/model/packages.ts'
@@ -29,12 +33,15 @@ const bootPve3: Change = (site) => {
   return site.wait(200)
 }
 
+/** Gives the nodes a BMC that reports this power state. */
 const reportPower =
   (state: string): Change =>
   ({ harness }) =>
     Object.assign(harness.powerDevices, { powerControl: () => ({ restore: 'redfish' }), readPower: async () => state })
 
-/** The entry under `power` names no cluster, and another cluster has a node of that name. */
+/**
+ * Makes the node's `power` entry ambiguous: it specifies no cluster, and another cluster has a node of the same name.
+ */
 const addAmbiguousBmc: Change = ({ harness }) => {
   const ambiguity = { section: 'power', cluster: 'main', rivals: ['test'], restore: 'redfish' }
   Object.assign(harness.powerDevices, {
@@ -61,6 +68,7 @@ const setVotes =
   ({ config }) =>
     Object.assign(config.corosync!.nodes[number - 1]!, { votes })
 
+/** Starts another host that also calls itself pve1, and makes it the case's `ADDRESS`. */
 const startSecondPve1: Change = async (site) => {
   const host = await RecordingHost.start(await makeHostCertificate('pve1'))
   onTestFinished(() => host.close())
@@ -230,7 +238,7 @@ const shutdownCases: GuardCase[] = [
     line: 'cluster shutdown',
     given: addHaVm,
     async meanwhile(site) {
-      // Proxmox takes the request, and HA never acts on it.
+      // Keep reporting HA as armed, as if Proxmox accepted the request to disarm but HA never acted on it.
       const armed = await site.harness.proxmox.haStatus()
       site.harness.proxmox.haStatus = async () => armed
     },

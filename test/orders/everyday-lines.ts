@@ -1,13 +1,18 @@
-/** The lines whose reads the bench times and a test counts, on the scenario `ceph`. */
+/**
+ * Common commands and their expected number of sequential round trips to Proxmox, on the simulator's `ceph` scenario. A
+ * benchmark times these commands, and read-rounds.long.test.ts counts their round trips.
+ */
 export interface EverydayLine {
   line: string
-  /** The card's title, so that a quick refusal does not pass for an answer. */
+  /** The expected title of the reply, so that a quick error isn't mistaken for a result. */
   title: RegExp
-  /** The longest chain of reads in which each needs the answer before it. */
+  /**
+   * The longest chain of reads in which each depends on the previous one. Its length is the minimum number of rounds.
+   */
   floor: readonly string[]
-  /** For how many answers in a row it waits with a new client. */
+  /** How many sequential rounds of requests the command needs with a new client. */
   rounds: number
-  /** The most answers in a row that are acceptable. */
+  /** The highest acceptable number of rounds. */
   target: number
 }
 

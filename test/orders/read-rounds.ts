@@ -1,8 +1,9 @@
 /**
- * Counts for how many answers of Proxmox a line waits one after the other, without measuring time.
+ * Counts a command's sequential round trips to Proxmox without measuring time.
  *
- * The simulator holds every request until the client has nothing more to ask, and then answers them all. Each such wave is a
- * round. Client and simulator talk through pipes in one process, so a busy machine counts the same.
+ * The simulator holds every request until the client has stopped sending new ones, and then responds to all of them.
+ * Each such wave is one round, so five parallel requests followed by one that depends on them count as two. The client
+ * and simulator communicate through pipes in one process, so the count is the same on a busy machine.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { openQuorumCheckedReaders } from '../../src/app/clusters.ts'
@@ -10,10 +11,15 @@ import type { Config } from '../../src/config.ts'
 import type { CommandHarness } from '../commands/fixtures/harness.ts'
 import { createPipedNodes } from '../simulator/piped-nodes.ts'
 
-/** An answer leads to the next request within a few turns of the event loop. */
+/**
+ * How many event loop turns without a new request end a round. A response leads to the next request within a few turns.
+ */
 const quietTurns = 50
 
-/** The requests of each round. `work` gets a new client with the bot's wrappers, so nothing is cached. */
+/**
+ * Runs `work` and returns the requests of each round. It gets a new client with the bot's wrappers, so nothing is
+ * cached.
+ */
 export async function recordRounds(
   { sim, services }: CommandHarness,
   work: () => Promise<unknown>,

@@ -1,4 +1,7 @@
-/** A real bot with the VMs web1 and db1. Its jobs stay unfinished until a test calls `withWorker`. */
+/**
+ * Shared setup for testing commands that have to wait for earlier ones. It starts a real bot and creates the VMs web1
+ * and db1. No worker is running, so jobs stay queued until a test calls `withWorker`.
+ */
 import { afterAll, afterEach, beforeAll, onTestFinished } from 'vitest'
 import { answerCardKey } from '../../src/core/cards/card-keys.ts'
 import type { Message } from '../../src/core/message.ts'
@@ -12,6 +15,7 @@ export let bot: LocalBot
 
 export const create = (name: string) => `vm create ${name} node:pve1 iso:debian-12.iso disk:1G`
 export const listAnswers = async () => (await bot.messages()).filter(isAnswer)
+/** Waits until the chat message with this ID is in one of `states`, and returns it. */
 export const cardIn = async (card: string, ...states: Message['state'][]) =>
   (await bot.card(({ state }, { id }) => id === card && states.includes(state), states.join(' or '))).message
 
@@ -20,11 +24,13 @@ export async function type(line: string, user = 'operator', language?: string) {
   return { id, ...(await cardIn(id, 'queued', 'waiting', 'refused', 'ok', 'info', 'warning')) }
 }
 
-/** Returns the cards in the order of the lines. */
+/** Sends several commands as one message, and returns the IDs of their replies in the same order. */
 export async function paste(lines: string[], user = 'operator') {
   const event = await bot.say(user, lines.map((line) => `/pve ${line}`).join('\n'))
   const events = lines.map((_, i) => (i === 0 ? event : `${event}#${i + 1}`))
-  return events.map((one) => answerCardKey({ event: one }, { hash: (value) => installation.recordCrypto.name(value) }))
+  return events.map((lineEvent) =>
+    answerCardKey({ event: lineEvent }, { hash: (value) => installation.recordCrypto.name(value) }),
+  )
 }
 
 export async function withWorker(work: () => Promise<unknown>) {
@@ -39,7 +45,7 @@ export function failWrites(): void {
   onTestFinished(() => void delete cluster.intercept)
 }
 
-/** Returns a list that collects the path of each change in Proxmox until the test ends. */
+/** Returns a list that collects the path of each write request to Proxmox until the test ends. */
 export function listWrites(): string[] {
   const { cluster } = installation.sim
   const paths: string[] = []
@@ -56,7 +62,10 @@ export async function restartBot(settings: object): Promise<void> {
   bot = await installation.bot(prefix, settings)
 }
 
-/** Call it at the top of a test file. Its hooks set the variables above, and close what they have opened. */
+/**
+ * Registers the hooks that set `installation` and `bot`, cancel whatever is still waiting after each test, and clean
+ * up. Call it at the top of a test file.
+ */
 export function useWaitingBot(): void {
   beforeAll(async () => {
     installation = await TestInstallation.start({ speed: 100 })

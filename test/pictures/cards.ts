@@ -1,4 +1,7 @@
-/** Takes the pictures of cards that need no drill: the health report, the plan of a shutdown, and an incident. */
+/**
+ * Takes the documentation's screenshots of three chat messages (cards): the health report, the plan for a cluster
+ * shutdown, and an incident. Part of `npm run pictures`.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clusterStrings } from '../../src/chat/web/page/cluster/texts.ts'
@@ -27,7 +30,10 @@ const texts = {
   },
 }
 
-/** Quorum reads in the background, on the real clock, whether a new guest could start elsewhere. Until then, an incident says that it is not sure. */
+/**
+ * How long to wait after creating a guest. Quorum checks in the background, in real time, whether the guest could start
+ * on another node, and until then an incident says that this is uncertain.
+ */
 const guestsReadAfterMs = 65_000
 
 export async function takeCards(studio: Studio): Promise<void> {
@@ -49,7 +55,7 @@ export async function takeIncident(studio: Studio): Promise<void> {
   const narrow = await studio.open(chat.url, cardWindow, 2)
   const wide = await studio.open(chat.url, { width: 1366, height: 900 })
 
-  // In real time HA needs minutes, so both pictures show the node before its guests are recovered.
+  // Slow down to real time, in which HA needs minutes, so that both pictures are taken before the guests recover.
   await setSpeed(chat, 1)
   await send(wide, strings.list)
   await waitForCard(wide, 'info', strings.listed)

@@ -1,8 +1,9 @@
 /**
- * Records the README's first three lines in a new lab, and takes the picture of their drill's report.
+ * Records the README's animated GIF, which shows its first three commands in a new lab: creating a VM, putting it under
+ * HA, and running a drill (a deliberate node failure). Also takes the picture of the drill's report.
  *
- * The recording is a series of screenshots of the real page. Each is taken when something has happened and is held for
- * as long as it takes to read, so the minutes of the drill become seconds.
+ * The recording is a series of screenshots of the real page. We take one whenever something has happened and show it
+ * for as long as it takes to read, so the drill's minutes become seconds.
  */
 
 import { until } from '../until.ts'
@@ -22,10 +23,10 @@ const texts = {
   },
 }
 
-/** The three nodes fit next to the chat, and the text can be read when the recording is shown 720 px wide. */
+/** At this size, the three nodes fit next to the chat, and the text is readable when the GIF is shown 720 px wide. */
 const recordingWindow = { width: 860, height: 620 }
 
-/** A faster clock leaves the drill too few readings to measure the downtime well. */
+/** The speed of the lab's clock. Any faster, and the drill would take too few samples to measure the downtime well. */
 const drillSpeed = 5
 
 const lettersPerFrame = 5
@@ -37,12 +38,15 @@ export async function recordDrill(studio: Studio): Promise<void> {
   const page = await studio.open(chat.url, recordingWindow, 2)
 
   const frames: Frame[] = []
+  /** Adds a screenshot as a frame that is shown for `holdMs`. */
   const hold = async (holdMs: number) => {
     frames.push({ screenshot: await page.screenshot(), holdMs })
   }
-  const holdOnce = async (selector: string, holdMs: number) => {
+  /** Waits for an element to appear, and then adds a frame. */
+  const holdWhenVisible = async (selector: string, holdMs: number) => {
     await page.locator(selector).waitFor()
-    // If the HA manager happens to run on pve1, one more warning makes the card taller than the window.
+    // Scroll the newest message's heading into view. If the HA manager happens to run on pve1, an extra warning makes
+    // the message taller than the window.
     await page
       .locator('.thread:last-child > .card > .card-head')
       .evaluate((head) => head.scrollIntoView({ block: 'nearest' }))
@@ -52,7 +56,7 @@ export async function recordDrill(studio: Studio): Promise<void> {
   const type = async (line: string) => {
     for (let length = lettersPerFrame; length < line.length; length += lettersPerFrame) {
       await page.locator('.entry').fill(line.slice(0, length))
-      // The list of completions would cover the cards.
+      // Close the list of completions, which would cover the messages.
       await page.locator('.entry').blur()
       await hold(120)
     }
@@ -63,10 +67,11 @@ export async function recordDrill(studio: Studio): Promise<void> {
   }
 
   const { createVm, addToHa, runDrill } = studio.readFirstLines()
+  // Close the lab's introductory tour.
   await page.locator('.tour .icon-button').click()
   await type(createVm)
   await waitForCard(page, 'ok', /web1.*pve1/)
-  await holdOnce('[data-node=pve1] .guest-running', 2000)
+  await holdWhenVisible('[data-node=pve1] .guest-running', 2000)
 
   await type(addToHa)
   await waitForCard(page, 'ok', /web1.*HA/)
@@ -81,17 +86,17 @@ export async function recordDrill(studio: Studio): Promise<void> {
 
   const approval = await chat.card(({ actions = [] }) => actions.some(({ id }) => id === 'approve'), 'the approval')
   await waitForCard(page, 'waiting', strings.drill)
-  await holdOnce('.card.state-waiting .actions', 2500)
+  await holdWhenVisible('.card.state-waiting .actions', 2500)
   await chat.click('operator', approval.id, 'approve')
 
-  await holdOnce('.card.state-running .progress', 2000)
-  await holdOnce('[data-node=pve1].state-failed', 2500)
+  await holdWhenVisible('.card.state-running .progress', 2000)
+  await holdWhenVisible('[data-node=pve1].state-failed', 2500)
   await page.locator('.card.state-running', { hasText: '@ pve2' }).waitFor()
-  await holdOnce('[data-node=pve2] .guest-running', 2500)
-  await holdOnce('[data-node=pve1].state-ok', 1500)
+  await holdWhenVisible('[data-node=pve2] .guest-running', 2500)
+  await holdWhenVisible('[data-node=pve1].state-ok', 1500)
 
   await waitForCard(page, 'ok', strings.passed)
-  await holdOnce('.thread > .card.state-ok img.picture', 7000)
+  await holdWhenVisible('.thread > .card.state-ok img.picture', 7000)
   await studio.save('lab', 'gif', encodeGif(frames))
 
   const narrow = await studio.open(chat.url, cardWindow, 2)

@@ -1,7 +1,7 @@
 /**
- * Turns Chromium's screenshots into small files: a PNG with a palette, or an animated GIF.
+ * Compresses Chromium's screenshots for the documentation, as a palette PNG or an animated GIF.
  *
- * The page has few colors besides the edges of its letters, so a palette loses nothing that can be seen.
+ * Apart from the edges of letters, the page has few colors, so a palette causes no visible loss.
  */
 
 import { crc32, deflateSync } from 'node:zlib'
@@ -13,8 +13,9 @@ export interface Frame {
   holdMs: number
 }
 
-/** One of a GIF's 256 indexes is kept for the pixels that are as in the frame before. */
+/** The one of the GIF's 256 palette indexes that we reserve for pixels that are the same as in the previous frame. */
 const unchangedIndex = 255
+/** The GIF disposal method that leaves a frame in place, so that it shows through transparent pixels. */
 const keepPreviousFrame = 1
 const white: Color = [255, 255, 255]
 const gapPx = 12
@@ -23,7 +24,7 @@ const pngSignature = Buffer.from('89504e470d0a1a0a', 'hex')
 const bitsPerIndex = 8
 const indexedColorType = 3
 
-/** Several screenshots are put side by side. */
+/** Encodes screenshots as one palette PNG, side by side. */
 export function encodePng(screenshots: Buffer[]): Buffer {
   const { width, height, pixels } = drawSideBySide(screenshots)
   const palette = choosePalette(pixels)
@@ -34,7 +35,7 @@ export function encodePng(screenshots: Buffer[]): Buffer {
   header.writeUInt32BE(height, 4)
   header.set([bitsPerIndex, indexedColorType], 8)
 
-  // Each row begins with the number of its filter, and 0 is none.
+  // Each row begins with a filter type byte, which we leave at 0 (no filter).
   const rows = Buffer.alloc((width + 1) * height)
   for (let y = 0; y < height; y++) rows.set(indexes.subarray(y * width, (y + 1) * width), y * (width + 1) + 1)
 
@@ -47,6 +48,7 @@ export function encodePng(screenshots: Buffer[]): Buffer {
   ])
 }
 
+/** Encodes frames as an animated GIF. Each frame only contains the pixels that have changed. */
 export function encodeGif(frames: Frame[]): Uint8Array {
   const images = frames.map(({ screenshot, holdMs }) => ({ ...drawSideBySide([screenshot]), holdMs }))
   const palette = choosePalette(Buffer.concat(images.map(({ pixels }) => pixels)))
@@ -69,13 +71,17 @@ export function encodeGif(frames: Frame[]): Uint8Array {
   return gif.bytes()
 }
 
-/** Returns RGBA pixels. The renderer of Quorum's charts reads PNG, which saves a dependency. */
+/**
+ * Decodes PNGs and returns their RGBA pixels, laid out side by side. We go through the SVG renderer of Quorum's charts,
+ * because it can read PNG and so saves a dependency.
+ */
 function drawSideBySide(screenshots: Buffer[]): { width: number; height: number; pixels: Buffer } {
   let images = ''
   let width = -gapPx
   let height = 0
   for (const png of screenshots) {
     images += `<image x="${width + gapPx}" href="data:image/png;base64,${png.toString('base64')}"/>`
+    // A PNG stores its width at byte 16 and its height at byte 20.
     width += gapPx + png.readUInt32BE(16)
     height = Math.max(height, png.readUInt32BE(20))
   }
@@ -85,12 +91,15 @@ function drawSideBySide(screenshots: Buffer[]): { width: number; height: number;
   return { width, height, pixels }
 }
 
-/** Quantizing averages similar colors, so the page's white is added as it is. */
+/** Returns a palette of at most 255 colors. Quantizing averages similar colors, so we add the page's exact white. */
 function choosePalette(pixels: Buffer): Color[] {
   return [white, ...gifenc.quantize(new Uint8Array(pixels), unchangedIndex - 1)]
 }
 
-/** gifenc's own `applyPalette` first rounds to 16 bits, which makes white and light gray the same. */
+/**
+ * Maps each pixel to its nearest palette color. We don't use gifenc's `applyPalette`, because it first rounds to 16
+ * bits, which makes white and light gray the same.
+ */
 function toIndexes(pixels: Buffer, palette: Color[]): Uint8Array {
   const indexByColor = new Map<number, number>()
   return new Uint8Array(pixels.length / 4).map((_, at) => {
@@ -104,6 +113,7 @@ function toIndexes(pixels: Buffer, palette: Color[]): Uint8Array {
   })
 }
 
+/** Builds a PNG chunk: the data's length, the type, the data, and a CRC of the type and data. */
 function pngChunk(type: string, data: Buffer): Buffer {
   const chunk = Buffer.concat([Buffer.alloc(4), Buffer.from(type), data, Buffer.alloc(4)])
   chunk.writeUInt32BE(data.length, 0)

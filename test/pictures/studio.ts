@@ -1,4 +1,7 @@
-/** What the scenes of `npm run pictures` share: pages in one language, a lab with a VM, and the files of docs/images/. */
+/**
+ * Shared helpers for `npm run pictures`, which takes the documentation's screenshots. A `Studio` starts a lab (Quorum
+ * with a simulated cluster), opens browser pages in one language, and saves the images to docs/images/.
+ */
 
 import { writeFile } from 'node:fs/promises'
 import type { Browser, Locator, Page, ViewportSize } from 'playwright-core'
@@ -12,7 +15,10 @@ type CleanUp = () => unknown
 const locales = { en: 'en-US', es: 'es-EC' }
 const timeoutMs = 120_000
 
-/** A card is shown 480 px wide. This window is a little wider, and so tall that no card scrolls. */
+/**
+ * The window for pictures of a single chat message (card). It is a little wider than the 480 px at which a card is
+ * shown, and tall enough that no card scrolls.
+ */
 export const cardWindow = { width: 560, height: 1600 }
 
 const readmes = { en: 'README.md', es: 'docs/es/README.md' }
@@ -36,7 +42,7 @@ export class Studio {
     for (const cleanUp of this.#cleanUps) await cleanUp()
   }
 
-  /** Reads the first three lines of the README. */
+  /** Returns the first three chat commands in the README. */
   readFirstLines(): { createVm: string; addToHa: string; runDrill: string } {
     const [createVm, addToHa, runDrill] = readTours(readmes[this.language]).get('')!
     return { createVm: createVm!, addToHa: addToHa!, runDrill: runDrill! }
@@ -46,7 +52,7 @@ export class Studio {
     return startLab('', (cleanUp) => this.onClose(cleanUp as CleanUp))
   }
 
-  /** Starts a lab in which web1 runs on pve1 under HA. Each further line must succeed too. */
+  /** Starts a lab in which web1 runs on pve1 under HA, and then runs `furtherLines`. Throws if any command fails. */
   async startLab(furtherLines: string[] = []): Promise<Chat> {
     const chat = await this.startUntouchedLab()
     this.#hidesTour = true
@@ -65,7 +71,9 @@ export class Studio {
 
     page.setDefaultTimeout(timeoutMs)
     if (this.#hidesTour)
-      await page.addLocatorHandler(page.locator('.tour .icon-button'), (end) => end.dispatchEvent('click'))
+      await page.addLocatorHandler(page.locator('.tour .icon-button'), (closeButton) =>
+        closeButton.dispatchEvent('click'),
+      )
     await page.goto(url)
     return page
   }
@@ -86,7 +94,7 @@ export async function send(page: Page, line: string): Promise<void> {
   await page.locator('.entry').press('Enter')
 }
 
-/** Waits for the card that a picture claims to show. A card in another state or with another title fails the scene. */
+/** Waits for the chat message that a picture is meant to show. Throws if none appears with this state and title. */
 export async function waitForCard(page: Page, state: string, title: RegExp): Promise<Locator> {
   const card = page.locator(`.thread > .card.state-${state}`, { has: page.locator('h2', { hasText: title }) }).last()
   await card.waitFor().catch(async (cause) => {

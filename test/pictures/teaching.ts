@@ -1,7 +1,9 @@
 /**
- * Takes the pictures of a class: a student's page on a laptop and on a phone, and the teacher's page.
+ * Takes the documentation's screenshots of the classroom mode: a student's page on a laptop and on a phone, and the
+ * teacher's page.
  *
- * Ana joins and works as a student would. The grades of her classmates are sample records, stored before the class starts.
+ * The student Ana joins and works as a real student would. Her classmates' grades are sample records that we store
+ * before the class starts.
  */
 
 import { join } from 'node:path'
@@ -94,6 +96,7 @@ async function startSampleClass(studio: Studio): ReturnType<typeof startClass> {
   return running
 }
 
+/** Switches to a phone-sized window and returns a screenshot of each tab. */
 async function takeTabs(page: Page): Promise<Buffer[]> {
   await page.setViewportSize(phone)
 

@@ -1,3 +1,10 @@
+/**
+ * Finds and runs a chat command for each kind of job, so that the proof suite (`npm run proof`) can inject faults into
+ * all of them.
+ *
+ * The commands come from the examples in the command definitions. Some examples declare which worker they start. For
+ * the other workers, we try their commands' examples in each cluster situation (see situations.ts) until one starts it.
+ */
 import { readdirSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Catalogue } from '../../src/syntax/catalogue.ts'
@@ -6,7 +13,7 @@ import { type Outcome, outcomeOf } from './outcome.ts'
 import type { ProofInstallation } from './proof-installation.ts'
 import { openSituation, type SituationName, situations } from './situations.ts'
 
-/** A line that plans a job of this worker, in the situation in which it does. */
+/** A command that starts a job of `worker` when it is typed in `situation`. */
 export interface Typed {
   worker: string
   line: string
@@ -15,43 +22,46 @@ export interface Typed {
 
 const workerFiles = readdirSync(new URL('../../workers/', import.meta.url), { recursive: true, encoding: 'utf8' })
 
-/** No line orders these. They run the steps of `backup-verify`, and restore-tests.long.test.ts kills a run at each of them. */
+/**
+ * Workers that no command starts. They run the steps of `backup-verify`, and restore-tests.long.test.ts kills them at
+ * each step.
+ */
 const unorderedWorkers = ['restore-test-run', 'restore-test-cleanup']
 
-/** Every other worker by its name, which is that of its file without the folder. */
+/** The names of all other workers. A worker's name is its file name without the folder and extension. */
 export const workerNames: readonly string[] = workerFiles
   .filter((file) => /(?<!\.d)\.[jt]s$/.test(file))
   .map((file) => basename(file).replace(/\.[jt]s$/, ''))
   .filter((name) => !unorderedWorkers.includes(name))
   .sort()
 
-/** Lines that cannot be examples of their commands, since they name the address of a simulated host. */
+/** Commands that can't be examples in their definition, because they contain the address of a simulated host. */
 const linesWithAddress: readonly Typed[] = [
   { worker: 'cluster-join-address', line: 'cluster join {pve2}', situation: 'a first node' },
 ]
 
-/** The examples that say themselves which worker they plan: those work on a cluster that is in order. */
+/** Returns the examples that declare which worker they start. These all work on a healthy cluster. */
 export const declaredExamples = (catalogue: Catalogue): Typed[] =>
   catalogue.entries
     .filter(({ path, file }) => path === file)
     .flatMap(({ command }) => command.examples)
     .flatMap(({ input, plans }) => (plans === undefined ? [] : [{ worker: plans, line: input, situation: 'in order' }]))
 
-/** The last of these examples for each worker. */
+/** Keeps only the last example for each worker. */
 export const oneForEachWorker = (examples: readonly Typed[]): Typed[] => [
   ...new Map(examples.map((example) => [example.worker, example])).values(),
 ]
 
-/** The examples of all commands that may plan a job of this worker. */
+/** Returns the examples of all commands that may start a job of this worker. */
 export function examplesOf(catalogue: Catalogue, worker: string): string[] {
   const wanted = catalogue.worker(worker)
   return catalogue.entries
-    .flatMap(({ command }) => (command.workers?.some((one) => one === wanted) ? command.examples : []))
+    .flatMap(({ command }) => (command.workers?.some((candidate) => candidate === wanted) ? command.examples : []))
     .concat(catalogue.entries.flatMap(({ command }) => command.examples.filter(({ plans }) => plans === worker)))
     .map(({ input }) => input)
 }
 
-/** Types these examples in one situation after the other, until one plans a job of the worker. */
+/** Tries the worker's examples in each situation until one starts its job. Returns `undefined` if none does. */
 export async function findExample(catalogue: Catalogue, worker: string): Promise<Typed | undefined> {
   const withAddress = linesWithAddress.find((typed) => typed.worker === worker)
   if (withAddress) return withAddress
@@ -71,15 +81,16 @@ export async function findExample(catalogue: Catalogue, worker: string): Promise
   return undefined
 }
 
+/** The result of running an example's job. */
 export interface Ran {
-  /** What the job has stored and sent, in order. */
+  /** Everything that the job stored or sent, in order. These are the points at which a fault can be injected. */
   points: string[]
-  /** The cluster before the order. */
+  /** The cluster's state before the command. */
   before: string[]
   outcome: Outcome
 }
 
-/** Runs the job of an example in a cluster of its own. `disturb` prepares what goes wrong meanwhile. */
+/** Runs an example's job on a new cluster. `disturb` is called before the job runs, to set up the faults. */
 export async function runExample(
   { line, situation }: Typed,
   disturb: (proof: ProofInstallation) => void = () => {},
@@ -101,7 +112,10 @@ export async function runExample(
   }
 }
 
-/** The same without trouble, to compare with. @throws Error if the job does not end well even then */
+/**
+ * Runs an example without faults, as a baseline for comparison.
+ * @throws Error if the job doesn't succeed even then
+ */
 export async function runCalmly(example: Typed): Promise<Ran> {
   const ran = await runExample(example)
   if (/^(?:ok|warning)/.test(ran.outcome.end)) return ran

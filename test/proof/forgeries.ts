@@ -1,9 +1,13 @@
+/**
+ * Helpers for tampering with the contents of a test Redis, to check that Quorum doesn't trust records that it didn't
+ * write.
+ */
 import type { Redis } from '../../src/engine/store/redis.ts'
 
-/** Nobody may ever read this. */
+/** The marker that we put into forged records. It must never be shown to a user. */
 export const forgedText = 'Mallory'
 
-/** Keys with their `DUMP` and the milliseconds until they expire (0: never). */
+/** Maps each key to its `DUMP` and its remaining lifetime in milliseconds, where 0 means that it never expires. */
 export type Snapshot = Map<string, { dump: Buffer; ttl: number }>
 
 export async function takeSnapshot(redis: Redis): Promise<Snapshot> {
@@ -12,13 +16,16 @@ export async function takeSnapshot(redis: Redis): Promise<Snapshot> {
   return new Map(values.flatMap(([key, dump, ttl]) => (dump ? [[key, { dump, ttl: Math.max(0, ttl) }]] : [])))
 }
 
-/** Gives a key the value that `from` has in the snapshot, or deletes it. */
+/** Sets `key` to the value that `from` has in the snapshot, or deletes `key` if the snapshot doesn't have `from`. */
 export function restore(redis: Redis, snapshot: Snapshot, key: string, from = key): Promise<unknown> {
   const value = snapshot.get(from)
   return value ? redis.restore(key, value.ttl, value.dump, 'REPLACE') : redis.del(key)
 }
 
-/** Changes the values of a string or hash, and adds to every collection. */
+/**
+ * Applies `change` to a key's values. Strings and hash fields are changed in place, and all collections, including
+ * hashes, get additional entries.
+ */
 export async function rewrite(redis: Redis, key: string, change: (value: string) => string): Promise<void> {
   const type = await redis.type(key)
   if (type === 'string') await redis.set(key, change((await redis.get(key)) ?? ''), 'KEEPTTL')
@@ -30,11 +37,15 @@ export async function rewrite(redis: Redis, key: string, change: (value: string)
   if (type === 'zset') for (const value of await redis.zrange(key, '0', '-1')) await redis.zadd(key, 1, change(value))
   if (type !== 'stream') return
   for (const [, fields] of await redis.xrevrange(key, '+', '-', 'COUNT', 5)) {
+    // The fields alternate between names and values, so change every second one.
     await redis.xadd(key, '*', ...fields.map((value, i) => (i % 2 ? change(value) : value)))
   }
 }
 
-/** Still valid JSON, with other people and texts. What has neither gets a suffix, unless it is signed or JSON. */
+/**
+ * Alters a stored value. If it contains JSON, that stays valid but gets a different user and `forgedText` in its texts.
+ * Any other value gets a suffix.
+ */
 export const alter = (value: string): string =>
   value.includes('{')
     ? value.replaceAll('web:admin', 'web:second').replace(/"(?:title|text|line|why|node)\\?":\\?"/g, `$&${forgedText} `)

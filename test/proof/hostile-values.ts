@@ -1,6 +1,8 @@
+/** Generates malformed and malicious input for the fuzz test in scenarios/hostile-input.ts. */
 import type { Random } from '../../src/simulator/base/random.ts'
 import type { Catalogue, Entry } from '../../src/syntax/catalogue.ts'
 
+/** Texts that often break parsers or renderers, plus some valid names so that input gets past the first checks. */
 const fragments = [
   '__proto__',
   'constructor',
@@ -77,23 +79,24 @@ const fragments = [
 
 export const pick = <T>(random: Random, items: readonly T[]): T => items[random.int(items.length)]!
 
-/** One fragment, two, or now and then 20 kB of them, which is the most that the web chat takes. */
+/** Returns one or two random fragments. Occasionally they are repeated to as much as 20 kB, the web chat's limit. */
 export function hostileText(random: Random): string {
   const text = pick(random, fragments) + (random.int(3) === 0 ? pick(random, fragments) : '')
   return random.int(100) === 0 ? text.padEnd(pick(random, [250, 2000, 20_000]), text) : text
 }
 
+/** Returns the name of one of the command's arguments, or a hostile text. */
 export const argumentName = (random: Random, { command }: Entry): string =>
   pick(random, [...Object.keys(command.args.shape), hostileText(random)])
 
-/** An example of a command, or one of its names, with up to three changes. */
+/** Returns an example of the command, or one of its names, with one to three hostile changes. */
 export function hostileLine(random: Random, entry: Entry, catalogue: Catalogue): string {
   const words = pick(random, [
     ...entry.command.examples.map(({ input }) => input),
     pick(random, catalogue.namesOf(entry)),
   ]).split(' ')
   for (let changes = random.int(3); changes >= 0; changes--) {
-    // Mostly the last word, so that most lines still name their command.
+    // Usually change the last word, so that most lines still begin with a valid command.
     const i = random.int(4) === 0 ? random.int(words.length) : words.length - 1
     const text = hostileText(random)
     pick(random, [

@@ -1,17 +1,23 @@
+/**
+ * Compares a job that met a fault with the same job run without one, for the proof suite (`npm run proof`). For
+ * example, if a worker is killed during `vm start db1`, Proxmox must still get only one start request, and the user
+ * must not see extra messages.
+ */
 import type { Listed } from '../fixtures/web-chat.ts'
 import { clusterState, withoutRandom } from './cluster-state.ts'
 import type { ProofInstallation } from './proof-installation.ts'
 
-/** What has come of an order: for the person who gave it, and on the cluster. */
+/** The result of a command, both in the chat and on the cluster. */
 export interface Outcome {
-  /** State and title of its last card. */
+  /** The final state and title of its chat message. */
   end: string
-  /** Changes that Proxmox has carried out. */
+  /** The changes that Proxmox has carried out. */
   effects: string[]
-  /** What the product did not expect. */
+  /** Errors that Quorum didn't expect. */
   errors: string[]
+  /** The cluster's final state, from `clusterState`. */
   cluster: string[]
-  /** Titles of all messages in the channel and its threads. */
+  /** The titles of all messages in the channel. Those in threads begin with `> `. */
   messages: string[]
 }
 
@@ -19,38 +25,46 @@ export async function outcomeOf(proof: ProofInstallation, { message }: Listed): 
   await proof.settle()
   const shown = (await proof.messages()).filter(({ message }) => !isPasswordRequest(message))
   return {
-    end: `${message.state}: ${comparable(message.title)}${message.error ? ` (${message.error.code})` : ''}`,
+    end: `${message.state}: ${normalizeTitle(message.title)}${message.error ? ` (${message.error.code})` : ''}`,
     effects: listEffects(proof),
     errors: proof.faults.map(String),
     cluster: clusterState(proof.installation.sim.cluster),
-    messages: shown.map((one) => `${one.threadId === undefined ? '' : '> '}${comparable(one.message.title)}`),
+    messages: shown.map(
+      (listed) => `${listed.threadId === undefined ? '' : '> '}${normalizeTitle(listed.message.title)}`,
+    ),
   }
 }
 
 const listEffects = ({ effects }: ProofInstallation): string[] =>
   effects.map(({ call, params }) => withoutRandom(`${call} ${JSON.stringify(params)}`))
 
-/** For a story in which no change is needed twice: those that Proxmox has carried out again. */
+/** Returns the changes that Proxmox has carried out more than once. For scenarios that need no change twice. */
 export function listRepeatedEffects(proof: ProofInstallation): string[] {
-  const effects = listEffects(proof).filter((call) => !harmlessTwice.some((one) => one.test(call)))
+  const effects = listEffects(proof).filter((call) => !harmlessTwice.some((pattern) => pattern.test(call)))
   return missingFrom([...new Set(effects)], effects)
 }
 
-/** An entered password is not kept, so each process that takes over asks for it again. */
+/**
+ * Returns whether a message asks for root's password. We ignore these, because the password isn't stored and so each
+ * worker that takes over asks again.
+ */
 const isPasswordRequest = ({ title }: Listed['message']): boolean => title.startsWith("Quorum needs root's password")
 
-/** A drill's title says this only if the watcher has heard from the guests by then, and otherwise that they have started. */
+/**
+ * A drill's title only says this if the guests have responded to the watcher by then. Otherwise it says that they
+ * started.
+ */
 const heardFromGuests = 'guests answer again, the slowest started in'
 
-/** Without what differs from run to run: that remark, durations, ports, and the id of a schedule. */
-const comparable = (title: string): string =>
+/** Normalizes the parts of a title that vary between runs: the phrase above, durations, ports and schedule IDs. */
+const normalizeTitle = (title: string): string =>
   title
     .replace(heardFromGuests, 'guests started, the slowest in')
     .replace(/\b\d+ (?:s|min)\b|(?<=127\.0\.0\.1:)\d+|\w+(?=, next on)|(?<=\): )\w{6}$/g, '…')
 
-/** Calls that do the same when they are made twice, and those that change nothing. */
+/** Calls that are idempotent or change nothing. */
 const harmlessTwice = [
-  // A terminal installs nothing until apt is confirmed. The state of the cluster has each installation.
+  // Opening a terminal installs nothing until apt is confirmed, and each installation shows in the cluster's state.
   /^POST \/nodes\/\w+\/termproxy /,
   /^POST \/nodes\/\w+\/qemu\/\d+\/vncproxy /,
   /^POST \/nodes\/\w+\/wakeonlan /,
@@ -58,14 +72,17 @@ const harmlessTwice = [
 ]
 
 /**
- * What is wrong with the outcome of an order that met trouble. Nothing was done more often than without trouble. If the card
- * ends as without trouble, everything was done; else it must not say that all is well.
+ * Returns what is wrong with the outcome of a run with a fault, compared with a run without one:
+ * - There must be no unexpected errors, and no more changes or messages than without the fault.
+ * - If the job reports the same result, it must have made the same changes and left the same state.
+ * - If it reports a different result, that must not be `ok` unless the cluster is unchanged.
+ * @param before The cluster's state before the command.
  */
 export function faultsOf(troubled: Outcome, calm: Outcome, before: readonly string[]): string[] {
   const extra = missingFrom(calm.effects, troubled.effects).filter(
-    (call) => !harmlessTwice.some((one) => one.test(call)),
+    (call) => !harmlessTwice.some((pattern) => pattern.test(call)),
   )
-  // A job that ends otherwise says so in other words, but not more often.
+  // If the result differs, the messages will too, so only compare their number.
   const messagesTooMany =
     troubled.end === calm.end
       ? missingFrom(calm.messages, troubled.messages)
@@ -87,13 +104,13 @@ export function faultsOf(troubled: Outcome, calm: Outcome, before: readonly stri
   return isHonest ? faults : [...faults, `ended as "${troubled.end}" instead of "${calm.end}"`]
 }
 
-/** The lines of `some` that `all` does not have, or not so often. */
+/** Returns the lines of `some` that aren't in `all`. Duplicates count: a line in `all` only matches one in `some`. */
 function missingFrom(all: readonly string[], some: readonly string[]): string[] {
-  const left = [...all]
+  const unmatched = [...all]
   return some.filter((line) => {
-    const place = left.indexOf(line)
-    if (place >= 0) left.splice(place, 1)
-    return place < 0
+    const index = unmatched.indexOf(line)
+    if (index >= 0) unmatched.splice(index, 1)
+    return index < 0
   })
 }
 

@@ -1,3 +1,7 @@
+/**
+ * A process pool that runs the cases of the proof suite (`npm run proof`) in parallel. If a case crashes or hangs, it
+ * is reported as a failure and its process is replaced.
+ */
 import { type ChildProcess, fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import type { Tried } from './scenario.ts'
@@ -6,27 +10,31 @@ import type { Tried } from './scenario.ts'
 export interface Task {
   scenario: string
   name: string
+  /** Whether the case spends nearly all its time waiting. It then gets a process in addition to the pool's. */
   isIdle: boolean
 }
 
-/** A case that takes longer hangs. */
+/** A case that takes longer than this is considered hung. */
 const timeoutMs = 20 * 60_000
-/** Cases wait for timers half of their time. */
-const processes = availableParallelism() * 2
+/** Use two processes per core, because cases spend half their time waiting for timers. */
+const processCount = availableParallelism() * 2
 
-/** Runs the cases in several processes. `program` is started for each: it runs the cases that it gets as messages. */
+/**
+ * Runs all cases, and calls `done` with each result. `program` is the script for the child processes, which must run
+ * the cases that it receives as messages.
+ */
 export async function runAll(program: string, tasks: readonly Task[], done: (task: Task, tried: Tried) => void) {
-  const serve = async (waiting: Task[]) => {
+  const drainQueue = async (waiting: Task[]) => {
     let child: ChildProcess | undefined
     let scenario: string | undefined
     for (let task = waiting.shift(); task; task = waiting.shift()) {
-      // A scenario that measures processor time must not pay for the garbage of earlier ones.
+      // Use a new process for each scenario, so that one that measures CPU time doesn't pay for earlier garbage.
       if (!child || task.scenario !== scenario) {
         child?.disconnect()
         child = fork(program, ['--case'])
         scenario = task.scenario
       }
-      const tried = await ask(child, task)
+      const tried = await runInChild(child, task)
       done(task, 'crashed' in tried ? { points: 1, failures: [`${task.name}: ${tried.crashed}`] } : tried)
       if (!('crashed' in tried)) continue
       child.kill('SIGKILL')
@@ -36,19 +44,23 @@ export async function runAll(program: string, tasks: readonly Task[], done: (tas
   }
   const busy = tasks.filter(({ isIdle }) => !isIdle)
   const idle = tasks.filter(({ isIdle }) => isIdle)
-  await Promise.all([...idle.map((task) => serve([task])), ...Array.from({ length: processes }, () => serve(busy))])
+  await Promise.all([
+    ...idle.map((task) => drainQueue([task])),
+    ...Array.from({ length: processCount }, () => drainQueue(busy)),
+  ])
 }
 
-async function ask(child: ChildProcess, task: Task): Promise<Tried | { crashed: string }> {
+/** Sends a case to a child process, and resolves with its result or the reason why there is none. */
+async function runInChild(child: ChildProcess, task: Task): Promise<Tried | { crashed: string }> {
   return new Promise((resolve) => {
-    const answer = (tried: Tried | { crashed: string }) => {
+    const settle = (tried: Tried | { crashed: string }) => {
       clearTimeout(timer)
       child.removeAllListeners()
       resolve(tried)
     }
-    const timer = setTimeout(() => answer({ crashed: `no end within ${timeoutMs / 60_000} minutes` }), timeoutMs)
-    child.once('message', (tried) => answer(tried as Tried))
-    child.once('exit', (code, signal) => answer({ crashed: `its process ended with ${code ?? signal}` }))
+    const timer = setTimeout(() => settle({ crashed: `no end within ${timeoutMs / 60_000} minutes` }), timeoutMs)
+    child.once('message', (tried) => settle(tried as Tried))
+    child.once('exit', (code, signal) => settle({ crashed: `its process ended with ${code ?? signal}` }))
     child.send(task)
   })
 }

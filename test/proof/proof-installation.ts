@@ -1,3 +1,11 @@
+/**
+ * The main fixture of the proof suite (`npm run proof`), which injects faults into jobs. It runs Redis, a simulated
+ * cluster, a bot and one worker at a time, and plays the users who confirm, approve and enter passwords.
+ *
+ * A scenario types a command with `order`, injects a fault through the `around` or `intercept` hook, and calls
+ * `runToEnd`. The worker "process" actually runs inside this one (see worker-process.ts), so it is cheap to kill and
+ * replace.
+ */
 import { answerRootChecks } from '../../src/cluster/nodes/root-access.ts'
 import { answerVolumeLists } from '../../src/cluster/storage/volume-lists.ts'
 import { parseRedisUrl } from '../../src/config.ts'
@@ -21,56 +29,72 @@ import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 
 export const prefix = 'proof'
 const channel = 'general'
-/** A second of the cluster passes in so many milliseconds, when this machine is idle. */
+/** How many real milliseconds one simulated second takes on an idle machine. */
 const usualSecondMs = 5
-/** HA looks at its resources every 10 s, and migrates or restarts what is in the wrong place. */
+/**
+ * How long the cluster needs to settle. HA checks its resources every 10 seconds, and migrates or restarts any that are
+ * in the wrong place.
+ */
 const settleSeconds = 60
-/** More deaths than any job has points at which it can die: it makes no progress. */
+/** More than the number of points at which any job can be killed. A job that reaches this isn't making progress. */
 const maxDeaths = 250
-/** More than any job takes at that speed. */
+/** Longer than any job takes at the usual speed. */
 const endTimeoutMs = 90_000
 
-/** In the tests, the worker reaches the cluster without TLS. `npm run proof` uses real connections. */
+/**
+ * Under Vitest, the worker connects to the cluster through pipes, without TLS. `npm run proof` uses real connections.
+ */
 const usesPipes = process.env.VITEST !== undefined
 
 /** A change that Proxmox has carried out. */
 export interface Effect {
-  /** `POST /nodes/pve1/qemu` */
+  /** The method and path, such as `POST /nodes/pve1/qemu`. */
   call: string
   params: Readonly<Record<string, unknown>>
 }
 
-/** One installation with its cluster: Redis, a bot in this process, and one worker process after the other. */
+/** One Quorum installation and its simulated cluster, whose clock runs as fast as this machine can keep up with. */
 export class ProofInstallation {
   readonly installation: TestInstallation
   readonly redis: Redis
   readonly effects: Effect[] = []
-  /** Errors that the product did not expect. */
+  /** Errors that Quorum didn't expect. */
   readonly faults: unknown[] = []
-  /** Called for everything that a job stores, and for every change that it sends to Proxmox. `proceed` does it. */
+  /** A hook around everything that a job stores and every change that it sends to Proxmox. `proceed` performs it. */
   around: <T>(what: string, proceed: () => Promise<T>) => Promise<T> = (_, proceed) => proceed()
-  /** Stands between the clients and the cluster, for changes only. */
+  /** A hook between the clients and the cluster. It is only called for write requests. */
   intercept: (call: InterceptedCall, carryOut: () => Promise<Reply>) => Promise<Reply> = (_, carryOut) => carryOut()
-  /** What a person does with each shell line that a waiting job shows. It is called again for as long as the line is shown. */
+  /**
+   * Simulates the user who runs a shell command that a waiting job shows. It is called repeatedly while that is shown.
+   */
   paste: (line: string) => void = () => {}
   readonly pastedLines = new Set<string>()
-  /** How long the next second of the cluster lasts at least. A job's pauses are real, so a fast clock stretches them. */
+  /**
+   * Returns the minimum real duration of the next simulated second. A job's pauses are in real time, so a fast clock
+   * makes them longer in simulated time.
+   */
   findSecondMs: () => number | 'usual' = () => 'usual'
   bot!: Chat & { close(): Promise<void> }
-  /** Variables for the next worker process, such as the `QUORUM_DATA` of another host. */
+  /** Environment variables for the next worker, such as the `QUORUM_DATA` of another host. */
   workerEnv: Record<string, string> = {}
-  /** How much more often the next worker process reads what its jobs wait for. */
+  /** How many times more often than usual the next worker polls for what its jobs are waiting for. */
   tempo = 1
-  /** How far the worker's clock is ahead of the cluster's. Adding to it brings the time limits of jobs closer. */
+  /** How far the worker's clock is ahead of the cluster's. Increasing it makes jobs time out sooner. */
   workerAheadMs = 0
   #settings: object = {}
   readonly #firstFingerprints: string[]
-  /** Orders are planned before the first worker starts, and some plans ask a worker for the contents of storages. */
+  /**
+   * Answers requests for storage contents in place of a worker. Some plans need them, and commands are planned before
+   * the first worker starts.
+   */
   readonly #volumeLists: { close(): Promise<void> }
-  /** A plan would wait seconds for a root worker. Jobs still log in themselves. */
+  /**
+   * Answers checks of root access, for which a plan would otherwise wait several seconds. Jobs still log in themselves.
+   */
   readonly #rootChecks: { close(): Promise<void> }
   #worker: WorkerProcess | undefined
-  #killed = () => {}
+  #onKilled = () => {}
+  /** The message revisions that we have already confirmed or approved. */
   readonly #decided = new Set<string>()
   readonly #usedLinks = new Set<string>()
   #isOpen = true
@@ -104,12 +128,12 @@ export class ProofInstallation {
     proof.#settings = { ...settingsOf(installation), ...readSettings() }
     installation.sim.cluster.intercept = (call, carryOut) => proof.#intercept(call, carryOut)
     proof.bot = await installation.bot(prefix, proof.#settings, { takeoverMs: shortTakeoverMs })
-    // Orders are planned before the first worker starts, which has root's password.
+    // Announce that a worker has root's password, because commands are planned before the first worker starts.
     await new RightsReportStore(proof.redis, prefix, installation.recordCrypto).post('main', 'root', true)
     return proof
   }
 
-  /** Time passes only as fast as this machine can follow, however busy it is. */
+  /** Advances the cluster's clock one second at a time, so that it never runs faster than a busy machine can follow. */
   async #tick(): Promise<void> {
     while (this.#isOpen) {
       if (!this.#isPaused) await this.installation.sim.cluster.clock.advance(1)
@@ -121,15 +145,17 @@ export class ProofInstallation {
   async #intercept(call: InterceptedCall, carryOut: () => Promise<Reply>): Promise<Reply> {
     if (call.method === 'GET' || call.path === '/access/ticket') return carryOut()
     const sent = `${call.method} ${call.path}`
-    const noted = async () => {
+    const carryOutAndRecord = async () => {
       const reply = await carryOut()
       this.effects.push({ call: sent, params: call.params })
       return reply
     }
-    return this.around(withoutRandom(`${sent} ${JSON.stringify(call.params)}`), () => this.intercept(call, noted))
+    return this.around(withoutRandom(`${sent} ${JSON.stringify(call.params)}`), () =>
+      this.intercept(call, carryOutAndRecord),
+    )
   }
 
-  /** What a worker process of this installation starts with. */
+  /** Returns the settings that this installation's workers start with. */
   async readWorkerParts() {
     const env = { ...(await this.installation.environment(prefix, this.#settings)), ...this.workerEnv }
     return loadProcessSettings('root-worker', { ...env, LOG_LEVEL: 'silent' })
@@ -153,6 +179,7 @@ export class ProofInstallation {
     })
   }
 
+  /** Sets the worker's clock to the real time. From there, it advances along with the cluster's clock. */
   resetWorkerClock(): void {
     this.workerAheadMs = Date.now() - this.installation.sim.cluster.clock.now() * 1000
   }
@@ -162,22 +189,22 @@ export class ProofInstallation {
     this.#worker = undefined
   }
 
-  /** kill -9 in this instant. `runJobs` starts the next process. */
+  /** Kills the worker immediately, like `kill -9`. `runToEnd` and `runUntil` then start the next one. */
   killWorker(): void {
     this.#worker?.kill()
     this.#worker = undefined
-    this.#killed()
+    this.#onKilled()
   }
 
-  /** Runs the job of a card to its end. When its worker process is killed, another one takes over. */
+  /** Runs a chat message's job to the end. Whenever the worker is killed, a new one takes over. */
   async runToEnd({ id }: Listed): Promise<Listed> {
     for (let deaths = 0; deaths < maxDeaths; deaths++) {
       const death = new Promise<undefined>((resolve) => {
-        this.#killed = () => resolve(undefined)
+        this.#onKilled = () => resolve(undefined)
       })
       await this.#takeOver()
 
-      // The wait that loses the race must end, or each death would leave one more that polls the bot.
+      // Abort the wait if it loses the race. Otherwise each kill would leave another loop polling the bot.
       const waiting = new AbortController()
       const end = await Promise.race([death, this.endOf(id, waiting.signal)])
       waiting.abort()
@@ -186,13 +213,13 @@ export class ProofInstallation {
     throw new Error(`${id} does not end: ${JSON.stringify((await this.card(id)).message)}`)
   }
 
-  /** Keeps a worker process running until `isDone` holds. When it is killed, another one takes over. */
+  /** Keeps a worker running until `isDone` is true. Whenever it is killed, a new one takes over. */
   async runUntil(what: string, isDone: () => Promise<unknown>): Promise<void> {
     for (let deaths = 0; deaths < maxDeaths * 4; deaths++) {
       if (!this.#worker) await this.#takeOver()
 
-      const look = async () => (this.#worker ? Boolean(await isDone()) && 'done' : 'killed')
-      const result = await until(look, what, endTimeoutMs).catch(async (error) => {
+      const poll = async () => (this.#worker ? Boolean(await isDone()) && 'done' : 'killed')
+      const result = await until(poll, what, endTimeoutMs).catch(async (error) => {
         throw new Error(`${error.message}; the channel: ${JSON.stringify(await this.messages()).slice(-4000)}`)
       })
       if (result === 'done') return
@@ -200,10 +227,12 @@ export class ProofInstallation {
     throw new Error(`${what} does not end`)
   }
 
-  /** The next process takes over when the locks of the killed one have expired: after ten seconds of the cluster's time. */
+  /**
+   * Starts the next worker as if the previous one's locks had expired, which takes ten seconds of the cluster's time.
+   */
   async #takeOver(): Promise<void> {
     this.#isPaused = true
-    // The bot was not killed: without its lock it would handle a click a second time.
+    // Let the bot finish its events first. It wasn't killed, and would handle a click twice if it lost its lock.
     await until(async () => (await this.redis.llen(`${prefix}:inbox:active`)) === 0, 'the inbox')
     await this.installation.expireLocks(prefix)
     await this.installation.sim.cluster.clock.advance(takeover.lockDuration / 1000)
@@ -211,35 +240,38 @@ export class ProofInstallation {
     this.#isPaused = false
   }
 
-  /** No time passes on the cluster during `work`. */
+  /** Pauses the cluster's clock while `work` runs. */
   async whilePaused(work: () => Promise<void>): Promise<void> {
     this.#isPaused = true
     await work()
     this.#isPaused = false
   }
 
-  /** Lets HA and the nodes come to rest. */
+  /** Waits for HA and the nodes to settle. */
   settle = () => this.installation.sim.cluster.clock.sleep(settleSeconds)
 
-  /** Types a line and takes every decision that its card asks for. Resolves with the card once it has a job, a form or an end. */
+  /**
+   * Types a command, and confirms and approves it as needed. Resolves with the bot's reply once that has a job, a form
+   * or a final state.
+   */
   async order(line: string): Promise<Listed> {
     const answerId = await this.bot.ask('admin', this.#fillAddresses(line), channel)
-    const look = async () => {
+    const poll = async () => {
       const card = await this.card(answerId)
       if (await this.#decide(card)) return undefined
       const { job, form } = card.message
       return job !== undefined || form || isFinal(card.message) ? card : undefined
     }
-    return until(look, `a job for ${line}`)
+    return until(poll, `a job for ${line}`)
   }
 
-  /** `{pve2}` stands for the address of that host, whose port is another one in each installation. */
+  /** Replaces placeholders such as `{pve2}` with that host's address, whose port differs in each installation. */
   #fillAddresses(line: string): string {
     const { cluster, endpoints } = this.installation.sim
     return line.replace(/\{(pve\d)\}/g, (_, name) => endpoints[cluster.nodes.findIndex((node) => node.name === name)]!)
   }
 
-  /** Enters root's password at the one-time link of a message, if it has one that was not used yet. */
+  /** Enters root's password at the message's one-time link, if it has an unused one. */
   async #enterPassword({ text = '' }: Message): Promise<void> {
     const link = /http:\S+\/secret\/s-[\da-f]+/.exec(text)?.[0]
     if (link === undefined || this.#usedLinks.has(link)) return
@@ -250,23 +282,23 @@ export class ProofInstallation {
     await fetch(link, { method: 'POST', body: new URLSearchParams({ code, secret }) })
   }
 
-  /** Confirms or approves what a card asks. False if it asks for nothing. */
+  /** Confirms or approves a message, once per revision. Returns `false` if it isn't asking for either. */
   async #decide({ id, revision, message: { state, actions = [] } }: Listed): Promise<boolean> {
     const decision = actions.find((action) => action.id === 'confirm' || action.id === 'approve')?.id
     if (state !== 'waiting' || decision === undefined) return false
-    const asked = `${id} ${revision}`
-    if (!this.#decided.has(asked)) {
-      this.#decided.add(asked)
+    const revisionKey = `${id} ${revision}`
+    if (!this.#decided.has(revisionKey)) {
+      this.#decided.add(revisionKey)
       await this.bot.click(decision === 'confirm' ? 'admin' : 'second', id, decision)
     }
     return true
   }
 
-  /** The name of the worker that runs the job of a card; undefined for a card without a job. */
+  /** Returns the name of the worker that runs a message's job, or `undefined` if it has no job. */
   async workerOf({ message: { job } }: Listed): Promise<string | undefined> {
     if (job === undefined) return undefined
     const runs = new Runs(this.redis, prefix, this.installation.recordCrypto)
-    // The card is shown before the job is stored.
+    // Wait for the record, because the message is shown before the job is stored.
     return (await until(() => runs.record(job), `the record of ${job}`)).worker
   }
 
@@ -274,7 +306,7 @@ export class ProofInstallation {
 
   card = async (id: string): Promise<Listed> => (await this.messages()).find((message) => message.id === id)!
 
-  /** Pastes the lines and enters the passwords that jobs wait for. Returns the messages of the channel. */
+  /** Runs the shell commands and enters the passwords that jobs are waiting for. Returns the channel's messages. */
   async doAsAsked(): Promise<Listed[]> {
     const messages = await this.messages()
     for (const { message } of messages) if (message.state === 'waiting') message.log?.forEach(this.paste)
@@ -282,15 +314,16 @@ export class ProofInstallation {
     return messages
   }
 
+  /** Waits until a message reaches its final state, and does whatever its job asks of the user in the meantime. */
   endOf(id: string, signal?: AbortSignal): Promise<Listed> {
-    const look = async () => {
+    const poll = async () => {
       signal?.throwIfAborted()
       const messages = await this.doAsAsked()
       const card = messages.find((message) => message.id === id)!
-      // A job that finds another plan than people have confirmed asks them again.
+      // A job asks for confirmation again if its plan has changed since the users confirmed it.
       return !(await this.#decide(card)) && isFinal(card.message) && card
     }
-    return until(look, `the end of ${id}`, endTimeoutMs).catch(async (error) => {
+    return until(poll, `the end of ${id}`, endTimeoutMs).catch(async (error) => {
       throw new Error(`${error.message}; its card: ${JSON.stringify((await this.card(id)).message)}`)
     })
   }
@@ -307,7 +340,7 @@ export class ProofInstallation {
 
 const isFinal = ({ state }: Message): boolean => ['ok', 'warning', 'failed', 'refused', 'info'].includes(state)
 
-/** The configuration of an installation that may do everything, and that manages all hosts of the simulator. */
+/** Returns a configuration with all tokens and root's password, which manages all of the simulator's hosts. */
 function settingsOf({ sim, folder }: TestInstallation): object {
   const root = { password: sim.root.password }
   const tokens = { read: sim.readToken, act: sim.token, access: sim.accessToken }

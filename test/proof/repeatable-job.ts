@@ -1,7 +1,9 @@
 /**
- * Runs the job of one example again and again from the same start. Building a cluster and starting processes take far longer
- * than a job, so that is done once. For each run the simulator and Quorum's records about it are put back, and a copy of the job
- * is queued under a new id.
+ * Runs the job of one example command many times from the same starting state, so that a proof scenario can inject a
+ * different fault each time.
+ *
+ * Building a cluster and starting the processes takes far longer than a job, so we only do that once. Before each run,
+ * we restore the simulator and Quorum's records about it, and then queue a copy of the job under a new ID.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { openWriters } from '../../src/app/clusters.ts'
@@ -17,10 +19,11 @@ import { openSituation, situations } from './situations.ts'
 
 export interface RepeatableJob {
   proof: ProofInstallation
+  /** Restores the starting state. */
   rewind(): Promise<void>
-  /** Resolves with the job's last card. The job is cancelled once `isOverdue` holds. */
+  /** Runs a copy of the job, and resolves with its final chat message. Cancels the job once `isOverdue` is true. */
   run(isOverdue: () => boolean): Promise<Message>
-  /** Cancels the current run, and resolves with the answer once its worker has the request. */
+  /** Cancels the current run. Resolves with the job service's response once the worker has received the request. */
   cancel(): Promise<string>
   close(): Promise<void>
 }
@@ -28,7 +31,7 @@ export interface RepeatableJob {
 const tempo = 100
 const checkIntervalMs = 10
 const endTimeoutMs = 90_000
-/** The running processes own these. Quorum would take their rollback for a loss of data. */
+/** The Redis keys that we don't restore. The running processes own them, and would mistake a rollback for data loss. */
 const liveKeys = new RegExp(`^${prefix}:(?:audit|card|chan|deliver|inbox|jobs|lane|outbox|run|secret|tasks|web)`)
 
 export async function openRepeatableJob({ line, situation }: Typed): Promise<RepeatableJob> {
@@ -39,10 +42,11 @@ export async function openRepeatableJob({ line, situation }: Typed): Promise<Rep
 
   const { job: orderedId = '' } = (await proof.order(line)).message
   await until(() => jobs.queue.getJob(orderedId), `the job of ${line}`)
-  // Without its plan, a copy runs as it was ordered.
+  // Drop the plan from the record, so that the copies run as they were requested, without being planned again.
   const { plan: _, ...record } = (await runtime.runs.record(orderedId))!
   await jobs.cancel(orderedId, record.requester)
 
+  // Keep the bot only if the job will ask a user to run shell commands or enter a password.
   const needsPerson = 'deadNodes' in situations[situation] || 'servesLinks' in situations[situation]
   if (!needsPerson) await proof.bot.close()
 
@@ -100,7 +104,7 @@ export async function openRepeatableJob({ line, situation }: Typed): Promise<Rep
   return { proof, rewind, run, cancel, close }
 }
 
-/** Returns the function that puts them back. */
+/** Saves all Redis keys except `liveKeys`, and returns a function that restores them. */
 async function saveRecords(redis: Redis): Promise<() => Promise<void>> {
   const listKeys = async () => (await redis.keys('*')).filter((key) => !liveKeys.test(key))
   const saved = await Promise.all((await listKeys()).map(async (key) => ({ key, value: await redis.dumpBuffer(key) })))

@@ -1,19 +1,26 @@
-/** One kind of trouble, tried at many points. A row of the table in docs/reference/performance.md. */
+/**
+ * A scenario of the proof suite (`npm run proof`): one kind of fault, injected at many points. Each scenario is a row
+ * of the table in docs/reference/performance.md.
+ */
 export interface Scenario {
-  /** `npm run proof -- NAME` runs it alone. */
+  /** The name for running it alone, with `npm run proof -- NAME`. */
   name: string
-  /** What is done to the installation, in a few words for the table. */
+  /** A short description of the fault, for the table. */
   what: string
-  /** Its cases wait nearly all the time, so they run in addition to the others. */
+  /** Set if its cases spend nearly all their time waiting, so they can run in addition to the others. */
   isIdle?: boolean
-  /** Independent parts, each for a process of its own. `short`: the few that `npm test` has time for. */
+  /**
+   * Lists the independent cases, which can run in separate processes. With `short`, only the few that `npm test` has
+   * time for.
+   */
   cases(options: { short: boolean }): Promise<readonly string[]>
   run(name: string): Promise<Tried>
 }
 
+/** The result of one case. */
 export interface Tried {
-  /** At how many points something went wrong on purpose. */
+  /** The number of points at which a fault was injected. */
   points: number
-  /** What did not hold, for people. */
+  /** A human-readable description of each check that failed. */
   failures: string[]
 }
