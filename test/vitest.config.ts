@@ -66,7 +66,9 @@ class FileOrder extends BaseSequencer {
   }
 }
 
-/** On busy cores, threads for the garbage collector and optimizing code that is barely warm cost more than they save. */
+/**
+ * On busy cores, threads for the garbage collector and optimizing code that is barely warm cost more than they save.
+ */
 const quickFlags = ['--single-threaded-gc']
 // Later versions of Node refuse this flag.
 if (process.version.startsWith('v20.')) quickFlags.push('--interrupt-budget=800000')

@@ -1,6 +1,7 @@
 /**
- * Node loads this into each Quorum that the suite starts. It passes Proxmox's answers to the suite, by undici's diagnostics
- * channels, so that Quorum needs no test mode and no proxy. It also ends the process if the suite is killed.
+ * Node loads this into each Quorum that the suite starts. It passes Proxmox's answers to the suite, by undici's
+ * diagnostics channels, so that Quorum needs no test mode and no proxy. It also ends the process if the suite is
+ * killed.
  */
 import { subscribe } from 'node:diagnostics_channel'
 import type { ApiAnswer } from './call-shapes.ts'

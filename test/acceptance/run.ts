@@ -1,9 +1,9 @@
 /**
- * `npm run acceptance [-- FOLDER]`: plays the main job with the packed Quorum on the cluster that `quorum setup` has connected
- * in FOLDER, or on the simulator. docs/guide/first-day.md is its manual, and story.ts lists the steps.
+ * `npm run acceptance [-- FOLDER]`: plays the main job with the packed Quorum on the cluster that `quorum setup` has
+ * connected in FOLDER, or on the simulator. docs/guide/first-day.md is its manual, and story.ts lists the steps.
  *
- * A run lists its plan and asks, takes the steps, removes what it has made, takes the same steps on the simulator to compare
- * Proxmox's answers, and prints the report.
+ * A run lists its plan and asks, takes the steps, removes what it has made, takes the same steps on the simulator to
+ * compare Proxmox's answers, and prints the report.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

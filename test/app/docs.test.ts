@@ -76,7 +76,9 @@ function listCitedSections(file: string): { page: string; title: string }[] {
   return matches.map(({ groups }) => ({ page: groups!.page!, title: groups!.title! }))
 }
 
-/** Finds Spanish texts by their indentation: all that stands below the key `es`, or in a constant such as `impactEs`. */
+/**
+ * Finds Spanish texts by their indentation: all that stands below the key `es`, or in a constant such as `impactEs`.
+ */
 const listSpanishTexts = (file: string): string[] =>
   read(file).match(/^( *)(?:es:|(?:export )?const (?:es|\w+Es)\b).*(?:\n+\1 .*)*/gm) ?? []
 

@@ -64,10 +64,14 @@ function cpuMsOf(work: () => unknown): number {
   return (process.cpuUsage().user - start) / 1000
 }
 
-/** A careless pattern shows how fast the machine is at this moment, which on a shared one changes from second to second. */
+/**
+ * A careless pattern shows how fast the machine is at this moment, which on a shared one changes from second to second.
+ */
 const carelessMs = () => cpuMsOf(() => `${'-'.repeat(10_000)}\u0001`.replace(/-+$/g, ''))
 
-/** Whether one of the texts takes, five times in a row, over `maxMs` and over an eighth of the careless pattern's time. */
+/**
+ * Whether one of the texts takes, five times in a row, over `maxMs` and over an eighth of the careless pattern's time.
+ */
 function isSlow(work: (text: string) => unknown): boolean {
   const takesLong = (text: string) => {
     const ms = cpuMsOf(() => work(text))

@@ -38,7 +38,9 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true })
 }, buildTimeoutMs)
 
-/** A simulated cluster and a Redis, both over TCP, because the image's user may not open the socket of a private Redis. */
+/**
+ * A simulated cluster and a Redis, both over TCP, because the image's user may not open the socket of a private Redis.
+ */
 async function startSurroundings(): Promise<{ installation: TestInstallation; setup: ContainerSetup }> {
   const installation = await TestInstallation.start({ speed: 100 })
   onTestFinished(() => installation.close())

@@ -110,7 +110,10 @@ test.each(['slack', 'discord'] as const)(
   },
 )
 
-/** A home and a shell as ssh gives them: the user is not root, and the language is not installed. Its home begins the PATH. */
+/**
+ * A home and a shell as ssh gives them: the user is not root, and the language is not installed. Its home begins the
+ * PATH.
+ */
 function openOrdinaryAccount() {
   const home = mkdtempSync(join(prefix, 'home-'))
   chmodSync(prefix, 0o755)

@@ -1,6 +1,7 @@
 /**
- * Slack and Discord show an error unless the bot reacts within 3 s. This times each kind of reaction on a whole `quorum lab`,
- * beginning with the first event after its start. The tests check only that the acknowledgement comes before the slow work.
+ * Slack and Discord show an error unless the bot reacts within 3 s. This times each kind of reaction on a whole
+ * `quorum lab`, beginning with the first event after its start. The tests check only that the acknowledgement comes
+ * before the slow work.
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

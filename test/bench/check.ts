@@ -1,4 +1,7 @@
-/** `quorum check` from the start of its process to its end. The floor is a process that sends the same reads and ignores the answers. */
+/**
+ * `quorum check` from the start of its process to its end. The floor is a process that sends the same reads and ignores
+ * the answers.
+ */
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { createScenarioSetup, type ScenarioSetup } from '../../src/simulator/scenarios.ts'

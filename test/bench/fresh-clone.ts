@@ -1,8 +1,10 @@
 /**
- * Times what a newcomer does: `git clone`, `npm run lab`, and a first command. Each run has an empty npm cache, so it downloads
- * all packages. Only what is committed is cloned. With `BENCH_BASELINE=FOLDER`, that checkout is cloned in turn.
+ * Times what a newcomer does: `git clone`, `npm run lab`, and a first command. Each run has an empty npm cache, so it
+ * downloads all packages. Only what is committed is cloned. With `BENCH_BASELINE=FOLDER`, that checkout is cloned in
+ * turn.
  *
- * Redis is installed already, unless `BENCH_BEFORE_CLONE` is a shell line that removes it. That line runs before each clone.
+ * Redis is installed already, unless `BENCH_BEFORE_CLONE` is a shell line that removes it. That line runs before each
+ * clone.
  */
 import { execFileSync, execSync, spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -14,7 +16,10 @@ const runCount = 3
 /** On the machine on which release 0.4.0 takes 32 s. Beside a baseline, the target is a third less than its time. */
 const defaultTargetSeconds = 21
 
-/** npm needs the caller's proxy and certificates, but the lab must not get a real Redis or chat, nor npm this project's folder. */
+/**
+ * npm needs the caller's proxy and certificates, but the lab must not get a real Redis or chat, nor npm this project's
+ * folder.
+ */
 const withheldVariable = /^(?:QUORUM_|REDIS_|SLACK_|DISCORD_|npm_config_local_prefix)/
 
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {

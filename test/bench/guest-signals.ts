@@ -93,7 +93,8 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const all = toRate(paths)
   const health = toRate(paths.filter((path) => ![pollPath, storagePath, signalPath].some((kind) => kind.test(path))))
 
-  // Proxmox has no call that asks several agents, or the storages of several nodes, so each one reached costs a request.
+  // Proxmox has no call that asks several agents, or the storages of several nodes, so each one reached costs a
+  // request.
   const reached = toRate([...new Set(paths.filter((path) => signalPath.test(path) || storagePath.test(path)))])
   const calls = paths.filter((path) => !pollPath.test(path)).map((path) => path.replace(/\d+/g, 'N'))
   const byCall = [...new Set(calls)].map((call) => [call, toRate(calls.filter((other) => other === call))])

@@ -1,6 +1,6 @@
 /**
- * `health` through the web chat of a bot and a worker in processes of their own, and the requests of the background checks.
- * With `BENCH_BASELINE=FOLDER`, the processes of that checkout check a cluster of their own in turn.
+ * `health` through the web chat of a bot and a worker in processes of their own, and the requests of the background
+ * checks. With `BENCH_BASELINE=FOLDER`, the processes of that checkout check a cluster of their own in turn.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { TestInstallation } from '../fixtures/test-installation.ts'

@@ -31,7 +31,8 @@ interface Sample {
 
 /**
  * What we put between the queue and Proxmox. A real worker process does one job at a time; this process orders it and
- * holds the simulator, so both ends are on one clock. Between the jobs BullMQ alone is measured, in a process of its own.
+ * holds the simulator, so both ends are on one clock. Between the jobs BullMQ alone is measured, in a process of its
+ * own.
  *
  * BullMQ's time is subtracted. The jobs are queued without a plan. One that a person has ordered is also planned again,
  * which takes further reads.

@@ -13,7 +13,10 @@ const idleMs = 12_000
 const timeoutMs = 300_000
 const prefix = 'many'
 
-/** Following tasks, finding them and watching: reads that all jobs share. Plans and their lists of guests are counted apart. */
+/**
+ * Following tasks, finding them and watching: reads that all jobs share. Plans and their lists of guests are counted
+ * apart.
+ */
 const isShared = ({ method, path }: Seen): boolean =>
   method === 'GET' && /^\/(?:cluster\/(?:tasks|status|ha\/.*)|nodes\/[^/]+\/tasks.*)$/.test(path)
 

@@ -26,7 +26,9 @@ const plan: OncallPlan = {
   policy: { critical: [{ afterMs: 0, notify: ['channel', 'pager'] }], warning: [], info: [] },
 }
 
-/** From a critical incident stored to the pager's 202, in real time, on a real Redis; the watcher's look comes before. */
+/**
+ * From a critical incident stored to the pager's 202, in real time, on a real Redis; the watcher's look comes before.
+ */
 export async function measure(): Promise<Figure[]> {
   const testRedis = await TestRedis.start()
   const accepted = new Map<string, number>()

@@ -68,7 +68,10 @@ function nonsense(): string[] {
   ]
 }
 
-/** From the typed text to the ranked commands. Reading the names and planning are requests to Proxmox, as for any command. */
+/**
+ * From the typed text to the ranked commands. Reading the names and planning are requests to Proxmox, as for any
+ * command.
+ */
 function timeLineMs(line: string, catalogue: Catalogue, names: typeof small = inventory): number {
   const startMs = performance.now()
   languageOfLine(line, catalogue)

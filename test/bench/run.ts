@@ -1,7 +1,8 @@
 /**
  * `npm run bench [-- --only NAME,NAME]`: measures the product and prints one JSON document on standard output; progress
- * goes to standard error. A missed target shows as `"holds": false` and is no failure; a part that could not be measured is.
- * Everything is loaded when it is needed: `--program` runs this file as a process that a part starts, such as a floor.
+ * goes to standard error. A missed target shows as `"holds": false` and is no failure; a part that could not be
+ * measured is. Everything is loaded when it is needed: `--program` runs this file as a process that a part starts, such
+ * as a floor.
  */
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'

@@ -13,8 +13,8 @@ const hourMs = 3600_000
 const guest = { vmid: 700, kind: 'qemu', name: 'scheduled' } as const
 
 /**
- * What jobs that wait for their time ask of Proxmox. A worker also watches its cluster, so requests are counted twice: all of
- * them beside those of an idle worker, and those about the guest of the jobs.
+ * What jobs that wait for their time ask of Proxmox. A worker also watches its cluster, so requests are counted twice:
+ * all of them beside those of an idle worker, and those about the guest of the jobs.
  */
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const installation = await TestInstallation.start()

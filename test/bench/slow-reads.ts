@@ -1,8 +1,9 @@
 /**
- * Types the everyday lines into a real bot whose cluster takes 400 ms for each answer, while a worker watches that cluster.
+ * Types the everyday lines into a real bot whose cluster takes 400 ms for each answer, while a worker watches that
+ * cluster.
  *
- * The answers in a row are counted from the requests: a request that arrives after an answer was sent continues that answer's
- * chain. The worker reads with the acting token here, which tells its requests from the bot's.
+ * The answers in a row are counted from the requests: a request that arrives after an answer was sent continues that
+ * answer's chain. The worker reads with the acting token here, which tells its requests from the bot's.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { TestInstallation } from '../fixtures/test-installation.ts'

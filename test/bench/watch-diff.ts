@@ -73,7 +73,10 @@ function countChangedRows(before: ClusterSnapshot, now: ClusterSnapshot): number
   return changed
 }
 
-/** Milliseconds of CPU that `work` takes for each new look. The first looks compile the code and fill the state, so they are left out. */
+/**
+ * Milliseconds of CPU that `work` takes for each new look. The first looks compile the code and fill the state, so they
+ * are left out.
+ */
 function timeLooks(work: (look: ClusterSnapshot) => void): number[] {
   const spent: number[] = []
   for (let i = 0; i < rounds; i++) {

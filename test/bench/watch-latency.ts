@@ -14,8 +14,8 @@ const token = 'quorum@pve!read'
 const vmids = Array.from({ length: guests }, (_, i) => 1000 + i)
 
 /**
- * From a change that the API shows to the message that people can read: a worker process, a bot and the web chat, at the
- * default beat; beside somebody who asks for each guest of the same cluster at the same beat, and tells nobody. The
+ * From a change that the API shows to the message that people can read: a worker process, a bot and the web chat, at
+ * the default beat; beside somebody who asks for each guest of the same cluster at the same beat, and tells nobody. The
  * cluster's clock stands still, so that nothing but the change happens.
  *
  * The floor of a change is its wait for the next poll, plus the time in which the simulator was answering requests from
@@ -146,7 +146,10 @@ async function watched(installation: TestInstallation, counted: () => number) {
   return { spent, requests, breakdowns }
 }
 
-/** Somebody who asks for the state of each guest, ten at a time, and begins again every two seconds where that is enough. */
+/**
+ * Somebody who asks for the state of each guest, ten at a time, and begins again every two seconds where that is
+ * enough.
+ */
 async function polled(installation: TestInstallation, counted: () => number): Promise<Run> {
   const { sim } = installation
   const dispatcher = new Agent({ connect: { ca: sim.ca }, connections: 10 })

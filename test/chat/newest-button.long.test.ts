@@ -1,6 +1,6 @@
 /**
- * From `quorum setup` on one of three bare hosts to an acknowledged failover. The admin types `help` once, then presses the
- * main button of the newest card and fills only required fields. `LAB_CARDS=1` prints the cards and the clicks.
+ * From `quorum setup` on one of three bare hosts to an acknowledged failover. The admin types `help` once, then presses
+ * the main button of the newest card and fills only required fields. `LAB_CARDS=1` prints the cards and the clicks.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test } from 'vitest'
@@ -33,7 +33,10 @@ const words = {
   es: { help: 'ayuda', passed: /Simulacro superado/, acknowledged: /reconocido por \W*ana/i, actions: es.actions },
 }
 
-/** The clicks are those of both admins. Sending a form is one. The page needs none to show the field for a target's name. */
+/**
+ * The clicks are those of both admins. Sending a form is one. The page needs none to show the field for a target's
+ * name.
+ */
 const walks = [
   { chat: 'web', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 19 },
   { chat: 'Slack', language: 'en', team: 'two admins', images: 'on the NAS', clicks: 22 },
@@ -200,7 +203,8 @@ class Newcomer {
   #findMainButton({ buttons }: ShownCard): ShownButton | undefined {
     const button = buttons.find(({ style }) => style !== '')
 
-    // Behind each dialog, Slack and Discord show a card that opens it again. It stays for a moment after the dialog is sent.
+    // Behind each dialog, Slack and Discord show a card that opens it again. It stays for a moment after the dialog is
+    // sent.
     const reopensDialog = button?.label.startsWith(words[this.#surroundings.language].actions['form.submit'])
     return reopensDialog ? undefined : button
   }

@@ -12,7 +12,9 @@ import { blockProblems, textsIn } from '../stand-ins/slack/index.ts'
 import { cards, worst } from './renderings.ts'
 
 const folder = join(import.meta.dirname, '../goldens')
-/** `UPDATE_GOLDENS=1 npm test -- test/chat/renderings.test.ts` writes what is drawn now; a person reads the difference. */
+/**
+ * `UPDATE_GOLDENS=1 npm test -- test/chat/renderings.test.ts` writes what is drawn now; a person reads the difference.
+ */
 const isUpdating = process.env.UPDATE_GOLDENS === '1'
 const key = 'c-1'
 const english = { language: 'en' } as const

@@ -1,4 +1,6 @@
-/** The questions about a cluster agree with each other. web, db and files run under HA on pve1, pve2 and pve3, on Ceph. */
+/**
+ * The questions about a cluster agree with each other. web, db and files run under HA on pve1, pve2 and pve3, on Ceph.
+ */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { forPeople, type State } from '../../src/core/message.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'

@@ -8,7 +8,10 @@ const seeds = [1, 2, 3, 4, 5, 6]
 
 let harness: CommandHarness
 
-/** Lists with one row have only one order, so the cluster gets storages on several nodes and hosts with several addresses. */
+/**
+ * Lists with one row have only one order, so the cluster gets storages on several nodes and hosts with several
+ * addresses.
+ */
 async function addUnsortedLists({ proxmox, sim }: CommandHarness): Promise<void> {
   await proxmox.updateStorage('local-lvm', { nodes: 'pve1,pve2,pve3' })
   await proxmox.createStorage({ storage: 'spare', type: 'dir', path: '/mnt/spare', nodes: 'pve1,pve2,pve3' })
@@ -54,7 +57,10 @@ async function planOf(on: CommandHarness, line: string) {
 
 type Plan = Awaited<ReturnType<typeof planOf>>
 
-/** Plans all lines once for each seed, with one order of each answer. By line: its first plan, a repetition, and one for each seed. */
+/**
+ * Plans all lines once for each seed, with one order of each answer. By line: its first plan, a repetition, and one for
+ * each seed.
+ */
 async function planInEveryOrder(on: CommandHarness, lines: string[]): Promise<Map<string, Plan[]>> {
   const plansByLine = new Map(lines.map((line): [string, Plan[]] => [line, []]))
 

@@ -216,7 +216,8 @@ describe.each(commands)('$path', ({ path, command }) => {
 test('Spanish is that of Latin America: tú, clúster, nodo, máquina', () => {
   const all = [...pieces.flatMap(({ text }) => texts(text.es)), ...texts(es)].map(([, text]) => text)
   const foreign = /\b(?:vosotros|ordenador|usted|vos|clusters?|hacé|escribí|habéis|podéis)\b/i
-  // What stands in braces, before a colon, in backticks or quotes is typed or clicked and not said; so are our commands.
+  // What stands in braces, before a colon, in backticks or quotes is typed or clicked and not said; so are our
+  // commands.
   const typed =
     /\{\w+\}|→ Cluster\b|Cluster Name|pve-cluster|^help cluster$|\bcluster (?:create|expect|join|info|remove|shutdown|start)\b|\w+:|`[^`]*`|«[^»]*»/g
   expect(all.filter((text) => foreign.test(text.replace(typed, '')))).toEqual([])

@@ -1,6 +1,7 @@
 /**
- * Mistakes that must not compile. `npm run check` is what runs this file: `tsc` fails if a line after `@ts-expect-error` has no
- * error. Each mistake stands beside its correct twin, so that it cannot fail for another reason.
+ * Mistakes that must not compile. `npm run check` is what runs this file: `tsc` fails if a line after
+ * `@ts-expect-error` has no error. Each mistake stands beside its correct twin, so that it cannot fail for another
+ * reason.
  */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'

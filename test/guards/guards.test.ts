@@ -1,4 +1,7 @@
-/** Every refusal that guards data or quorum is triggered in `npm test`, and a new refusal must say whether it is such a guard. */
+/**
+ * Every refusal that guards data or quorum is triggered in `npm test`, and a new refusal must say whether it is such a
+ * guard.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { catalogue } from '../commands/fixtures/harness.ts'
@@ -36,7 +39,10 @@ const changingFolders = [
   'src/features/updates',
 ]
 
-/** Finds the literal codes of `new UserError(…)` and of factories such as `userError(…)`, also both of `kind === 'vm' ? 'one' : 'other'`. */
+/**
+ * Finds the literal codes of `new UserError(…)` and of factories such as `userError(…)`, also both of
+ * `kind === 'vm' ? 'one' : 'other'`.
+ */
 function findCodes(source: string): string[] {
   // The first code in `new UserError('a', …).withCode('b')` only chooses the text.
   const withOwnCodes = source.replace(/Error\([^()]*\)\.withCode/g, 'Error')

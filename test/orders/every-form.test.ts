@@ -1,4 +1,7 @@
-/** Holds the form and the buttons of every command to their wording, and to what Slack and Discord show without cutting it. */
+/**
+ * Holds the form and the buttons of every command to their wording, and to what Slack and Discord show without cutting
+ * it.
+ */
 import { describe, expect, test } from 'vitest'
 import { modal as discordModal } from '../../src/chat/discord/modal.ts'
 import { modal as slackModal } from '../../src/chat/slack/modal.ts'

@@ -1,4 +1,7 @@
-/** The examples of all commands in Spanish and with `--explain`. test/commands/examples.test.ts checks what comes of each. */
+/**
+ * The examples of all commands in Spanish and with `--explain`. test/commands/examples.test.ts checks what comes of
+ * each.
+ */
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { listGuestsInTitle } from '../../src/features/recap/guest-history.ts'
 import { openExampleHarness } from '../commands/fixtures/example-harness.ts'

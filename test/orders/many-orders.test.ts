@@ -12,7 +12,10 @@ beforeAll(async () => {
 
 afterAll(() => harness.close())
 
-/** Orders that many VMs at once, then plans their jobs again at once, as a worker does. Counts the requests for HA's status. */
+/**
+ * Orders that many VMs at once, then plans their jobs again at once, as a worker does. Counts the requests for HA's
+ * status.
+ */
 async function countHaReads(jobCount: number) {
   const managerStatus = vi.fn(harness.proxmox.managerStatus)
   const reader = withSharedResources({ ...harness.reader, managerStatus })

@@ -1,4 +1,7 @@
-/** Lines beside each other, in a real bot. Its worker is started late, so that a job stays unfinished for as long as a test needs. */
+/**
+ * Lines beside each other, in a real bot. Its worker is started late, so that a job stays unfinished for as long as a
+ * test needs.
+ */
 
 import { describe, expect, test } from 'vitest'
 import {

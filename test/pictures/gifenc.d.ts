@@ -1,4 +1,7 @@
-/** The package has no types; these are the parts that the pictures use. It is CommonJS, so they are on its default export. */
+/**
+ * The package has no types; these are the parts that the pictures use. It is CommonJS, so they are on its default
+ * export.
+ */
 declare module 'gifenc' {
   export type Color = [red: number, green: number, blue: number]
 

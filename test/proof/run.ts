@@ -1,7 +1,7 @@
 /**
- * `npm run proof [-- NAME …]`: breaks installations on purpose, at every point at which it could matter, and checks that each
- * order was carried out once. Prints a table; ends with 1 if anything did not hold. With no name it runs all scenarios and
- * writes the table into docs/reference/performance.md.
+ * `npm run proof [-- NAME …]`: breaks installations on purpose, at every point at which it could matter, and checks
+ * that each order was carried out once. Prints a table; ends with 1 if anything did not hold. With no name it runs all
+ * scenarios and writes the table into docs/reference/performance.md.
  */
 import { join } from 'node:path'
 import { runAll, type Task } from './pool.ts'

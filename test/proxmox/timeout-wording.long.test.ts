@@ -1,4 +1,7 @@
-/** Lets each read of the everyday commands time out in turn, and reads what the card then says that it did not say before. */
+/**
+ * Lets each read of the everyday commands time out in turn, and reads what the card then says that it did not say
+ * before.
+ */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { type Call, PveError, Unreachable } from '../../src/proxmox/errors/errors.ts'
 import { Engine } from '../../src/proxmox/http/engine.ts'

@@ -1,8 +1,9 @@
 /**
- * A set-up file of the long tests. It notes what each test file has cost, and whether it has left its process fit for the next one.
+ * A set-up file of the long tests. It notes what each test file has cost, and whether it has left its process fit for
+ * the next one.
  *
- * Long files share processes, see shared-processes.ts. The build in dist/ and the packages stay loaded. Fixtures are evaluated again
- * for each file, so that none of them carries state from one file to the next.
+ * Long files share processes, see shared-processes.ts. The build in dist/ and the packages stay loaded. Fixtures are
+ * evaluated again for each file, so that none of them carries state from one file to the next.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -33,7 +34,9 @@ function readCpuSeconds(): number {
   return ownSeconds + (Number(fields[13]) + Number(fields[14])) / clockTicksPerSecond
 }
 
-/** Timers, servers, connections and child processes that would keep the process alive, and its environment variables. */
+/**
+ * Timers, servers, connections and child processes that would keep the process alive, and its environment variables.
+ */
 const listState = (): string[] => [
   ...process.getActiveResourcesInfo(),
   ...Object.entries(process.env).map(([name, value]) => `${name}=${value}`),
@@ -51,7 +54,8 @@ async function findLeftovers(before: readonly string[]): Promise<string[]> {
   if (process.memoryUsage.rss() > maxMemoryBytes) return ['memory']
   if (Date.now !== realNow) return ['a replaced Date.now']
 
-  // What the file has left running may fail now that its servers are gone. That ends the process, as the end of the file would have.
+  // What the file has left running may fail now that its servers are gone. That ends the process, as the end of the
+  // file would have.
   const lateErrors: string[] = []
   const noteError = () => void lateErrors.push('work that failed after the tests')
   process.on('unhandledRejection', noteError).on('uncaughtException', noteError)

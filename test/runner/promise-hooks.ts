@@ -1,8 +1,9 @@
 /**
  * A set-up file that switches Node's promise hooks off again after each test file.
  *
- * Before Node 24, the first use of an `AsyncLocalStorage` makes every later promise of the process several times as costly. A job
- * uses one for its writes, and test files share processes, so all files after the first job would pay for it.
+ * Before Node 24, the first use of an `AsyncLocalStorage` makes every later promise of the process several times as
+ * costly. A job uses one for its writes, and test files share processes, so all files after the first job would pay for
+ * it.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterAll } from 'vitest'

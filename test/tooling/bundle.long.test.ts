@@ -16,7 +16,9 @@ beforeAll(async () => {
 })
 afterAll(() => rm(folder, { recursive: true, force: true }))
 
-/** The text of all files that are loaded at once with these. The bundler writes the path of each merged file into it. */
+/**
+ * The text of all files that are loaded at once with these. The bundler writes the path of each merged file into it.
+ */
 function readWithImports(entries: string[]): string {
   const files = new Set(entries.map((entry) => join(folder, entry.replace(/js$/, 'cjs'))))
   let allText = ''

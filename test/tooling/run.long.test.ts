@@ -21,7 +21,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test 
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
-/** A small project with the real set-up and compiler, and a program of its own. `npm` is replaced by a script that fails. */
+/**
+ * A small project with the real set-up and compiler, and a program of its own. `npm` is replaced by a script that
+ * fails.
+ */
 let project: string
 const write = (path: string, content: string) => {
   mkdirSync(dirname(join(project, path)), { recursive: true })

@@ -62,7 +62,7 @@ export interface Context extends NodeContext, ParamReader {
 }
 
 export type Handler = (ctx: Context) => Answer | Promise<Answer>
-// biome-ignore lint/suspicious/noConfusingVoidType: handlers that only change something return nothing, which is `data: null`
+// biome-ignore lint/suspicious/noConfusingVoidType: a handler that returns nothing responds with `data: null`.
 export type Answer = Json | Reply | undefined | void
 
 /** A JSON response that is always gzipped, regardless of which encodings the client accepts. */

@@ -1,4 +1,7 @@
-/** `quorum check` as a process in front of a simulated cluster. app/installed.long.test.ts runs it on each version of Proxmox. */
+/**
+ * `quorum check` as a process in front of a simulated cluster. app/installed.long.test.ts runs it on each version of
+ * Proxmox.
+ */
 
 import { writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'

@@ -5,7 +5,10 @@ import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
 import { playTuesday } from './tuesday.ts'
 
-/** Slack and the web chat pass typed lines on alike, so Slack plays the English ones and tuesday.long.test.ts the Spanish ones. */
+/**
+ * Slack and the web chat pass typed lines on alike, so Slack plays the English ones and tuesday.long.test.ts the
+ * Spanish ones.
+ */
 const cases = [
   { platform: 'Slack', language: 'en' },
   { platform: 'Discord', language: 'es' },

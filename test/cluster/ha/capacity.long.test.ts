@@ -4,8 +4,8 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
-// A simulated node uses 1.6 GiB for itself and about 60 % of the memory of its guests. So pve1 has 19.6 GiB of 32 free, and
-// pve2 and pve3 have 14.4 GiB of 16 each.
+// A simulated node uses 1.6 GiB for itself and about 60 % of the memory of its guests. So pve1 has 19.6 GiB of 32 free,
+// and pve2 and pve3 have 14.4 GiB of 16 each.
 describe.each(['9.2', '8.4'] as const)('on Proxmox VE %s', (pve) => {
   let harness: CommandHarness
   const advance = (seconds: number) => harness.sim.cluster.clock.advance(seconds)

@@ -71,7 +71,10 @@ interface Case {
   recorded: string
 }
 
-/** Every guest under HA on every node that a scenario takes away by itself: predicted, and what happened until somebody meddled. */
+/**
+ * Every guest under HA on every node that a scenario takes away by itself: predicted, and what happened until somebody
+ * meddled.
+ */
 function casesOf(scenario: string): Case[] {
   const events = eventsOf(scenario)
   const moments = momentsOf(scenario)

@@ -1,4 +1,7 @@
-/** Plays labelled conversations. One ends as meant if exactly its changes were carried out, and its last line got its answer. */
+/**
+ * Plays labelled conversations. One ends as meant if exactly its changes were carried out, and its last line got its
+ * answer.
+ */
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse as parseYaml } from 'yaml'

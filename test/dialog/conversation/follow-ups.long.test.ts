@@ -1,4 +1,7 @@
-/** Conversations of each kind, with what must come of them. A slash separates the lines, and `@guest` puts them under its alert. */
+/**
+ * Conversations of each kind, with what must come of them. A slash separates the lines, and `@guest` puts them under
+ * its alert.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { openOffice, play } from './office.ts'

@@ -1,4 +1,7 @@
-/** What a conversation about the main job offers. No job runs, so all cases share their sites. A slash separates the lines. */
+/**
+ * What a conversation about the main job offers. No job runs, so all cases share their sites. A slash separates the
+ * lines.
+ */
 import { expect, onTestFinished, test } from 'vitest'
 import { forPeople } from '../../../src/core/message.ts'
 import { wrapClient } from '../../commands/fixtures/read-each-once.ts'

@@ -1,4 +1,7 @@
-/** A sentence never does something else than it says. The lines are model-written. A slash separates those of a conversation. */
+/**
+ * A sentence never does something else than it says. The lines are model-written. A slash separates those of a
+ * conversation.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { forPeople } from '../../../src/core/message.ts'
 import { writeLine } from '../../../src/syntax/write-line.ts'

@@ -1,4 +1,7 @@
-/** Types labelled lines into the real dispatch. A line is served if its answer or one of its buttons is a command that was meant. */
+/**
+ * Types labelled lines into the real dispatch. A line is served if its answer or one of its buttons is a command that
+ * was meant.
+ */
 
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -17,7 +17,9 @@ afterEach(() => rm(dataDir, { recursive: true, force: true }))
 const jobEnd = { id: '1-0', seq: 1, prev: '', mac: 'a', record: { kind: 'ended', job: 'j-1', result: 'ok' } }
 const atOnce = async () => {}
 
-/** Reads a trail with the end of one job. Each option holds up one step, so that a test can close the reader during it. */
+/**
+ * Reads a trail with the end of one job. Each option holds up one step, so that a test can close the reader during it.
+ */
 function openReader({ beforeEntry = atOnce, beforeWrite = atOnce, beforeLoss = atOnce }) {
   async function* entries() {
     await beforeEntry()

@@ -1,4 +1,6 @@
-/** Two people have confirmed jobs for one guest. The jobs share no lock, and one line has its name, the other its VMID. */
+/**
+ * Two people have confirmed jobs for one guest. The jobs share no lock, and one line has its name, the other its VMID.
+ */
 import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import type { OwnJob, OwnWork, WorkFilter } from '../../../src/core/work/own-work.ts'

@@ -6,8 +6,9 @@ import { realTakeover, TestInstallation, until } from '../../fixtures/test-insta
 import type { Chat } from '../../fixtures/web-chat.ts'
 
 /**
- * A cluster, a Redis and a bot for one story: two installations on one cluster would take each other's numbers. The stories run one
- * after the other, since their simulators and bots share this process: started together, they starve each other on a busy machine.
+ * A cluster, a Redis and a bot for one story: two installations on one cluster would take each other's numbers. The
+ * stories run one after the other, since their simulators and bots share this process: started together, they starve
+ * each other on a busy machine.
  */
 async function openInstallation(settings = {}) {
   const installation = await TestInstallation.start()
@@ -28,7 +29,9 @@ const endsOf = (installation: TestInstallation, type: string) =>
     .filter((task) => task.type === type)
     .map(({ exitstatus }) => exitstatus)
 
-/** Stops the cluster's clock in the middle of the copy, so that the task still runs however long the next steps take. */
+/**
+ * Stops the cluster's clock in the middle of the copy, so that the task still runs however long the next steps take.
+ */
 async function cloneHalfway(installation: TestInstallation, bot: Chat, name: string) {
   const { clock } = installation.sim.cluster
   await bot.say('operator', `vm clone 9000 name:${name} full:true`)

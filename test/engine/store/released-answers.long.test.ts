@@ -1,4 +1,6 @@
-/** Programs that read the answers of an earlier release keep working. releases/record-answers.ts writes the recordings. */
+/**
+ * Programs that read the answers of an earlier release keep working. releases/record-answers.ts writes the recordings.
+ */
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, onTestFinished, test } from 'vitest'

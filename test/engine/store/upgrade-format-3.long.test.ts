@@ -10,7 +10,10 @@ type Upgraded = Awaited<ReturnType<typeof upgradeFrom>>
 
 const jobTimeoutMs = 120_000
 
-/** Confirms and approves a card until its job has ended. A card asks again if today's version plans its order differently. */
+/**
+ * Confirms and approves a card until its job has ended. A card asks again if today's version plans its order
+ * differently.
+ */
 async function carryOut({ chat }: Upgraded, channel: string) {
   for (let seenSeq = 0; ; ) {
     const { id, seq, message } = await chat.card(

@@ -64,7 +64,8 @@ describe('the built-in lessons', () => {
     expect(explanation.es).not.toBe(explanation.en)
     for (const language of ['en', 'es'] as const) {
       const texts = [explanation, guided.goal, ...guided.steps].map((text) => toCardText(text[language]))
-      // The last lesson lists all causes. With the lines that its card adds, it fits into the 3,000 of a section in Slack.
+      // The last lesson lists all causes. With the lines that its card adds, it fits into the 3,000 of a section in
+      // Slack.
       expect(texts.join('\n').length).toBeLessThan(id === 'find-faults' ? 2100 : 1750)
     }
   })

@@ -7,7 +7,10 @@ import { Shell } from '../../fixtures/pveum.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 
-/** The whole installation on a cluster where docs/reference/least-privilege.md has been followed, and nothing more was given. */
+/**
+ * The whole installation on a cluster where docs/reference/least-privilege.md has been followed, and nothing more was
+ * given.
+ */
 let installation: TestInstallation
 let chat: Chat
 let shell: Shell

@@ -1,4 +1,7 @@
-/** While nodes lack a storage, `impact` says what the simulator then does, and no drill is accepted that leaves a guest down. */
+/**
+ * While nodes lack a storage, `impact` says what the simulator then does, and no drill is accepted that leaves a guest
+ * down.
+ */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import { isBlockedByStorage } from '../../../src/simulator/model/storages.ts'

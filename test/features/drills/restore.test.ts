@@ -13,7 +13,10 @@ afterEach(() => vi.useRealTimers())
 const fault = { from: 1000, to: 1000, isCertain: true, isResumed: false }
 const aborted: Measurements = { guests: {}, timeline: [], stop: { code: 'aborted', about: 'web:ana' } }
 
-/** Restores pve1 after a drill, of which each look at the cluster is given. Returns how it ended and what people were asked. */
+/**
+ * Restores pve1 after a drill, of which each look at the cluster is given. Returns how it ended and what people were
+ * asked.
+ */
 async function restoreAfter(kind: string, means: PowerControl['restore'], looks: Partial<Snapshot>[]) {
   const asked: string[] = []
   const poweredOnAt: number[] = []

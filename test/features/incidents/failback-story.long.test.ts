@@ -10,7 +10,10 @@ import { Caller } from '../../simulator/calls.ts'
 
 const ostemplate = 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst'
 
-/** Bot and worker before a cluster in which HA runs a VM and a container on pve3. Its clock moves only while the test waits. */
+/**
+ * Bot and worker before a cluster in which HA runs a VM and a container on pve3. Its clock moves only while the test
+ * waits.
+ */
 async function startWithGuestsOnPve3(pve: '8.4' | '9.2') {
   const installation = await TestInstallation.start({ pve, seed: 5, speed: 0 })
   const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})

@@ -108,8 +108,9 @@ class KilledInstallation {
 }
 
 /**
- * Everything that people can read of the incident in a channel, without times and durations. The margin of quorum is left out:
- * it is reported after a minute of real watching, which on a slow machine only the undisturbed watcher may reach.
+ * Everything that people can read of the incident in a channel, without times and durations. The margin of quorum is
+ * left out: it is reported after a minute of real watching, which on a slow machine only the undisturbed watcher may
+ * reach.
  */
 async function readIncident(chat: Chat, channel: string): Promise<string[]> {
   const isCompared = ({ incident, event }: Message) => incident !== undefined && event?.kind !== 'quorum.margin'
@@ -182,7 +183,8 @@ test('a node loses its network: the cards are the same, whether or not bot and w
     ),
   )
 
-  // The minute before the reset passes in an instant here, so the watchers get time for what they would have read in it.
+  // The minute before the reset passes in an instant here, so the watchers get time for what they would have read in
+  // it.
   await clock.advance(Math.max(0, cutAt + shortlyBeforeResetSeconds - clock.now()))
   await untilClockIsKnown()
   await forBoth((chat) =>

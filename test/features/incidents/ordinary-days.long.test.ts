@@ -7,8 +7,8 @@ import { nightlyBackup, ordinaryWork, type Work } from './ordinary-work.ts'
 
 const daySeconds = 86_400
 /**
- * Far enough apart that the tasks of one piece of work explain nothing in the next. It is no multiple of the rounds of pvestatd, HA
- * and the poller, so each meets them at another moment.
+ * Far enough apart that the tasks of one piece of work explain nothing in the next. It is no multiple of the rounds of
+ * pvestatd, HA and the poller, so each meets them at another moment.
  */
 const slotSeconds = 2401.3
 

@@ -1,4 +1,7 @@
-/** What becomes of the events of a shutdown and a start, with the real watcher and incidents on a clock that the test moves. */
+/**
+ * What becomes of the events of a shutdown and a start, with the real watcher and incidents on a clock that the test
+ * moves.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ExpectationLimit, ExpectedChange } from '../../../src/core/expected.ts'
 import {

@@ -1,4 +1,6 @@
-/** The mains fail and return, with a real bot, a real worker, and NUT as the guide configures it. Nobody types a change. */
+/**
+ * The mains fail and return, with a real bot, a real worker, and NUT as the guide configures it. Nobody types a change.
+ */
 import { type TestContext, test } from 'vitest'
 import { parse } from 'yaml'
 import type { Language } from '../../../src/core/language.ts'
@@ -29,7 +31,9 @@ async function openSite(pve: Version, { onTestFinished }: TestContext) {
   return { installation, cut, cluster: installation.sim.cluster, awaitLastCard }
 }
 
-/** Starts NUT on the machine outside the cluster, with the UPS on mains power. `env` is for the Quorum of that machine. */
+/**
+ * Starts NUT on the machine outside the cluster, with the UPS on mains power. `env` is for the Quorum of that machine.
+ */
 async function bootMachine(
   { installation, cut }: { installation: TestInstallation; cut: PowerCut },
   { language, fullBattery }: Story,

@@ -1,4 +1,7 @@
-/** Further cases of `vm screen` and `vm key`. commands.test.ts has those about rights and about keys that must not be sent. */
+/**
+ * Further cases of `vm screen` and `vm key`. commands.test.ts has those about rights and about keys that must not be
+ * sent.
+ */
 import { randomBytes } from 'node:crypto'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { takeScreenshot } from '../../../src/features/screen/screenshot.ts'

@@ -1,4 +1,6 @@
-/** The index of the watcher's tables only saves time: with it, every comparison must give what the stored pages give. */
+/**
+ * The index of the watcher's tables only saves time: with it, every comparison must give what the stored pages give.
+ */
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { type Comparison, compareSnapshot } from '../../../src/features/watch/compare.ts'

@@ -1,4 +1,7 @@
-/** Guests that run and do not answer: the time to a report, the probes' own failures, and one story through the real bot. */
+/**
+ * Guests that run and do not answer: the time to a report, the probes' own failures, and one story through the real
+ * bot.
+ */
 import { once } from 'node:events'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'

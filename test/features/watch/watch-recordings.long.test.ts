@@ -42,7 +42,9 @@ function openClient() {
   })
 }
 
-/** Frames that differ in more than the times of the rounds, from the first answer on; one in each interval of a poll. */
+/**
+ * Frames that differ in more than the times of the rounds, from the first answer on; one in each interval of a poll.
+ */
 const changing = (frames: Frame[]) => {
   const answers = ({ nodes, ha, manager }: Frame) =>
     JSON.stringify([nodes, ha, manager]).replaceAll(/"(timestamp|uid)":[^,}]+|\w+ \w+ +\d+ [\d:]+ \d{4}/g, '')

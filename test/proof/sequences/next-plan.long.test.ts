@@ -1,4 +1,7 @@
-/** A line that has waited is planned in the instant in which the job before it ends. Here no time passes between the two. */
+/**
+ * A line that has waited is planned in the instant in which the job before it ends. Here no time passes between the
+ * two.
+ */
 import { afterAll, expect, test } from 'vitest'
 import { done, openHaHarness, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 

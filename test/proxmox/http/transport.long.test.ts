@@ -441,8 +441,8 @@ describe('which endpoint', () => {
 })
 
 /**
- * Keeps the last step of a limit of this length from firing before `condition`. On a busy machine a short time limit would otherwise end a call
- * before its request has arrived. Resolves when one has fired.
+ * Keeps the last step of a limit of this length from firing before `condition`. On a busy machine a short time limit
+ * would otherwise end a call before its request has arrived. Resolves when one has fired.
  */
 function holdTimeout(timeoutMs: number, condition: Promise<void>): Promise<void> {
   const startTimer = globalThis.setTimeout

@@ -19,7 +19,10 @@ function expectNoSecret(error: Error): void {
     expect(everything).not.toContain(secret)
 }
 
-/** `served` resolves when `serve` has done its part, and `ended` when the first connection is closed. undici tries again after a 401. */
+/**
+ * `served` resolves when `serve` has done its part, and `ended` when the first connection is closed. undici tries again
+ * after a 401.
+ */
 async function startConsole<T>(serve: (upgrade: Upgrade) => T | Promise<T>) {
   const events = new EventEmitter()
   const node = await startConsoleNode(async (upgrade) => {

@@ -1,4 +1,7 @@
-/** Replays test/recordings/power/screen.jsonl.gz: its server's side to the client, and its client's side to the simulator. */
+/**
+ * Replays test/recordings/power/screen.jsonl.gz: its server's side to the client, and its client's side to the
+ * simulator.
+ */
 import { once } from 'node:events'
 import { Agent, request } from 'undici'
 import { expect, onTestFinished, test, vi } from 'vitest'

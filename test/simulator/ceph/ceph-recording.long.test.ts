@@ -1,4 +1,7 @@
-/** Plays the recorded life of a real Ceph against the simulated one: refusals and results of tasks word for word, states by their meaning. */
+/**
+ * Plays the recorded life of a real Ceph against the simulated one: refusals and results of tasks word for word, states
+ * by their meaning.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { afterAll, expect, test } from 'vitest'
 import {

@@ -1,4 +1,6 @@
-/** What guests do in the simulated cluster beyond what was recorded: volumes, space, time, and what an accident leaves. */
+/**
+ * What guests do in the simulated cluster beyond what was recorded: volumes, space, time, and what an accident leaves.
+ */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { GuestConfig } from '../../../src/simulator/model/guests.ts'

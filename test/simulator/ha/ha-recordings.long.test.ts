@@ -14,7 +14,9 @@ interface Step {
 
 type Story = Map<string, Step[]>
 
-/** What there is to tell: the state of each node and service, beside it what else is known of the service, the master. */
+/**
+ * What there is to tell: the state of each node and service, beside it what else is known of the service, the master.
+ */
 function tell({ node_status, service_status, master_node, disarm }: Partial<HaManagerStatus>): Map<string, string> {
   const now = new Map(Object.entries(node_status ?? {}))
   if (master_node !== undefined) now.set('master', master_node)

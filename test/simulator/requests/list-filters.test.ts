@@ -1,6 +1,7 @@
 /**
- * What a token sees of each list that Proxmox filters and Quorum reads. Each row names the file of Proxmox with the filter.
- * The other lists, such as those of HA, corosync and backup jobs, are whole or refused; contract.long.test.ts covers that.
+ * What a token sees of each list that Proxmox filters and Quorum reads. Each row names the file of Proxmox with the
+ * filter. The other lists, such as those of HA, corosync and backup jobs, are whole or refused; contract.long.test.ts
+ * covers that.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'

@@ -1,4 +1,7 @@
-/** Logs written for this test in the format of journalctl, so that the verdicts do not rest on the simulator's lines alone. */
+/**
+ * Logs written for this test in the format of journalctl, so that the verdicts do not rest on the simulator's lines
+ * alone.
+ */
 import { describe, expect, test } from 'vitest'
 import { adviseOn } from '../../../../src/cluster/nodes/logs/describe-verdict.ts'
 import { judgeEndedBoot } from '../../../../src/cluster/nodes/logs/judge.ts'

@@ -1,9 +1,9 @@
 /**
- * Records what a built release answers to the examples of its commands:
- * `node dist/test/engine/store/releases/record-answers.js VERSION_OR_COMMIT RELEASE_FOLDER`.
+ * Records what a built release answers to the examples of its commands: `node
+ * dist/test/engine/store/releases/record-answers.js VERSION_OR_COMMIT RELEASE_FOLDER`.
  *
- * The release's own commands and test harness answer, in front of today's simulator. So a difference from today's answer comes
- * from Quorum, and not from the cluster.
+ * The release's own commands and test harness answer, in front of today's simulator. So a difference from today's
+ * answer comes from Quorum, and not from the cluster.
  */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -28,7 +28,8 @@ const harness = new ReleasedHarness(sim)
 // Up to 0.3.0, the harness had only one client.
 if (harness.reader) readWithActingToken(harness)
 
-// d4a7ea5 cannot read the `tokens: null` of a user without tokens, so its `access` commands would only record that fault.
+// d4a7ea5 cannot read the `tokens: null` of a user without tokens, so its `access` commands would only record that
+// fault.
 const moveClock = sim.cluster.intercept!
 sim.cluster.intercept = async (call, carryOut) => {
   const reply = await moveClock(call, carryOut)

@@ -1,4 +1,6 @@
-/** A semester in Spanish, with the real program. Everything is typed and pressed in a browser: the student has a phone. */
+/**
+ * A semester in Spanish, with the real program. Everything is typed and pressed in a browser: the student has a phone.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

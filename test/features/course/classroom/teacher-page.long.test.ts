@@ -24,7 +24,10 @@ const namesakes = ['Eva Paz (0102)', 'Eva Paz (0103)']
 let testRedis: TestRedis
 let running: Awaited<ReturnType<typeof startClass>>
 let browser: Browser
-/** Each width has its own page, because headless Chromium can stop drawing after a resize, and a click waits for a frame. */
+/**
+ * Each width has its own page, because headless Chromium can stop drawing after a resize, and a click waits for a
+ * frame.
+ */
 const panels = new Map<typeof laptop, Page>()
 let student: Page
 const pageErrors: string[] = []

@@ -37,7 +37,10 @@ afterAll(() => installation.close())
 
 const readerIn = (language: Language) => ({ strings: strings[language], language, tz: 'UTC', nameOf: String })
 
-/** The test is the UPS and the clock. Each poll is followed by two new reporters at once, like workers that were just started. */
+/**
+ * The test is the UPS and the clock. Each poll is followed by two new reporters at once, like workers that were just
+ * started.
+ */
 async function openSite(oncall: object = {}) {
   const prefix = `site-${++siteCount}`
   const env = await installation.environment(prefix, {
@@ -219,7 +222,9 @@ describe('the incident of a power cut', () => {
 
 class Killed extends Error {}
 
-/** Monitors on a real store, queue, outbox and audit trail. The test is their UPS and their clock, and no job is run. */
+/**
+ * Monitors on a real store, queue, outbox and audit trail. The test is their UPS and their clock, and no job is run.
+ */
 async function openMonitors(prefix: string) {
   const env = await installation.environment(prefix, { channels: [{ post: ['web:ops'] }] })
   const runtime = await openRuntime({
