@@ -3,6 +3,9 @@
  * worker deletes a copy that was left behind, for example because its node was offline at the time.
  *
  * If the VMID now belongs to a different guest, that guest is left alone.
+ *
+ * After a crash, the job waits for the stop or delete task that it has already started instead of starting another.
+ * It repeats the check that the copy is gone, and the removal of the copy from Quorum's records.
  */
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
