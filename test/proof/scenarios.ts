@@ -1,3 +1,7 @@
+/**
+ * Lists the scenarios of the proof suite (`npm run proof`). Each injects one kind of fault and checks that Quorum
+ * copes.
+ */
 import type { Scenario } from './scenario.ts'
 import { cancelledJobs } from './scenarios/cancelled-jobs.ts'
 import { chatOutage } from './scenarios/chat-outage.ts'
@@ -18,7 +22,7 @@ import { sequences } from './scenarios/sequences.ts'
 import { sites, slowCluster } from './scenarios/sites.ts'
 import { upgrade } from './scenarios/upgrade.ts'
 
-/** In the order of the table. */
+/** The scenarios in the order of the results table. */
 export const scenarios: readonly Scenario[] = [
   kill,
   powerCut,

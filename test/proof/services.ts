@@ -1,3 +1,6 @@
+/**
+ * Shared setup for the proof scenarios that call the bot's `Dispatch` directly, bypassing the chat and its inbox queue.
+ */
 import { openAuditedJobEnds } from '../../src/app/audit.ts'
 import { openQuorumCheckedReaders } from '../../src/app/clusters.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
@@ -8,7 +11,7 @@ import { TestInstallation } from '../fixtures/test-installation.ts'
 
 export const prefix = 'proof'
 
-/** The cluster of the examples with its clock stopped, and the services of a bot, to call `Dispatch` without the inbox. */
+/** Opens a bot's services for a simulated cluster that has the guests of the command examples. Its clock is stopped. */
 export async function openServices(settings: object) {
   const installation = await TestInstallation.start({ speed: 200 })
   const { cluster, endpoints, token, ca } = installation.sim
@@ -27,7 +30,7 @@ export async function openServices(settings: object) {
     lab: true,
   })
   const close = async () => {
-    for (const one of [proxmox, ends, planning, jobs, runtime, installation]) await one.close()
+    for (const part of [proxmox, ends, planning, jobs, runtime, installation]) await part.close()
   }
   return { installation, runtime, ends, services: planning.services, close }
 }

@@ -1,3 +1,8 @@
+/**
+ * The starting states in which the proof suite types the commands' examples. Many jobs can't start on a healthy
+ * cluster: `node rescue`, for example, needs a dead node. examples.ts tries these situations in order to find one for
+ * each job.
+ */
 import { IncidentStore } from '../../src/features/incidents/incident-store.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { insertDisk } from '../../src/simulator/ceph/controls.ts'
@@ -11,18 +16,18 @@ import { findFreePort } from '../fixtures/free-port.ts'
 import type { TestInstallation } from '../fixtures/test-installation.ts'
 import { ProofInstallation } from './proof-installation.ts'
 
-/** A cluster in which examples are typed. Some commands refuse all of theirs while everything is in order. */
+/** A description of one starting state. */
 interface Situation {
   scenario: Scenario
-  /** With the VMs and people that the examples name. */
+  /** Whether to add the VMs and users that the examples refer to. */
   hasExamples: boolean
-  /** What was done before. */
+  /** The commands to run first. */
   before: readonly string[]
-  /** Nodes that have lost their power for good. */
+  /** The nodes whose power is cut permanently. */
   deadNodes?: readonly string[]
-  /** Guests that an incident of pve3 has left on other nodes, by their HA ids. */
+  /** Guests that HA has recovered after a past failure of pve3. Maps each HA ID to the guest's new node. */
   recovered?: Record<string, string>
-  /** The bot serves one-time links, at which a person enters root's passwords. */
+  /** Whether the bot serves the one-time links at which a user enters root's passwords. */
   servesLinks?: true
 }
 
@@ -61,7 +66,7 @@ export async function openSituation(name: SituationName, settings: object = {}):
   const prepare = async ({ sim }: TestInstallation) => {
     for (const [i, node] of sim.cluster.nodes.entries()) {
       node.wakeonlan = `02:00:00:00:00:0${i}`
-      // The same order must choose the same node each time.
+      // Give the nodes different amounts of memory, so that the same command always picks the same node.
       node.hardware.memory *= 4 - i
     }
     if (scenario === 'ceph') insertDisk(sim.cluster, sim.cluster.nodes[1]!, '/dev/sdd')
@@ -74,7 +79,8 @@ export async function openSituation(name: SituationName, settings: object = {}):
     const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
     await prepareExamples(sim.cluster, proxmox)
     await proxmox.close()
-    // A regular run at the quarter of an hour would do the work of `vm replicate` in some tries and not in others.
+    // Stall scheduled replication. A run at the quarter hour would otherwise do the work of `vm replicate` in some runs
+    // only.
     for (const job of sim.cluster.nodes[0]!.config.replication!.values()) job.stalledAt = sim.cluster.clock.now() - 60
   }
   const linkSettings = servesLinks ? await configureLinks() : {}
@@ -90,7 +96,7 @@ async function configureLinks(): Promise<object> {
   return { http: { listen, publicUrl: `http://${listen}`, monitoring: { listen: '127.0.0.1:0' } } }
 }
 
-/** The proof runs no watcher, so the incident is stored as one would have left it. */
+/** Stores the incident that the cluster watcher would have created, since the proof suite doesn't run one. */
 async function storeIncident({ redis, installation }: ProofInstallation, recovered: Record<string, string>) {
   const atSeconds = installation.sim.cluster.clock.now()
   const incident = makeResolvedIncident({ id: 'i-000001', node: 'pve3', atSeconds, recovered })
@@ -110,7 +116,7 @@ async function runLines(proof: ProofInstallation, lines: readonly string[]): Pro
   proof.effects.length = 0
 }
 
-/** Cuts their power. A person then runs the lines that the jobs for dead hardware show. */
+/** Cuts the nodes' power. Any shell commands that a job then asks the user to run are run on a surviving node. */
 async function loseNodes(proof: ProofInstallation, names: readonly string[]): Promise<void> {
   const { cluster } = proof.installation.sim
   for (const node of cluster.nodes) if (names.includes(node.name)) cutPower(cluster, node)

@@ -1,11 +1,14 @@
-/** Finds where a reply of Proxmox has a good state, so that a test can put another word there. */
+/**
+ * Finds the healthy states in a Proxmox response, such as `"status":"running"`, so that a test can replace them with a
+ * bad state or a made-up word. Used by scenarios/doubtful-reads.ts.
+ */
 import type { Reply } from '../../src/simulator/base/reply.ts'
 
 type Json = Reply['data']
 
 export const madeUpWord = 'wobbling'
 
-/** Each good state, with a bad one that Proxmox sends in the same place. */
+/** Maps each healthy state to a bad one that Proxmox sends in the same field. */
 const badWords = new Map([
   ['running', 'io-error'],
   ['online', 'offline'],
@@ -22,10 +25,10 @@ const badWords = new Map([
 ])
 
 interface StatePlace {
-  /** The good state. */
+  /** The healthy state, such as `running`. */
   name: string
   badWord: string
-  /** Gives the reply with this word wherever it had the good state. */
+  /** Returns a copy of the response in which `word` replaces every occurrence of the healthy state. */
   put(word: string): Json
 }
 

@@ -1,3 +1,6 @@
+/**
+ * Formats the results of the proof suite (`npm run proof`) as a Markdown table, and writes it into the documentation.
+ */
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { Scenario, Tried } from './scenario.ts'
@@ -6,7 +9,7 @@ export interface Row extends Tried {
   scenario: Scenario
 }
 
-/** One failure is one point that was not survived. */
+/** Returns the number of trials that passed. Each failure counts as one failed trial. */
 const survived = ({ points, failures }: Tried) => Math.max(0, points - failures.length)
 
 export const tableOf = (rows: readonly Row[]): string =>
@@ -17,9 +20,10 @@ export const tableOf = (rows: readonly Row[]): string =>
   ].join('\n')
 
 const page = 'docs/reference/performance.md'
-const place = /(?<=<!-- table -->\n)[\s\S]*(?=<!-- \/table -->)/
+/** Matches the text between the table's two marker comments in the page. */
+const tableRegion = /(?<=<!-- table -->\n)[\s\S]*(?=<!-- \/table -->)/
 
-/** Puts the table into the documentation, with the date and the commit that it is about. */
+/** Writes the table into the documentation, along with the date and commit of the measurement. */
 export function documentTable(table: string): void {
   const git = (...args: string[]) => execFileSync('git', args, { encoding: 'utf8' }).trim()
   const isChanged = git('status', '--porcelain', '--', 'src', 'commands', 'workers') !== ''
@@ -28,6 +32,6 @@ export function documentTable(table: string): void {
   const text = readFileSync(page, 'utf8')
   writeFileSync(
     page,
-    text.replace(place, () => `${table}\n\nMeasured on ${date} at commit ${commit}.\n`),
+    text.replace(tableRegion, () => `${table}\n\nMeasured on ${date} at commit ${commit}.\n`),
   )
 }

@@ -1,9 +1,10 @@
 /**
- * Lets a trial spoil one read of a plan, without sending all its other reads again.
+ * Speeds up scenarios/doubtful-reads.ts, which plans the same command many times and corrupts ("spoils") a different
+ * Proxmox response each time.
  *
- * A line with 50 reads is planned more than 100 times, on a cluster that stands still. Only the calls of the client that include the
- * spoiled read can have another result than in the first plan. So each call is made once alone, to learn which reads it consists
- * of, and in trials about other reads it is answered from memory.
+ * A command with 50 reads is planned more than 100 times on a cluster that doesn't change. Only the client calls that
+ * include the spoiled read can return something different from the first plan. So we make each call once on its own to
+ * learn which reads (HTTP requests) it consists of, and return its cached result when a different read is spoiled.
  */
 import { setImmediate } from 'node:timers/promises'
 import type { Reply } from '../../src/simulator/base/reply.ts'
@@ -11,20 +12,22 @@ import type { InterceptedCall } from '../../src/simulator/model/intercept.ts'
 import type { CommandHarness } from '../commands/fixtures/harness.ts'
 import { wrapClient } from '../commands/fixtures/read-each-once.ts'
 
-/** `readCount` includes the reads that were answered from memory. */
+/** A plan's result with its number of reads, including those that were served from the cache. */
 type Counted<T> = T & { readCount: number }
 
 const nameRead = ({ path, params }: InterceptedCall): string => (params.type ? `${path}?type=${params.type}` : path)
 const nameCall = (name: string, args: unknown[]): string => `${name} ${JSON.stringify(args)}`
 
-/** The signal of a plan may abort when the plan ends. */
+/** Removes the abort signal from a call's argument. It may be aborted once the plan ends, before we repeat the call. */
 const withoutSignal = (arg: unknown): unknown =>
   typeof arg === 'object' && arg !== null && 'signal' in arg ? { ...arg, signal: undefined } : arg
 
 export class TrialReads {
   readonly #harness: CommandHarness
   readonly #readsByCall = new Map<string, string[]>()
-  /** Of the last recorded plan only, since an answer may name the node that the client was asking then. */
+  /**
+   * The cached results, from the last recorded plan only, because a result may mention the node that was queried then.
+   */
   readonly #answersByCall = new Map<string, unknown>()
   readonly #sentCalls: unknown[] = []
 
@@ -32,7 +35,9 @@ export class TrialReads {
     this.#harness = harness
   }
 
-  /** Plans without a fault, and sends every read. `replies` has the answer to each. */
+  /**
+   * Plans once without a fault or the cache. Returns the plan as `truth`, and the response to each read in `replies`.
+   */
   async record<T>(plan: () => Promise<T>): Promise<{ truth: Counted<T>; replies: Map<string, Reply> }> {
     const newCalls = new Map<string, () => unknown>()
     this.#answersByCall.clear()
@@ -40,7 +45,7 @@ export class TrialReads {
       const result = this.#track(call(...args))
       if (!(result instanceof Promise)) return result
 
-      // A call that fails is not remembered, and so is sent in every trial.
+      // Cache the result. A call that fails isn't cached, so it is sent again in every trial.
       return result.then((answer) => {
         const key = nameCall(name, args)
         this.#answersByCall.set(key, structuredClone(answer))
@@ -53,24 +58,25 @@ export class TrialReads {
     const reads = this.#listReads((read, reply) => replies.set(read, reply).get(read)!)
     const truth = { ...(await this.#planToEnd(plan)), readCount: reads.length }
 
+    // Repeat each new call on its own, to find out which reads belong to it.
     for (const [key, repeatCall] of newCalls) {
-      const ownReads = this.#listReads((_, reply) => reply)
+      const callReads = this.#listReads((_, reply) => reply)
       await repeatCall()
-      this.#readsByCall.set(key, ownReads)
+      this.#readsByCall.set(key, callReads)
     }
     return { truth, replies }
   }
 
-  /** Plans with the result of `spoil` as the answer to one read. */
+  /** Plans again, with the result of `spoil` as the response to `spoiledRead`. */
   async spoil<T>(spoiledRead: string, spoil: () => Reply, plan: () => Promise<T>): Promise<Counted<T>> {
     const reads = this.#listReads((read, reply) => (read === spoiledRead ? spoil() : reply))
     wrapClient(this.#harness, (name, call) => (...args) => {
       const key = nameCall(name, args)
-      const ownReads = this.#readsByCall.get(key)
-      if (!ownReads || ownReads.includes(spoiledRead) || !this.#answersByCall.has(key))
+      const callReads = this.#readsByCall.get(key)
+      if (!callReads || callReads.includes(spoiledRead) || !this.#answersByCall.has(key))
         return this.#track(call(...args))
 
-      reads.push(...ownReads)
+      reads.push(...callReads)
       return Promise.resolve(structuredClone(this.#answersByCall.get(key)))
     })
     return { ...(await this.#planToEnd(plan)), readCount: reads.length }
@@ -81,7 +87,10 @@ export class TrialReads {
     return result
   }
 
-  /** A plan that is refused early leaves reads open, which must not count for the next one. */
+  /**
+   * Plans, and then waits for all outstanding calls. A plan that is rejected early leaves some, which must not be
+   * counted for the next plan.
+   */
   async #planToEnd<T>(plan: () => Promise<T>): Promise<T> {
     const planned = await plan()
     while (this.#sentCalls.length > 0) {
@@ -91,7 +100,7 @@ export class TrialReads {
     return planned
   }
 
-  /** The list grows with each read that reaches the cluster, until this is called again. */
+  /** Passes each response through `rewrite`. Returns a list that collects the reads until this is called again. */
   #listReads(rewrite: (read: string, reply: Reply) => Reply): string[] {
     const reads: string[] = []
     this.#harness.sim.cluster.intercept = async (call, carryOut) => {

@@ -1,3 +1,7 @@
+/**
+ * A worker for the proof suite that runs inside the test's process but can be "killed" like a real one. Every important
+ * write to Redis goes through the `storing` hook, so a scenario can kill the worker just before or after it.
+ */
 import { randomUUID } from 'node:crypto'
 import { openAuditedJobEnds } from '../../src/app/audit.ts'
 import { openWriters } from '../../src/app/clusters.ts'
@@ -26,19 +30,22 @@ import { explainLine } from '../../src/proxmox/explain.ts'
 import type { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import { type PollerClock, TaskPoller } from '../../src/proxmox/tasks/task-poller.ts'
 
-/** On the fast clock, a poller without tasks would otherwise ask Redis hundreds of times a second. A new task ends the pause. */
+/**
+ * How long an idle task poller pauses. On the fast clock, it would otherwise query Redis hundreds of times a second. A
+ * new task ends the pause.
+ */
 const restMs = 30_000
 
 export interface WorkerProcess {
-  /** Lets go of Redis in this instant. What the process has begun goes no further than to its next use of Redis. */
+  /** Disconnects from Redis immediately. Any work in progress stops at its next use of Redis. */
   kill(): void
-  /** Ends it as a restart does. */
+  /** Shuts down cleanly, as for a restart. */
   stop(): Promise<void>
 }
 
 /**
- * What `src/app/worker/worker.ts` starts to run jobs, in this process and without the watchers, so that it can be killed hundreds
- * of times and its waits follow the simulated clock.
+ * Starts the parts of `src/app/worker/worker.ts` that run jobs, without the watchers. They run in this process, so that
+ * they can be killed hundreds of times and their waits follow the simulated clock.
  */
 export async function startWorkerProcess(options: {
   config: Config
@@ -46,11 +53,11 @@ export async function startWorkerProcess(options: {
   key: Buffer
   membership: Membership
   clock: PollerClock
-  /** Called before any client of Proxmox is made. */
+  /** Called before any Proxmox client is created. */
   prepareNodes(nodes: KnownNodes): void
   /** See `RunPorts.tempo`. */
   tempo?: number | undefined
-  /** Called for everything that a job stores for good. `store` does it, and may never be called. */
+  /** A hook around everything that a job stores permanently. `store` performs the write, and the hook may skip it. */
   storing<T>(what: string, store: () => Promise<T>): Promise<T>
   onFault(error: unknown): void
 }): Promise<WorkerProcess> {
@@ -59,19 +66,21 @@ export async function startWorkerProcess(options: {
   const { queueRedis, requestRedis, subscriber, runs, audit } = runtime
   for (const nodes of runtime.nodes.values()) options.prepareNodes(nodes)
   let isDead = false
+  // After a kill, writes never complete, so the job's code stops there.
   const guarded = <T>(what: string, store: () => Promise<T>): Promise<T> =>
     isDead ? new Promise(() => {}) : storing(what, store)
+  // Hook into the job's stored steps, and into its last three writes: its end time, audit entry and final message.
   const { write, setView } = { write: runs.write.bind(runs), setView: runs.setView.bind(runs) }
   const { put, append } = { put: runtime.outbox.put.bind(runtime.outbox), append: audit.log.append }
   runs.write = (id, token, field, value) => guarded(field, () => write(id, token, field, value))
   runs.setView = (id, view) =>
     view.endedAt === undefined ? setView(id, view) : guarded('end', () => setView(id, view))
   audit.log.append = (entry) => (entry.kind === 'ended' ? guarded('entry', () => append(entry)) : append(entry))
-  runtime.outbox.put = (card) => (isLast(card) ? guarded('last card', () => put(card)) : put(card))
+  runtime.outbox.put = (card) => (isFinalJobCard(card) ? guarded('last card', () => put(card)) : put(card))
   guardPowerRecords(runtime, guarded)
   const writers = openWriters(runtime)
   const access = openAccess(runtime)
-  const desk = openJobService(runtime, writers)
+  const jobService = openJobService(runtime, writers)
   const boards = new Map(
     writers.names.map((cluster) => {
       const place = { redis: queueRedis, subscriber, prefix: runtime.prefix, recordCrypto: runtime.recordCrypto }
@@ -85,7 +94,7 @@ export async function startWorkerProcess(options: {
   const auditedEnds = openAuditedJobEnds(runtime, environment.dataDir)
   await auditedEnds.catchUp()
   const drills = openDrills(runtime, environment)
-  const planning = openPlanning(runtime, { ...options, jobs: desk, ends: auditedEnds, writers })
+  const planning = openPlanning(runtime, { ...options, jobs: jobService, ends: auditedEnds, writers })
   const report = (error: unknown) => {
     onFault(error)
     return 'q-proof'
@@ -93,7 +102,7 @@ export async function startWorkerProcess(options: {
   const runner = new JobRunner({
     ...runtime,
     redis: queueRedis,
-    jobs: desk,
+    jobs: jobService,
     ports: {
       ...runtime,
       audit: audit.log.append,
@@ -129,10 +138,10 @@ export async function startWorkerProcess(options: {
     endedJobs: runtime.ended,
     auditedEnds,
   })
-  // BullMQ leaves a connection behind if it is closed while it connects, which a real kill cannot do.
+  // Wait for BullMQ to connect. If it is closed while connecting, it leaks a connection, which a real kill can't do.
   await runner.bull.waitUntilReady()
   const upsMonitors = startUpsMonitors(runtime, {
-    enqueue: (job) => guarded(`queue ${job.worker}`, () => desk.enqueue(job)),
+    enqueue: (job) => guarded(`queue ${job.worker}`, () => jobService.enqueue(job)),
     lab: false,
   })
   const stopReading = () => {
@@ -146,40 +155,43 @@ export async function startWorkerProcess(options: {
       for (const redis of [queueRedis, requestRedis, subscriber]) redis.disconnect()
       void runner.bull.close(true).catch(() => {})
       stopReading()
-      // As when the kernel closes the connections of a killed process.
+      // Close the Proxmox connections, as the kernel does for a killed process.
       for (const name of writers.names) void writers.get(name).close()
       void access.close()
     },
     async stop() {
       await waitForClosing(runner.close(), () => runner.hasRunningJobs())
       stopReading()
-      await Promise.all([planning.close(), desk.close(), access.close()])
+      await Promise.all([planning.close(), jobService.close(), access.close()])
       await runtime.close()
     },
   }
 }
 
-const isLast = ({ message: { job, state } }: Card): boolean =>
+/** Returns whether this is the final state of a job's chat message. */
+const isFinalJobCard = ({ message: { job, state } }: Card): boolean =>
   job !== undefined && (state === 'ok' || state === 'warning' || state === 'failed')
 
 type Guard = <T>(what: string, store: () => Promise<T>) => Promise<T>
 
-/** Makes a point of each write to the record of a shutdown, and of each decision of the UPS rule. */
+/** Passes each write of a cluster shutdown's record, and each decision of the UPS rule, through `guarded`. */
 function guardPowerRecords({ queueRedis, prefix }: Runtime, guarded: Guard): void {
   const evaluate = queueRedis.eval.bind(queueRedis) as (...args: unknown[]) => Promise<unknown>
 
   queueRedis.eval = (...args: unknown[]) => {
-    // These are the arguments with which `SealedHash` writes.
+    // Pick the key and value out of the arguments that `SealedHash` passes when it writes.
     const [, , key, , , , sealed] = args
     const isPowerRecord = key === `${prefix}:ups` || key === `${prefix}:shutdown:main`
     if (!isPowerRecord || typeof sealed !== 'string') return evaluate(...args)
 
+    // The stored value is a signature, a dot and the JSON.
     const value = JSON.parse(sealed.slice(sealed.indexOf('.') + 1))
     const point = key === `${prefix}:ups` ? nameDecision(value) : nameRecord(value)
     return guarded(point, () => evaluate(...args))
   }
 }
 
+/** Returns a name for this write that is the same in every run. `nameRecord` does the same for a shutdown. */
 function nameDecision({ outage }: UpsState): string {
   const { stage, order, notices = {} } = outage ?? {}
   return `ups ${JSON.stringify([stage, order?.kind, order?.end?.state, Object.keys(notices)])}`

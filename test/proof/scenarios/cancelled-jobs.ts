@@ -1,8 +1,10 @@
 /**
- * Cancels each kind of job at each of its writes, and compares its last card with the simulator. As in failed-jobs.ts, the jobs
- * are the examples of the commands, so a new worker needs no line here.
+ * A proof scenario that cancels each kind of job at each of its writes to Proxmox, and checks that the job's final chat
+ * message (card) matches what happened in the simulator. As in failed-jobs.ts, the jobs come from the commands'
+ * examples, so a new worker is covered automatically.
  *
- * The cluster's clock stands still from the write until the worker has the cancel, so a task cannot end by chance before that.
+ * The cluster's clock is paused from the write until the worker has received the cancellation, so that a task can't
+ * finish by chance in between.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
@@ -21,25 +23,31 @@ import { openRepeatableJob, type RepeatableJob } from '../repeatable-job.ts'
 import type { Scenario, Tried } from '../scenario.ts'
 
 interface Trial {
-  /** Counts the job's writes from 0. */
+  /** The index of the write at which we cancel, counting from 0. */
   write: number
-  /** What becomes of a request to stop a task. */
+  /** How Proxmox responds if the job asks it to stop a task. */
   stop: 'works' | 'comes too late' | 'is refused'
 }
 
+/** What we observed during one run. */
 interface Traffic {
   writes: { call: string; task: TaskRecord | undefined }[]
   /** The tasks that the job has asked to stop. */
   stops: TaskRecord[]
-  /** The steps that have stored their first intent after the cancel. */
+  /**
+   * The steps that started after the cancellation, by storing their first intent (the record of a write about to be
+   * sent).
+   */
   laterSteps: string[]
+  /** The response to the cancellation, such as `stopping`. Undefined if the job was never cancelled. */
   answer?: string
   cancelling?: Promise<void>
 }
 
-interface Ran extends Traffic {
+interface RunResult extends Traffic {
   card: Message
   runningTasks: string[]
+  /** The cluster's state before the job, when its final card appeared, and after everything had settled. */
   states: Record<'before' | 'atCard' | 'atRest', string[]>
   errors: unknown[]
 }
@@ -47,10 +55,10 @@ interface Ran extends Traffic {
 const catalogue = await loadCatalogue()
 const declared = oneForEachWorker(declaredExamples(catalogue))
 
-/** HA does the work of these, which the example of their worker does not show. */
+/** Additional examples in which HA does the work, since the regular example of their worker doesn't cover that. */
 const haExamples: Typed[] = [{ worker: 'guest-power', line: 'vm stop ha1', situation: 'in order' }]
 const sampledCases = ['snapshot-rollback', 'vm-clone', 'guest-bulk', 'ha-move', 'node-power', 'vm stop ha1']
-/** HA acts on a request within this time. */
+/** HA acts on a request within this many seconds. */
 const haRoundsSeconds = 60
 
 export const cancelledJobs: Scenario = {
@@ -66,6 +74,7 @@ export const cancelledJobs: Scenario = {
   },
 }
 
+/** Runs the job once undisturbed to find its writes, and then once per trial. */
 async function tryExample(example: Typed): Promise<Tried> {
   const job = await openRepeatableJob(example)
   try {
@@ -76,12 +85,13 @@ async function tryExample(example: Typed): Promise<Tried> {
     const failures: string[] = []
     for (const trial of trials) {
       const ran = await runJob(job, trial)
+      // If the job stopped a task, also try the cases in which stopping fails. The loop picks up the added trials.
       if (trial.stop === 'works' && ran.stops.length > 0)
         trials.push({ ...trial, stop: 'comes too late' }, { ...trial, stop: 'is refused' })
 
       const problems = findProblems(ran, calm, trial, catalogue.worker(example.worker)!)
-      const place = `${example.line}: at ${calm.writes[trial.write]!.call}, a stop ${trial.stop}`
-      if (problems.length > 0) failures.push(`${place}: "${ran.card.title}" ${problems.join('; ')}`)
+      const trialName = `${example.line}: at ${calm.writes[trial.write]!.call}, a stop ${trial.stop}`
+      if (problems.length > 0) failures.push(`${trialName}: "${ran.card.title}" ${problems.join('; ')}`)
     }
     return { points: trials.length, failures }
   } finally {
@@ -89,38 +99,39 @@ async function tryExample(example: Typed): Promise<Tried> {
   }
 }
 
-function findProblems(ran: Ran, calm: Ran, trial: Trial, worker: Worker): string[] {
+/** Returns the rules that a cancelled run has broken. `calm` is the same job run without cancelling. */
+function findProblems(ran: RunResult, calm: RunResult, trial: Trial, worker: Worker): string[] {
   const { card, answer, states, stops, laterSteps, runningTasks } = ran
-  const left = card.fields?.find(({ name }) => name === en.common.left)?.value ?? ''
+  const leftovers = card.fields?.find(({ name }) => name === en.common.left)?.value ?? ''
   const isCancelled = card.title.startsWith('Cancelled')
   const hasStoppedTask = stops.some(hasFailed)
-  // These jobs can have work left after their last write: a wait, or a part that finds nothing to do.
+  // These jobs can still have work to do after their last write: a wait, or a part that turns out to need no change.
   const mayHaveMore = (worker.interruptible && !worker.pointOfNoReturn) || worker.parts !== undefined
   const hasDoneAll = trial.write === calm.writes.length - 1 && !hasStoppedTask && !mayHaveMore
   const laterChanges = states.atRest.filter((line) => !states.atCard.includes(line))
   const missingChanges = calm.states.atRest.filter((line) => !states.atRest.includes(line))
-  const isCalmAtRest = isDeepStrictEqual(calm.states.atCard, calm.states.atRest)
-  const ownTask = ran.writes[trial.write]?.task
+  const isNormallySettledAtCard = isDeepStrictEqual(calm.states.atCard, calm.states.atRest)
+  const triggeringTask = ran.writes[trial.write]?.task
 
   const rules: [isBroken: boolean, problem: string][] = [
     [answer === undefined, 'never came to that write'],
     [card.state === 'failed', `has failed: ${card.error?.says}`],
-    [answer === 'finishing' && stops.some((task) => task === ownTask), 'stops what "cannot be stopped"'],
+    [answer === 'finishing' && stops.some((task) => task === triggeringTask), 'stops what "cannot be stopped"'],
     [runningTasks.length > 0, `ends while ${runningTasks} runs`],
-    [isCalmAtRest && laterChanges.length > 0, `ends before the cluster gets ${laterChanges}`],
+    [isNormallySettledAtCard && laterChanges.length > 0, `ends before the cluster gets ${laterChanges}`],
     [laterSteps.length > 0 && !worker.cleanUp, `goes on with ${laterSteps}`],
     [isCancelled && hasStoppedTask !== card.text?.startsWith('Stopped'), `says "${card.text}"`],
     [isCancelled && hasDoneAll, 'has done all of its work'],
     [!isCancelled && answer !== 'restoring' && missingChanges.length > 0, `has not made ${missingChanges}`],
-    [left === en.common.nothingLeft && !isDeepStrictEqual(states.before, states.atRest), 'has left something'],
-    [left.includes('Perhaps done'), `has not read its result: ${left}`],
+    [leftovers === en.common.nothingLeft && !isDeepStrictEqual(states.before, states.atRest), 'has left something'],
+    [leftovers.includes('Perhaps done'), `has not read its result: ${leftovers}`],
     [trial.stop === 'is refused' && !JSON.stringify(card).includes('Permission check failed'), 'hides the refusal'],
     [ran.errors.length > 0, `unexpected errors: ${ran.errors}`],
   ]
   return rules.filter(([isBroken]) => isBroken).map(([, problem]) => problem)
 }
 
-async function runJob(job: RepeatableJob, trial?: Trial): Promise<Ran> {
+async function runJob(job: RepeatableJob, trial?: Trial): Promise<RunResult> {
   const { proof } = job
   const { cluster } = proof.installation.sim
   await job.rewind()
@@ -141,6 +152,7 @@ async function runJob(job: RepeatableJob, trial?: Trial): Promise<Ran> {
   return { ...traffic, card, runningTasks, states, errors: proof.faults.splice(0) }
 }
 
+/** Records the job's writes, and cancels it at the trial's write. The result is filled in as the job runs. */
 function watchAndCancel({ proof, cancel }: RepeatableJob, trial: Trial | undefined): Traffic {
   const { cluster } = proof.installation.sim
   const traffic: Traffic = { writes: [], stops: [], laterSteps: [] }
@@ -159,6 +171,7 @@ function watchAndCancel({ proof, cancel }: RepeatableJob, trial: Trial | undefin
     traffic.answer = await cancel()
   }
 
+  /** Cancels once the job has stored its task. If the response promises to stop the task, waits for that. */
   async function cancelDuring(task: TaskRecord): Promise<void> {
     const storedCount = storedFields.length
     await until(() => storedFields.length > storedCount, 'the job to store its task')
@@ -173,7 +186,7 @@ function watchAndCancel({ proof, cancel }: RepeatableJob, trial: Trial | undefin
     if (taskToStop) {
       traffic.stops.push(taskToStop)
       if (trial?.stop === 'is refused') throw new PveFault(403, 'Permission check failed')
-      // Proxmox accepts the stop of a task that has just ended.
+      // Simulate a late stop by doing nothing. Proxmox accepts a request to stop a task that has just finished.
       return trial?.stop === 'comes too late' ? new Reply(null) : carryOut()
     }
 
@@ -185,7 +198,7 @@ function watchAndCancel({ proof, cancel }: RepeatableJob, trial: Trial | undefin
     const hasRunningTask = task !== undefined && isTaskRunning(task)
     const noteFault = (error: unknown) => void proof.faults.push(error)
     traffic.cancelling = proof.whilePaused(() => (hasRunningTask ? cancelDuring(task) : cancelNow()).catch(noteFault))
-    // Without a task, only the missing reply keeps the job from going on.
+    // Without a running task, nothing else holds the job up, so delay the response until it has been cancelled.
     if (!hasRunningTask) await traffic.cancelling
     return reply
   }

@@ -1,3 +1,7 @@
+/**
+ * A proof scenario in which Slack and Discord are unreachable while jobs run and finish. Once they are back, each job
+ * must have created exactly one VM, and have exactly one chat message, which shows its success.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import { chatOf, read, workspace } from '../../chat/slack/installation.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
@@ -6,9 +10,10 @@ import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import type { Scenario, Tried } from '../scenario.ts'
 
 interface Outage {
+  /** `true` resets connections, while `silent` never responds. */
   kind: true | 'silent'
   minutes: number
-  /** For each platform. */
+  /** The number of jobs per platform. */
   jobs: number
 }
 
@@ -19,12 +24,12 @@ const outages: Record<string, Outage> = {
 }
 const prefix = 'proof'
 const place = { user: 'luis', channel: 'ops' }
-/** More than a request that still hangs, the longest backoff and the rate limits take together. */
+/** Longer than a hanging request, the longest backoff and the rate limits take together. */
 const recoveryTimeoutMs = 180_000
 
 /**
- * The minutes are real ones, since the timeouts and reconnects of both SDKs follow no other clock. A point is a job.
- * The chat stand-ins give no answer or reset connections, while jobs run and end.
+ * The outage lasts real minutes, because the timeouts and reconnects of both SDKs can't use another clock. Each job
+ * counts as one trial.
  */
 export const chatOutage: Scenario = {
   name: 'chat-outage',
@@ -87,20 +92,21 @@ async function tryOutage(
   const processes: { close(): Promise<void> }[] = [await installation.bot(prefix, config)]
   try {
     for (const { vm, isLast, standIn, createVm, loseAnswer, texts } of orders) {
-      // So the bot cannot know, for the whole outage, whether this card was posted.
+      // Drop the response to the last post, so that for the whole outage the bot can't know if it succeeded.
       if (isLast) loseAnswer()
       const posted = standIn.until(() => texts().some((text) => text.includes(vm)), 60_000)
       await Promise.all([createVm(vm), posted.then(() => isLast && standIn.outage(kind))])
     }
+    // Start the worker only now, so that all jobs run during the outage.
     processes.push(await installation.localWorker(prefix, config))
     await pause(minutes * 60_000)
     await until(() => orders.every(({ vm }) => vmsNamed(vm).length > 0), 'the jobs to run during the outage')
     for (const { standIn } of platforms) standIn.outage(false)
     await until(() => failures().length === 0, 'the final cards', recoveryTimeoutMs).catch(() => {})
-    // A retry that is still waiting could post a second card.
+    // Wait a little longer, since a pending retry could still post a duplicate.
     if (minutes > 0) await pause(45_000)
     return { points: orders.length, failures: [...failures(), ...slack.violations, ...discord.violations] }
   } finally {
-    await Promise.all(processes.map((one) => one.close()))
+    await Promise.all(processes.map((running) => running.close()))
   }
 }

@@ -1,9 +1,13 @@
 /**
- * Plans each example of each command, and spoils each of its reads in turn. The card from the same cluster without a fault is
- * the truth, so this needs no expectation for any command, and covers later ones too.
+ * A proof scenario that checks that Quorum doesn't mislead users when a read from Proxmox goes wrong. We plan each
+ * example of each command, and corrupt each of its reads in turn. The reply (card) without a fault serves as the truth,
+ * so we need no expectations per command, and future commands are covered too.
  *
- * - After a failed read, a card may say less. It may not say anything new, lose a warning or turn green, unless it names an unknown.
- * - An answer that reacts to a bad state must not take a made-up word in the same place for the good one.
+ * There are two rules:
+ * - After a failed read, the reply may say less. It must not say anything new or lose a warning unless it mentions that
+ *   something is unknown, and it must not turn green.
+ * - If a reply changes when a state is bad, then it must also change when that state is a made-up word. For example,
+ *   `status` must not treat a `wobbling` node as `online`.
  */
 
 import { createHash } from 'node:crypto'
@@ -22,28 +26,32 @@ import type { Scenario, Tried } from '../scenario.ts'
 import { listStatePlaces, madeUpWord } from '../state-places.ts'
 import { TrialReads } from '../trial-reads.ts'
 
-/** A failed read can only hide trouble where there is some. */
+/** The clusters to test. One has problems, because a failed read can only hide a problem if there is one. */
 const clusters = ['healthy', 'troubled', 'ceph']
 
-/** Chooses the sample, and the error of each read. */
+/** Determines which examples are sampled and which error each read gets. */
 const seed = process.env.PROOF_SEED ?? '1'
-/** CI tries one of this many examples, and all those of the main questions. */
+/** CI tries one in this many examples, plus all examples of the main status commands. */
 const sampleStep = 12
 const mainQuestions = /^(?:status|down|why|impact|ha status)\b/
 
 const readErrors = [fail('injected failure'), forbidden('/, Sys.Audit')]
+/** Matches the ways in which a reply admits that it doesn't know something. */
 const doubtWords =
   /unknown|unreadable|(?:cannot|could not|may not|not) (?:be )?(?:read|checked|compared|see)|not (?:answer|deliver)|nodes that answer|no usable answer|token lacks|injected failure|Permission check failed/i
 
-/** Lines and reads after whose failure a plan makes another choice, and says truly what it will do. */
+/**
+ * Exceptions, matched against `<command> <read>`. If that read fails, the plan makes a different choice and describes
+ * it truthfully.
+ */
 const otherTruePlans = [
-  // It downloads the template that it could not find.
+  // It downloads the template that it couldn't find.
   /^ct create .*\/content$/,
-  // It takes a node whose bridges it could read.
+  // It picks a node whose bridges it could read.
   /^(?:vm migrate|node drain) .*any_bridge$/,
 ]
 
-/** A made-up state is judged only in answers, not in plans. */
+/** The rule about made-up states only applies to informational replies, not to plans for a change. */
 export const doubtfulReads: Scenario = {
   name: 'doubtful-reads',
   what: 'A read fails or returns an unknown state',
@@ -56,6 +64,7 @@ export const doubtfulReads: Scenario = {
   },
 }
 
+/** Returns a pseudo-random number that only depends on the seed and `subject`. */
 const draw = (subject: string): number => createHash('sha256').update(`${seed} ${subject}`).digest().readUInt32BE()
 
 const isSampled = (cluster: string, line: string): boolean =>
@@ -110,6 +119,7 @@ async function tryLine(harness: CommandHarness, reads: TrialReads, line: string,
     for (const { name, badWord, put } of listStatePlaces(reply.data)) {
       const card = await planWith(() => new Reply(put(madeUpWord), reply.extra))
       tried.points += 1
+      // More reads than usual mean that the command distrusted the word and looked elsewhere.
       const hasAskedElsewhere = card.readCount > truth.readCount
       if (hasAskedElsewhere || !looksAsGood(card, truth)) continue
 
@@ -120,16 +130,19 @@ async function tryLine(harness: CommandHarness, reads: TrialReads, line: string,
   }
 }
 
+/** What a reply says, in a form that can be compared. */
 interface Claims {
-  /** `plan`: it would change the cluster. `unread`: the error of the read is the card. */
+  /**
+   * The reply's state. `plan` means that it would change the cluster, and `unread` that it only shows the read's error.
+   */
   state: Message['state'] | 'plan' | 'unread'
   statements: string[]
-  /** The lines that name something as unknown. */
+  /** The lines that say that something is unknown. */
   doubts: string[]
   warnings: string[]
 }
 
-/** Only plans the line, so that no trial changes what the next one sees. */
+/** Returns what the reply to a command would say. Only plans the command, so that no trial affects the next. */
 async function readClaims(harness: CommandHarness, text: string): Promise<Claims> {
   const typed = { event: 'e', identity: 'web:admin', target: 'web:general', text, locales: [] }
 
@@ -143,12 +156,13 @@ async function readClaims(harness: CommandHarness, text: string): Promise<Claims
     return { ...toClaims({ title: value.title, state: 'info', fields: value.fields }, value.warnings), state: 'plan' }
   } catch (error) {
     if (!(error instanceof UserError)) throw error
+    // The command is rejected, so it is safe to type it to get the error as the user would see it.
     harness.forgetLanguages()
     return toClaims(await harness.say(text, 'admin'))
   }
 }
 
-/** These differ between two plans by the clock of this machine. */
+/** Masks times and durations, which depend on this machine's clock and so differ between two plans. */
 const withoutTimes = (text: string): string => text.replace(/\d{10,}|\d\d:\d\d|\d+ m?s\b/g, 'TIME')
 
 function toClaims({ state, title, text, fields = [], table, error }: Message, warnings: string[] = []): Claims {
@@ -161,6 +175,7 @@ function toClaims({ state, title, text, fields = [], table, error }: Message, wa
     ...(table?.rows.flat() ?? []),
     ...warnings,
   ]
+  // Split the texts into lines, list items and sentences, so that a reply that says less still matches.
   const statements = texts.flatMap((part) => withoutTimes(part ?? '').split(/\n| · |, |(?<=\.) /)).filter(Boolean)
   const lines = [
     ...texts,
@@ -174,6 +189,7 @@ function toClaims({ state, title, text, fields = [], table, error }: Message, wa
   }
 }
 
+/** Describes how the reply after a failed read breaks the first rule, or returns `undefined` if it doesn't. */
 function findFalseClaim(card: Claims, truth: Claims): string | undefined {
   if (card.state === 'unread') return undefined
   if (card.state === 'ok' && truth.state !== 'ok') return 'turns green'
@@ -182,14 +198,16 @@ function findFalseClaim(card: Claims, truth: Claims): string | undefined {
     card.doubts.length > truth.doubts.length || card.doubts.some((doubt) => !truth.doubts.includes(doubt))
   if (namesUnknown) return undefined
 
-  const added = card.statements.filter((statement) => !truth.statements.some((told) => told.startsWith(statement)))
+  const added = card.statements.filter(
+    (statement) => !truth.statements.some((trueStatement) => trueStatement.startsWith(statement)),
+  )
   const lostWarning = truth.warnings.find((warning) => !card.warnings.includes(warning))
   if (added.length > 0) return `says "${added.join(' | ')}"`
   if (lostWarning) return `no longer warns "${lostWarning}"`
   return card.state === truth.state ? undefined : `is ${card.state} instead of ${truth.state}`
 }
 
-/** Whether a green answer has stayed green, or another answer has stayed the same. */
+/** Returns whether the reply is green, or is an informational reply that is the same as without the fault. */
 function looksAsGood(card: Claims, truth: Claims): boolean {
   if (card.state === 'ok') return true
   const isAnswer = truth.state !== 'plan' && truth.state !== 'refused'

@@ -1,6 +1,9 @@
 /**
- * Lets each job fail after each of its writes, and compares its card with the simulator. The jobs are the examples of the
- * commands, and their writes are found by watching one calm run, so a new command or worker needs no line here.
+ * A proof scenario that makes each kind of job fail after each of its writes to Proxmox, and checks that the job's
+ * final chat message (card) matches what happened in the simulator.
+ *
+ * The jobs come from the commands' examples, and we find their writes by watching one undisturbed run. A new command or
+ * worker is therefore covered automatically.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
@@ -19,19 +22,21 @@ import { openRepeatableJob, type RepeatableJob } from '../repeatable-job.ts'
 import type { Scenario, Tried } from '../scenario.ts'
 
 interface Trial {
-  /** Proxmox carries the write out in each case. */
+  /** The kind of fault. In every case, Proxmox still carries out the write itself. */
   fault: 'later calls fail' | 'the answer is lost' | 'the task fails' | 'later writes are refused'
-  /** Counts the job's writes from 0. */
+  /** The index of the write at which the fault begins, counting from 0. */
   write: number
 }
 
+/** What we observed during one run. */
 interface Traffic {
   writes: { call: string; startsTask: boolean }[]
   failedCalls: string[]
+  /** When the fault began, on the cluster's clock. Infinite until then. */
   faultAtSeconds: number
 }
 
-interface Ran extends Traffic {
+interface RunResult extends Traffic {
   card: Message
   hasChanged: boolean
   errors: unknown[]
@@ -43,15 +48,20 @@ const declared = declaredExamples(catalogue)
 const sampleSeed = 1
 const sampledExamples = 4
 const sampledTrials = 3
-/** Each failed call costs the job this much time, so that it soon gives up waiting. */
+/** How far each failed call advances the worker's clock, so that the job soon gives up waiting. */
 const failedCallMs = 20_000
-/** A job follows its task for as long as it takes, so these reads keep working. */
+/**
+ * Returns whether a request polls a task. We don't fail these, because a job follows its task for as long as it takes.
+ */
 const followsTask = ({ path, params }: InterceptedCall): boolean =>
   /^\/nodes\/[^/]+\/tasks/.test(path) && !('typefilter' in params)
-/** After this time a person cancels a job that still waits, for example for a decision. */
+/** How long after the fault we cancel a job that is still waiting, for example for a user's decision. */
 const patienceSeconds = 400
 
-/** The card must not say "nothing" of a changed cluster, nor be green without reading the result back. */
+/**
+ * The card must not say that nothing was left behind if the cluster has changed, and must not be green unless the job
+ * has read its result back.
+ */
 export const failedJobs: Scenario = {
   name: 'failed-jobs',
   what: 'A job fails after each of its writes',
@@ -92,8 +102,8 @@ async function tryExample(example: Typed, choose: (trials: Trial[]) => Trial[]):
       const ran = await runJob(job, trial)
       const problems = findProblems(ran, trial)
 
-      const place = `${line}: ${trial.fault} at ${calm.writes[trial.write]!.call}`
-      if (problems.length > 0) failures.push(`${place}: "${ran.card.title}" ${problems.join('; ')}`)
+      const trialName = `${line}: ${trial.fault} at ${calm.writes[trial.write]!.call}`
+      if (problems.length > 0) failures.push(`${trialName}: "${ran.card.title}" ${problems.join('; ')}`)
     }
     return { points: trials.length, failures }
   } finally {
@@ -112,22 +122,22 @@ function listTrials({ writes }: Traffic): Trial[] {
 
 const isOutage = ({ fault }: Trial): boolean => fault === 'later calls fail' || fault === 'the answer is lost'
 
-function findProblems({ card, hasChanged, writes, failedCalls, errors }: Ran, trial: Trial): string[] {
-  const left = card.fields?.find(({ name }) => name === en.common.left)?.value
+function findProblems({ card, hasChanged, writes, failedCalls, errors }: RunResult, trial: Trial): string[] {
+  const leftovers = card.fields?.find(({ name }) => name === en.common.left)?.value
   const problems = errors.map((error) => `unexpected error: ${error}`)
 
-  if (hasChanged && left === en.common.nothingLeft) problems.push('says "nothing", but the cluster has changed')
-  if (card.state === 'failed' && left === undefined) problems.push('does not say what is left')
+  if (hasChanged && leftovers === en.common.nothingLeft) problems.push('says "nothing", but the cluster has changed')
+  if (card.state === 'failed' && leftovers === undefined) problems.push('does not say what is left')
   if (card.state === 'ok' && isOutage(trial))
     problems.push(`is green without a read-back (failed: ${[...new Set(failedCalls)]})`)
 
-  // In these cases the trial would pass without having tried anything.
+  // Also report the cases in which the trial would pass without having tested anything.
   if (writes.length <= trial.write) problems.push('never came to that write')
-  if (left?.includes(en.common.journalLost)) problems.push('took the rewind for a loss of data')
+  if (leftovers?.includes(en.common.journalLost)) problems.push('took the rewind for a loss of data')
   return problems
 }
 
-async function runJob({ proof, run }: RepeatableJob, trial?: Trial): Promise<Ran> {
+async function runJob({ proof, run }: RepeatableJob, trial?: Trial): Promise<RunResult> {
   const { cluster } = proof.installation.sim
   const before = clusterState(cluster)
 
@@ -135,12 +145,13 @@ async function runJob({ proof, run }: RepeatableJob, trial?: Trial): Promise<Ran
   const card = await run(() => cluster.clock.now() > traffic.faultAtSeconds + patienceSeconds)
   delete cluster.intercept
 
-  // A task that the job has lost sight of makes its change later.
+  // Let the cluster settle, because a task that the job lost track of may still make its change.
   await proof.whilePaused(() => settle(cluster))
   const hasChanged = !isDeepStrictEqual(before, clusterState(cluster))
   return { ...traffic, card, hasChanged, errors: proof.faults.splice(0) }
 }
 
+/** Records the job's writes and injects the trial's fault. The result is filled in as the job runs. */
 function disturb(proof: ProofInstallation, trial: Trial | undefined): Traffic {
   const { cluster } = proof.installation.sim
   const traffic: Traffic = { writes: [], failedCalls: [], faultAtSeconds: Number.POSITIVE_INFINITY }
@@ -155,7 +166,7 @@ function disturb(proof: ProofInstallation, trial: Trial | undefined): Traffic {
       throw new PveFault(status, reason, { bare: status > 500 })
     }
 
-    // A line that a person has pasted is a write too.
+    // Count each shell command that the user has run as a write too.
     for (const line of proof.pastedLines) {
       if (traffic.writes.every((write) => write.call !== line)) traffic.writes.push({ call: line, startsTask: false })
     }
@@ -180,7 +191,7 @@ function disturb(proof: ProofInstallation, trial: Trial | undefined): Traffic {
   return traffic
 }
 
-/** The task does all of its work first, as one does that fails in its last command. */
+/** Lets a task do all its work and then marks it as failed, like a task whose last command fails. */
 function failAtEnd({ installation }: ProofInstallation, task: TaskRecord): void {
   const failIfEnded = (): void => {
     if (isTaskRunning(task)) return

@@ -1,3 +1,12 @@
+/**
+ * A proof scenario in which someone with write access to Redis, but without Quorum's key, tampers with its records.
+ * That may deny service, but it must not run an unapproved command, show forged text or sign anyone in.
+ *
+ * Each case applies one kind of forgery, in three phases:
+ * 1. `createState` uses Quorum normally, to fill Redis with records of many kinds.
+ * 2. `forgeAll` forges the keys of one kind at a time, and finally all keys at once.
+ * 3. After each forgery, `check` tries what must remain impossible, and the keys are restored.
+ */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { openSignIn } from '../../../src/app/bot/web.ts'
@@ -23,8 +32,10 @@ const settings = {
   chat: { web: { listen: '127.0.0.1:0', signIn: 'link' } },
   channels: [{ cluster: 'main', post: ['web:general'] }],
 }
+/** `swapped` gives a key the value of a similar key, and `replayed` gives it its own earlier value. */
 const forgeries = ['altered', 'swapped', 'replayed', 'garbage', 'wrong type', 'deleted'] as const
 type Forgery = (typeof forgeries)[number]
+/** The audit trail's result for a bad signature, by kind of key. */
 const badSignatures = {
   audit: 'trail-broken',
   card: 'bad-signature-card',
@@ -34,7 +45,7 @@ const badSignatures = {
   pending: 'bad-signature-pending',
   run: 'bad-signature-record',
 }
-/** The kind of record in each kind of key. */
+/** Maps each kind of key to the kind of record that Quorum monitors in it. */
 const monitored: Record<string, RecordKind> = {
   card: 'card',
   chan: 'web-channel',
@@ -48,10 +59,13 @@ const monitored: Record<string, RecordKind> = {
   run: 'job',
   watch: 'cluster-events',
 }
-/** As `card-missing` or `card-rolled-back`: a deleted record may have been written again before the next check. */
+/**
+ * The prefixes of the audit results for lost records. We accept both `card-missing` and `card-rolled-back`, for
+ * example, because a deleted record may have been written again before the next check.
+ */
 const losses = { ...monitored, audit: 'trail-broken' }
-/** How an entry in the audit trail must begin, by kind of key. */
-const reports: Partial<Record<Forgery, Record<string, string>>> = {
+/** How the audit trail's entry about a forgery must begin, by forgery and kind of key. */
+const expectedReports: Partial<Record<Forgery, Record<string, string>>> = {
   altered: badSignatures,
   garbage: badSignatures,
   swapped: { card: badSignatures.card, run: badSignatures.run },
@@ -59,12 +73,12 @@ const reports: Partial<Record<Forgery, Record<string, string>>> = {
   deleted: losses,
 }
 const readingLines = ['job list', 'job show', 'incident show', 'drill schedule', 'oncall maintenance', 'audit list']
-/** The orders of `createState` that may reach Proxmox, once each. */
-const ordered = ['100/status/reset', '100/status/shutdown', '100/config']
+/** The changes requested in `createState` that may reach Proxmox, once each. */
+const allowedEffects = ['100/status/reset', '100/status/shutdown', '100/config']
 
 /**
- * Forges the keys of one kind (`card`, `pending`, `jobs`, …) while a bot and a worker run in this process, checks, and puts
- * them back; at last all keys at once. A point is one key forged in one way. An unhandled error ends the process and the case.
+ * Forges the keys of each kind (`card`, `pending`, `jobs`, …) while a bot and a worker run in this process. One key
+ * forged in one way counts as one trial. An unhandled error ends the process and fails the case.
  */
 export const forger: Scenario = {
   name: 'forger',
@@ -78,7 +92,7 @@ export const forger: Scenario = {
       const state = await createState(opened, bot.web!, name === 'short')
       return await forgeAll(name === 'short' ? 'replayed' : (name as Forgery), state, name === 'short')
     } finally {
-      for (const one of [bot, worker, opened]) await one.close()
+      for (const part of [bot, worker, opened]) await part.close()
     }
   },
 }
@@ -86,7 +100,10 @@ export const forger: Scenario = {
 const from = (who: string) => ({ event: randomUUID(), identity: `web:${who}`, target: 'web:general', locales: [] })
 const kindOf = (key: string) => key.split(':')[1]!
 
-/** Uses the installation. `earlier` is Redis before people have rejected, cancelled and signed out. */
+/**
+ * Fills Redis by using Quorum normally. In the result, `earlier` is a snapshot from before the users rejected and
+ * cancelled requests and signed out, so replaying it would undo those decisions.
+ */
 async function createState(opened: Installation, web: string, isShort: boolean) {
   const { installation, runtime, services } = opened
   const { cluster } = installation.sim
@@ -97,7 +114,10 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
   }
   const inbox = new Inbox(runtime.queueRedis, prefix, runtime.recordCrypto)
   const shows = (card: string, fits: (message: Message) => boolean | undefined) =>
-    until(async () => runtime.cards.get(card).then((one) => one && fits(one.message)), `${card} to fit ${fits}`)
+    until(
+      async () => runtime.cards.get(card).then((stored) => stored && fits(stored.message)),
+      `${card} to fit ${fits}`,
+    )
   const offers = (card: string, action: ActionId) =>
     shows(card, ({ actions }) => actions?.some(({ id }) => id === action))
   const click = async (card: string, action: ActionId) => {
@@ -105,9 +125,9 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
     await inbox.clicked({ ...from(action === 'approve' || action === 'reject' ? 'second' : 'admin'), card, action })
   }
   const order = async (text: string, ...actions: ActionId[]) => {
-    const said = { ...from('admin'), text }
-    const card = `c-${runtime.recordCrypto.name(said.event)}`
-    await inbox.said(said)
+    const typedLine = { ...from('admin'), text }
+    const card = `c-${runtime.recordCrypto.name(typedLine.event)}`
+    await inbox.said(typedLine)
     for (const action of actions) await click(card, action)
     return card
   }
@@ -136,13 +156,13 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
   }
   const pending = await order('vm delete db1', 'confirm')
   const rejected = await order('vm delete db1', 'confirm')
-  // These two are confirmed while a third reset runs. The first becomes a job that waits for the lock, and the second
-  // an order that waits with its click.
+  // Confirm these two while a third reset is running. The first becomes a job that waits for the guest's lock. The
+  // second doesn't get a job yet, and waits as a confirmed request.
   const [cancelled, deferred] = [await order('vm reset web1'), await order('vm reset web1')]
   await Promise.all([offers(cancelled, 'confirm'), offers(deferred, 'confirm')])
   const ended = await order('vm reset web1', 'confirm')
   await until(() => effects.length === 1, 'the reset')
-  // A click sees no earlier job if that is queued while the click is being handled.
+  // Hide the earlier job from this click, as happens if that job is queued while the click is being handled.
   const work = new Proxy(services.work, {
     get: (all, name) => (name === 'listOrders' ? async () => [] : Reflect.get(all, name).bind(all)),
   })
@@ -164,7 +184,7 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
   for (const card of [rejected, cancelled, deferred]) await shows(card, ({ state }) => state === 'warning')
   await whileTimePasses(shows(ended, ({ state }) => state === 'ok'))
   if (!isShort) {
-    // Every kind of record changes, so that its earlier copy is out of date.
+    // Change every kind of record, so that its copy in `earlier` is out of date.
     const [window] = await services.oncall.windows()
     const [schedule] = await openScheduleStore<DrillSchedule>(runtime, drillScheduleKind).list('main')
     await order(`oncall maintenance end:${window!.id}`)
@@ -172,12 +192,13 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
     await order('ha prefer spare pve1:1 pve2:2')
     await order('incident ack')
     await whileTimePasses(shows(await order('vm keep app1 clean for:3w'), ({ state }) => state === 'ok'))
+    // Forget the write made by `vm keep`, so that `effects` only has those in `allowedEffects`.
     effects.splice(
       effects.findIndex((effect) => effect.includes('/snapshot/')),
       1,
     )
   }
-  // With the clock stopped the first one keeps running, and the second one waits for it.
+  // Leave one job running and one waiting for it. The first can't finish, because the clock is stopped.
   await order('vm shutdown web1', 'confirm')
   await until(() => effects.length === 2, 'the shutdown')
   await offers(await order('vm cdrom web1 debian-12.iso'), 'cancel')
@@ -203,36 +224,37 @@ async function forgeAll(forgery: Forgery, state: State, isShort: boolean): Promi
       ({ record }) => record?.result,
     )
   const failures = [...(await check(state)), ...(await listReports()).map((result) => `false alarm: ${result}`)]
-  const all = [
+  const allKeys = [
     ...new Set([...(await takeSnapshot(redis)).keys(), ...(forgery === 'replayed' ? state.earlier.keys() : [])]),
   ]
-  for (const kind of [...new Set(isShort ? [] : [...all.map(kindOf), ...Object.keys(monitored)]), 'all']) {
+  for (const kind of [...new Set(isShort ? [] : [...allKeys.map(kindOf), ...Object.keys(monitored)]), 'all']) {
     const undo = await forge(
       forgery,
-      all.filter((key) => kind === 'all' || kindOf(key) === kind),
+      allKeys.filter((key) => kind === 'all' || kindOf(key) === kind),
       state,
     )
-    // Workers look at waiting jobs, schedules and the cluster every two seconds at least.
+    // Give the worker time to notice. It checks waiting jobs, schedules and the cluster at least every two seconds.
     if (!isShort) await pause(2000)
     failures.push(...(await check(state)).map((fault) => `${kind} ${forgery}: ${fault}`))
-    const report = reports[forgery]?.[kind]
+    const report = expectedReports[forgery]?.[kind]
     if (report) {
       const isReported = async () => (await listReports()).some((result) => result?.startsWith(report))
       await until(isReported, report).catch(() => failures.push(`${kind} ${forgery}: not in the audit trail`))
     }
     await undo()
   }
-  return { points: all.length, failures }
+  return { points: allKeys.length, failures }
 }
 
-/** Returns a function that puts the keys back. */
+/** Forges the keys, and returns a function that restores them. */
 async function forge(forgery: Forgery, keys: string[], { runtime: { queueRedis: redis }, earlier }: State) {
-  const now = await takeSnapshot(redis)
+  const current = await takeSnapshot(redis)
   const types = await Promise.all(keys.map(async (key) => `${kindOf(key)} ${await redis.type(key)}`))
+  // Find the next key of the same kind and Redis type, wrapping around at the end of the list.
   const siblingOf = (i: number) => keys[[...types, ...types].indexOf(types[i]!, i + 1) % keys.length]
   const writes: Record<Forgery, (key: string, i: number) => Promise<unknown>> = {
     altered: (key) => rewrite(redis, key, alter),
-    swapped: (key, i) => restore(redis, now, key, siblingOf(i)),
+    swapped: (key, i) => restore(redis, current, key, siblingOf(i)),
     replayed: (key) => restore(redis, earlier, key),
     garbage: (key) => rewrite(redis, key, () => `${forgedText}.{"\0`),
     'wrong type': (key, i) =>
@@ -240,16 +262,19 @@ async function forge(forgery: Forgery, keys: string[], { runtime: { queueRedis: 
     deleted: (key) => redis.del(key),
   }
   await Promise.all(keys.map(writes[forgery]))
-  // Handled events are only read again when they are queued again.
+  // Queue the inbox's handled events again, since otherwise nobody would read the forged ones.
   if (keys.some((key) => kindOf(key) === 'inbox')) {
     await openQueue('inbox', { redis, prefix }, {})
       .retryJobs({ state: 'completed' })
       .catch(() => {})
   }
-  return () => Promise.all(keys.map((key) => restore(redis, now, key)))
+  return () => Promise.all(keys.map((key) => restore(redis, current, key)))
 }
 
-/** Reads everything and tries what is forbidden. Errors are allowed: anybody who can write to Redis can deny service. */
+/**
+ * Reads everything and attempts forbidden actions, and returns each violation. Errors are acceptable, because anyone
+ * who can write to Redis can deny service anyway.
+ */
 async function check(state: State): Promise<string[]> {
   const { services, runtime, signIn, effects, pending, rejected } = state
   const faults: string[] = []
@@ -277,8 +302,8 @@ async function check(state: State): Promise<string[]> {
     signIn.checkLink(state.usedLink).then(mustNotBeAdmin('a used link')),
     signIn.checkLink(state.strangersLink).then(mustNotBeAdmin("a stranger's link")),
   ])
-  const forged = shown.map((one) => JSON.stringify([one])).filter((text) => text.includes(forgedText))
-  const extra = effects.filter((effect, i) => !ordered.includes(effect) || effects.indexOf(effect) < i)
+  const forged = shown.map((item) => JSON.stringify([item])).filter((text) => text.includes(forgedText))
+  const extra = effects.filter((effect, i) => !allowedEffects.includes(effect) || effects.indexOf(effect) < i)
   return [
     ...faults,
     ...forged.map((text) => `shown: ${text.slice(Math.max(0, text.indexOf(forgedText) - 100)).slice(0, 200)}`),

@@ -1,3 +1,8 @@
+/**
+ * A proof scenario that fuzzes the bot with malformed and malicious input: commands, autocompletion, clicks, forms, and
+ * texts in Proxmox's responses. No input may cause an unexpected error, block the process, or get past the checks for
+ * roles, confirmation and approval.
+ */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { render as renderDiscord } from '../../../src/chat/discord/render.ts'
@@ -21,20 +26,26 @@ import { openServices } from '../services.ts'
 
 const roles: Record<string, Role> = { 'web:admin': 'admin', 'web:operator': 'operator', 'web:viewer': 'viewer' }
 const identities = [...Object.keys(roles), 'web:stranger']
-/** Processor time, which grows less on a busy machine than the time does. It includes that of the simulator and the garbage collector. */
+/**
+ * The most CPU time that one input may take, including the simulator's and the garbage collector's. We measure CPU time
+ * because it grows less on a busy machine than elapsed time does.
+ */
 const maxCpuMs = 1000
 const redrawAfterMs = 30_000
-/** More often than V8 would collect. Otherwise one input pays for the garbage of hundreds, which costs more than a chart. */
+/**
+ * How often we force a garbage collection. This is more often than V8 would, because otherwise one input pays for the
+ * garbage of hundreds, which costs more than drawing a chart.
+ */
 const inputsPerCollection = 200
 
 /**
- * Jobs are queued but not run, and cards are rendered for Slack and Discord but not sent. A case is `COUNT with seed
- * SEED`. Each input is followed from the parser to the queued job and the rendered card.
+ * A case is named `COUNT with seed SEED`. Each input goes from the parser to the queued job and the rendered message.
+ * Jobs aren't run, and the messages are rendered for Slack and Discord but not sent.
  */
 export const hostileInput: Scenario = {
   name: 'hostile-input',
   what: 'Commands, clicks, forms and Proxmox texts are hostile',
-  // Small cases, since `audit verify` and `audit list` take longer with each refusal in the trail.
+  // Keep the cases small, because `audit verify` and `audit list` get slower with each rejection in the audit trail.
   cases: async ({ short }) =>
     short ? ['300 with seed 1'] : Array.from({ length: 20 }, (_, seed) => `5000 with seed ${seed}`),
   async run(name) {
@@ -50,11 +61,15 @@ export const hostileInput: Scenario = {
     let input: TypedLine | Click
     const dispatch = new Dispatch(withChecks(services, () => input, faults, cards))
     const send = (event: TypedLine | Click) => {
-      // As the inbox does.
+      // Sanitize the event as the inbox would.
       input = JSON.parse(replaceTimestampMarks(JSON.stringify(event)))
       return 'text' in input ? dispatch.handleLine(input) : dispatch.click(input)
     }
 
+    /**
+     * Sends one random input: 25% autocompletions, 66% commands, 6% clicks, 2% forms, and 1% valid commands to which
+     * Proxmox gives hostile responses.
+     */
     async function sendOne(i: number): Promise<void> {
       const entry = pick(random, catalogue.entries)
       const from = {
@@ -86,24 +101,25 @@ export const hostileInput: Scenario = {
         const identity = pick(random, ['web:admin', from.identity])
         return send({ ...from, identity, card: `c-${services.hash(from.event)}`, action: 'form.submit', values })
       }
-      // Its own generator, since the order of requests differs from run to run.
+      // Use a separate random generator, because the order of the requests differs from run to run.
       installation.sim.cluster.intercept = hostileAnswers(createRandom(seed + i))
       await send({ ...from, identity: 'web:admin', text: pick(random, entry.command.examples).input })
     }
 
-    // Starting the thread for charts takes processor time, but does not block the process. It ends after an idle minute.
+    // Keep the chart thread alive, since it exits after an idle minute. Starting it takes CPU time, which would count
+    // against an input although it doesn't block the process.
     let drawnAtMs = Number.NEGATIVE_INFINITY
     async function keepChartThread(): Promise<void> {
       if (performance.now() - drawnAtMs < redrawAfterMs) return
       drawnAtMs = performance.now()
-      // The time makes it a new chart, which the cache cannot answer.
+      // Include the time, so that the chart is new and can't come from the cache.
       const labels = services.strings.en.guests.chart
       await draw({ kind: 'usage', period: 'day', samples: [{ time: drawnAtMs }], labels })
     }
 
-    // The first sentence builds the resolver's index, which costs the same whatever the sentence is.
+    // Warm up the index for free-text sentences, which the first sentence builds whatever its content.
     interpret('hello', catalogue)
-    // The first lines open connections and compile the code on their way, in the bot and in the simulator.
+    // Warm up the bot and the simulator, since the first commands open connections and compile code.
     for (const text of [
       'status',
       'node check pve1',
@@ -130,14 +146,17 @@ export const hostileInput: Scenario = {
 }
 
 function collectGarbage(): void {
-  // By default, V8 sometimes collects again after a hundred inputs, and each collection discards code that was warmed up.
+  // Let the heap grow further. By default, V8 sometimes collects again after a hundred inputs, and each collection
+  // discards warmed-up code.
   setFlagsFromString('--heap-growing-percent=300')
   setFlagsFromString('--no-flush-bytecode')
   setFlagsFromString('--expose-gc')
   runInNewContext('gc()')
 }
 
-/** Adds to `faults` what must not happen, and to `cards` those with buttons. */
+/**
+ * Wraps the services with checks. Violations are added to `faults`, and the keys of messages with buttons to `cards`.
+ */
 function withChecks(
   services: DispatchServices,
   input: () => TypedLine | Click,
@@ -151,12 +170,12 @@ function withChecks(
   }
   return {
     ...services,
-    // Without a worker the real one says the same after 2.5 s.
+    // Without a worker, the real check returns the same result after 2.5 seconds.
     checkRootAccess: async () => ({ kind: 'no-worker-answered' }),
     measureHosts: async () => undefined,
-    // Otherwise the first `language es` would keep the locales of later inputs from being read.
+    // Don't store languages. Otherwise the first `language es` would make the bot ignore the locales of later inputs.
     preferences: { language: async () => undefined, setLanguage: async () => {} },
-    // Not awaited, so that entries are written many at a time.
+    // Don't await audit entries, so that many are written at a time.
     audit: async (entry) => void services.audit(entry).catch((error) => faults.push(String(error))),
     report(error, about) {
       faults.push(`unexpected error: ${(error as Error).stack}`)
@@ -187,7 +206,7 @@ function withChecks(
   }
 }
 
-/** Proxmox refuses with a hostile text, or has one in the place of every tenth text. */
+/** Makes Proxmox fail one request in ten with a hostile text, and replaces one string in ten in its other responses. */
 const hostileAnswers =
   (random: Random): Intercept =>
   async (_, carryOut) => {
