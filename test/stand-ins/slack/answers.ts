@@ -1,21 +1,30 @@
+/**
+ * Fills the gaps between Slack's real Web API and the npm package `emulate`, on which the fake Slack server is built:
+ *
+ * - `argumentFindings` makes the checks that Slack makes before it runs a method.
+ * - `completed` adds user details and history filtering to emulate's responses.
+ * - `usergroupAnswer` implements the user group methods.
+ */
 import { type Fields, fields, list, string } from './fields.ts'
 import { type MessageProblem, messageProblems } from './message-limits.ts'
 import type { Triggers } from './triggers.ts'
 import { viewProblems } from './view-limits.ts'
 import type { StandInChannel, StandInUser, Workspace } from './workspace.ts'
 
-/** Members of another workspace, in a channel shared with ours. */
+/** The team ID of users from another workspace, who appear in channels that are shared with ours. */
 export const STRANGER_TEAM_ID = 'T0STRANGE'
 
 const isTrue = (value: unknown) => value === true || value === 'true' || value === '1' || value === 1
 
+/** Returns the extra fields of an Enterprise Grid user, who has a list of `teams` instead of a `team_id`. */
 function gridFields({ grid }: StandInUser, teamId: string): Fields {
   if (grid === undefined) return {}
   const teams = grid === 'member' ? ['T0SIBLING', teamId] : ['T0SIBLING']
   return { team_id: undefined, teams, enterprise_user: { enterprise_id: 'E0QUORUM0', teams } }
 }
 
-function withPerson(listed: unknown, workspace: Workspace, locale: boolean): Fields {
+/** Adds the details that the test configured, such as guest status and time zone, to a user from emulate. */
+function withUserDetails(listed: unknown, workspace: Workspace, includeLocale: boolean): Fields {
   const user = fields(listed)
   const known = workspace.users.get(string(user.name))
   if (!known) return user
@@ -28,7 +37,7 @@ function withPerson(listed: unknown, workspace: Workspace, locale: boolean): Fie
     deleted: known.deleted ?? false,
     tz: known.tz ?? 'America/Guayaquil',
     ...(known.isStranger ? { is_stranger: true, team_id: STRANGER_TEAM_ID } : {}),
-    ...(locale ? { locale: known.locale ?? 'en-US' } : {}),
+    ...(includeLocale ? { locale: known.locale ?? 'en-US' } : {}),
   }
 }
 
@@ -40,8 +49,8 @@ function withinTimes(args: Fields, message: Fields): boolean {
   return after && before
 }
 
-/** Message metadata comes only to those who ask for it, and emulate knows no oldest and latest. */
-function withHistory(args: Fields, answer: Fields): Fields {
+/** Filters a message history by `oldest` and `latest`, which emulate ignores, and removes metadata unless requested. */
+function filterHistory(args: Fields, answer: Fields): Fields {
   const messages = list(answer.messages)
     .map(fields)
     .filter((message) => withinTimes(args, message))
@@ -49,19 +58,22 @@ function withHistory(args: Fields, answer: Fields): Fields {
   return { ...answer, messages }
 }
 
-/** Emulate's answer with what it leaves out of Slack's. */
+/** Returns emulate's response, adjusted where it differs from Slack's. */
 export function completed(method: string, args: Fields, answer: Fields, workspace: Workspace): Fields {
-  const locale = isTrue(args.include_locale)
-  if (method === 'users.info') return { ...answer, user: withPerson(answer.user, workspace, locale) }
+  const includeLocale = isTrue(args.include_locale)
+  if (method === 'users.info') return { ...answer, user: withUserDetails(answer.user, workspace, includeLocale) }
   if (method === 'users.list')
-    return { ...answer, members: list(answer.members).map((user) => withPerson(user, workspace, locale)) }
-  if (method === 'conversations.history' || method === 'conversations.replies') return withHistory(args, answer)
+    return { ...answer, members: list(answer.members).map((user) => withUserDetails(user, workspace, includeLocale)) }
+  if (method === 'conversations.history' || method === 'conversations.replies') return filterHistory(args, answer)
   return answer
 }
 
-const POSTING = ['chat.postMessage', 'chat.postEphemeral', 'chat.update', 'chat.scheduleMessage']
+const POSTING_METHODS = ['chat.postMessage', 'chat.postEphemeral', 'chat.update', 'chat.scheduleMessage']
 
-/** What Slack checks before it does anything, and emulate does not. */
+/**
+ * Returns the problems that Slack would find in a call and emulate wouldn't: an invalid view or message, an expired
+ * trigger, or posting to a channel that the bot isn't in.
+ */
 export function argumentFindings(
   method: string,
   args: Fields,
@@ -72,18 +84,18 @@ export function argumentFindings(
     const expired = at.triggers.isExpired(string(args.trigger_id))
     return expired ? [...found, { says: 'the trigger has expired', refusal: 'expired_trigger_id' }] : found
   }
-  const found = POSTING.includes(method) ? messageProblems(method, args) : []
+  const found = POSTING_METHODS.includes(method) ? messageProblems(method, args) : []
   if (at.channel?.hasBot !== false || !/^(chat\.post|files\.complete)/.test(method)) return found
   const mayPost = method === 'chat.postMessage' && at.scopes.includes('chat:write.public')
   if (at.channel.isPrivate) return [...found, { says: 'not invited', refusal: 'channel_not_found' }]
   return mayPost ? found : [...found, { says: 'not invited', refusal: 'not_in_channel' }]
 }
 
-/** User groups, which emulate does not have; a test may change the members at any time. */
+/** A user group, which emulate doesn't support. Tests may change its members at any time. */
 export interface StandInUsergroup {
   id: string
   handle: string
-  /** Names or ids of its members. */
+  /** The members' names or IDs. */
   users: string[]
 }
 

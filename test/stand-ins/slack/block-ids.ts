@@ -1,3 +1,4 @@
+/** Assigns missing `block_id`s in the fake Slack server, as Slack does when it receives a message or view. */
 import { randomUUID } from 'node:crypto'
 import { blockList, type Fields, fields, list } from './fields.ts'
 
@@ -11,10 +12,12 @@ function holderWithIds(holder: unknown): Fields {
   return 'blocks' in object ? { ...object, blocks: blocksWithIds(object.blocks) } : object
 }
 
-/** As Slack does: every block of a call (in its message, attachments or view) that has no `block_id` gets one. */
+/**
+ * Returns a call's arguments with a random `block_id` on every block that has none, including in attachments and views.
+ */
 export function withBlockIds(args: Fields): Fields {
-  const whole = holderWithIds(args)
-  if (whole.view) whole.view = holderWithIds(whole.view)
-  if (whole.attachments) whole.attachments = list(whole.attachments).map(holderWithIds)
-  return whole
+  const result = holderWithIds(args)
+  if (result.view) result.view = holderWithIds(result.view)
+  if (result.attachments) result.attachments = list(result.attachments).map(holderWithIds)
+  return result
 }

@@ -1,3 +1,10 @@
+/**
+ * Validates Block Kit blocks against Slack's limits, so that the fake Slack server rejects what the real one would.
+ *
+ * `blockProblems` checks each block by its type, and then the totals for a whole message. It returns messages such as
+ * `blocks[0].text.text: 3001 characters, at most 3000`. Each check takes a `Place`, which has the path so far and
+ * collects the problems (see limits.ts).
+ */
 import { checkElement } from './element-limits.ts'
 import { type Fields, fields, list, string, textsIn } from './fields.ts'
 import { at, checkList, checkString, checkText, checkUnique, type Place, report } from './limits.ts'
@@ -5,13 +12,16 @@ import { at, checkList, checkString, checkText, checkUnique, type Place, report 
 type Surface = 'message' | 'modal' | 'home'
 type Check = (place: Place, block: Fields) => void
 
-const MESSAGE_BLOCKS = 50
-const VIEW_BLOCKS = 100
-/** Cells of all tables of a message together (docs.slack.dev, table block). */
-const TABLE_TEXT = 10_000
-const MARKDOWN_TEXT = 12_000
-/** Not documented: Slack refused 11,341 characters of text in all blocks (github.com/slackapi/bolt-js/issues/2867). */
-const MESSAGE_TEXT = 11_000
+const MAX_MESSAGE_BLOCKS = 50
+const MAX_VIEW_BLOCKS = 100
+/** The limit for the cells of all tables in a message combined (docs.slack.dev, table block). */
+const MAX_TABLE_TEXT = 10_000
+const MAX_MARKDOWN_TEXT = 12_000
+/**
+ * A safe total for the text in a message's blocks. The limit is undocumented, but Slack has rejected 11,341 characters
+ * (github.com/slackapi/bolt-js/issues/2867).
+ */
+const MAX_MESSAGE_TEXT = 11_000
 
 function checkSection(place: Place, block: Fields): void {
   if (block.text === undefined && block.fields === undefined) report(place, 'needs text or fields')
@@ -60,7 +70,7 @@ function checkRows(minRows: number, maxRows: number): Check {
         const { type, text } = fields(cell)
         if (!['raw_text', 'raw_number', 'rich_text'].includes(string(type)))
           report(at(here, column), 'not a table cell')
-        if (type === 'raw_text') checkString(at(here, column), text, TABLE_TEXT, true)
+        if (type === 'raw_text') checkString(at(here, column), text, MAX_TABLE_TEXT, true)
       })
     })
     if (block.type === 'data_table') checkString(at(place, 'caption'), block.caption, 3000, true)
@@ -68,8 +78,11 @@ function checkRows(minRows: number, maxRows: number): Check {
   }
 }
 
-/** Kinds with no check of their own are known to Slack (@slack/types 3.2.0, KnownBlock) but taken on trust. */
-const trusted: Check = () => {}
+/**
+ * Accepts a block without checking it. Used for types that Slack knows (`KnownBlock` in @slack/types 3.2.0) but for
+ * which we have no rules.
+ */
+const acceptUnchecked: Check = () => {}
 const CHECKS: Record<string, Check> = {
   section: checkSection,
   header: (place, block) => checkText(at(place, 'text'), block.text, { max: 150, required: true, plain: true }),
@@ -78,39 +91,42 @@ const CHECKS: Record<string, Check> = {
   context_actions: checkElements('context_actions', 5),
   input: checkInputBlock,
   image: checkImage,
-  divider: trusted,
-  markdown: (place, block) => checkString(at(place, 'text'), block.text, MARKDOWN_TEXT, true),
+  divider: acceptUnchecked,
+  markdown: (place, block) => checkString(at(place, 'text'), block.text, MAX_MARKDOWN_TEXT, true),
   rich_text: (place, block) => void checkList(at(place, 'elements'), block.elements, 0, 200),
   table: checkRows(1, 100),
   data_table: checkRows(2, 101),
   ...Object.fromEntries(
-    ['alert', 'card', 'carousel', 'container', 'plan', 'task_card', 'video'].map((kind) => [kind, trusted]),
+    ['alert', 'card', 'carousel', 'container', 'plan', 'task_card', 'video'].map((kind) => [kind, acceptUnchecked]),
   ),
 }
 
-function sum(texts: string[]): number {
+function totalLength(texts: string[]): number {
   return texts.reduce((total, text) => total + text.length, 0)
 }
 
+/** Checks the limits for a whole message. Where Slack has a special error code, the problem starts with that code. */
 function checkTotals(place: Place, blocks: Fields[]): void {
   const tables = blocks.filter((block) => block.type === 'table')
   if (tables.length > 1) report(place, `only_one_table_allowed: ${tables.length} tables in one message`)
-  const cells = sum(textsIn(blocks.filter((block) => string(block.type).endsWith('table'))))
-  if (cells > TABLE_TEXT) report(place, `${cells} characters in table cells, at most ${TABLE_TEXT}`)
-  const markdown = sum(textsIn(blocks.filter((block) => block.type === 'markdown')))
-  if (markdown > MARKDOWN_TEXT) report(place, `${markdown} characters of markdown, at most ${MARKDOWN_TEXT}`)
-  const all = sum(textsIn(blocks, { tables: false }))
-  if (all > MESSAGE_TEXT) report(place, `msg_blocks_too_long: ${all} characters of text, ${MESSAGE_TEXT} are safe`)
+  const cells = totalLength(textsIn(blocks.filter((block) => string(block.type).endsWith('table'))))
+  if (cells > MAX_TABLE_TEXT) report(place, `${cells} characters in table cells, at most ${MAX_TABLE_TEXT}`)
+  const markdown = totalLength(textsIn(blocks.filter((block) => block.type === 'markdown')))
+  if (markdown > MAX_MARKDOWN_TEXT) report(place, `${markdown} characters of markdown, at most ${MAX_MARKDOWN_TEXT}`)
+  const all = totalLength(textsIn(blocks, { tables: false }))
+  if (all > MAX_MESSAGE_TEXT)
+    report(place, `msg_blocks_too_long: ${all} characters of text, ${MAX_MESSAGE_TEXT} are safe`)
 }
 
 /**
- * What Slack would hold against these blocks, one sentence each with its path; empty when it would take them.
- * The numbers come from docs.slack.dev/reference/block-kit and @slack/types 3.2.0; lengths are UTF-16 units,
- * which is never laxer than Slack's own count.
+ * Returns the reasons why Slack would reject these blocks, each with its path, or an empty array if they're valid.
+ *
+ * The limits come from docs.slack.dev/reference/block-kit and @slack/types 3.2.0. We measure lengths in UTF-16 code
+ * units, which is never more lenient than Slack's own count.
  */
 export function blockProblems(value: unknown, surface: Surface = 'message'): string[] {
   const place: Place = { path: 'blocks', problems: [] }
-  const max = surface === 'message' ? MESSAGE_BLOCKS : VIEW_BLOCKS
+  const max = surface === 'message' ? MAX_MESSAGE_BLOCKS : MAX_VIEW_BLOCKS
   const blocks = checkList(place, value, surface === 'modal' ? 1 : 0, max).map(fields)
   checkUnique(place, blocks, 'block_id')
   blocks.forEach((block, index) => {

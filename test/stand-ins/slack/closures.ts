@@ -1,16 +1,20 @@
+/**
+ * Lets tests archive a channel, lock a thread or make a message uneditable on the fake Slack server. The bot's `chat.*`
+ * calls for that target then fail with Slack's error codes, such as `is_archived`.
+ */
 import { type Fields, string } from './fields.ts'
 import type { SlackMessage } from './transcript.ts'
 
-/** How people and the rules of a workspace keep the bot from a message or a place. */
+/** Ways in which users or workspace settings can stop the bot from posting or editing. */
 export interface ClosureControls {
   archiveChannel(channelId: string): void
   lockThread(threadTs: string): void
-  /** The message is older than the workspace lets messages be edited. */
+  /** Makes the message too old to edit under the workspace's settings. */
   closeEditWindow(message: SlackMessage): void
 }
 
 export interface Closures extends ClosureControls {
-  /** The error with which Slack refuses this call, if it does. */
+  /** Returns the error code with which Slack would reject this call, or `undefined` if it is allowed. */
   findRefusal(method: string, args: Fields): string | undefined
 }
 

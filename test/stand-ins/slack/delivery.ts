@@ -1,8 +1,12 @@
+/**
+ * Delivers slash commands, interactions and events from the fake Slack server to the app under test, and checks that
+ * the app acknowledges each in time. The transport, a `ChatSender`, is either Socket Mode or HTTP.
+ */
 import { randomUUID } from 'node:crypto'
 import { type Fields, fields, string } from './fields.ts'
 import type { Transcript } from './transcript.ts'
 
-/** As Socket Mode names them; over HTTP the kind decides the encoding. */
+/** The type of an envelope, as Socket Mode names it. Over HTTP, it determines how the body is encoded. */
 export type DeliveryKind = 'slash_commands' | 'interactive' | 'events_api'
 
 export interface Retry {
@@ -10,7 +14,7 @@ export interface Retry {
   reason: string
 }
 
-/** What Slack hands to the app: one envelope (socket) or one POST (HTTP). */
+/** One item that Slack sends to the app, as a WebSocket message or an HTTP POST. */
 export interface Envelope {
   id: string
   kind: DeliveryKind
@@ -18,18 +22,19 @@ export interface Envelope {
   retry: Retry | undefined
 }
 
-/** Brings one envelope to the app and resolves with what it acknowledged; rejects when nobody could take it. */
+/** Sends an envelope to the app and resolves with the body of its acknowledgement. Rejects if delivery fails. */
 export type ChatSender = (envelope: Envelope) => Promise<Fields>
 
-/** What became of one envelope. */
+/** The result of delivering an envelope. */
 export interface Delivery {
   kind: DeliveryKind
   payload: Fields
-  /** What the app acknowledged with; `{}` for a bare ack, undefined when a person would have seen a failure. */
+  /** The acknowledgement's body, or `{}` if it had none. Undefined if a user would have seen a failure. */
   ack: Fields | undefined
   elapsedMs: number
 }
 
+/** Describes an envelope for error messages, as in `slash command /pve status`. */
 function nameOf({ kind, payload }: Envelope): string {
   if (kind === 'slash_commands') return `slash command ${string(payload.command)} ${string(payload.text)}`.trim()
   if (kind === 'events_api') return `event ${string(fields(payload.event).type)}`
@@ -38,8 +43,9 @@ function nameOf({ kind, payload }: Envelope): string {
 }
 
 /**
- * Delivers and times the answer: nothing within `ackTimeoutMs`, a late ack and an app that cannot be reached are
- * recorded as violations, because a person would see "did not respond". Never rejects.
+ * Creates `deliver`, which sends an envelope and waits for the acknowledgement. It never rejects. A missing or late
+ * acknowledgement and an unreachable app are recorded as violations instead, because a user would see "did not
+ * respond".
  */
 export function createDeliverer(sender: () => ChatSender, transcript: Transcript, ackTimeoutMs: number) {
   const timers = new Set<NodeJS.Timeout>()
@@ -73,7 +79,7 @@ export function createDeliverer(sender: () => ChatSender, transcript: Transcript
     })
   }
 
-  /** Forgets what is still unanswered, without a violation. */
+  /** Stops waiting for pending acknowledgements, without recording violations. */
   function stop(): void {
     for (const timer of timers) clearTimeout(timer)
   }

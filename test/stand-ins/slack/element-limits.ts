@@ -1,3 +1,7 @@
+/**
+ * Validates Block Kit elements (buttons, menus, inputs and so on) against Slack's limits, for the fake Slack server.
+ * block-limits.ts calls `checkElement` for each element of a block. Problems are collected in `place` (see limits.ts).
+ */
 import { type Fields, fields, list } from './fields.ts'
 import { at, checkList, checkString, checkText, type Place, report } from './limits.ts'
 
@@ -6,19 +10,19 @@ type Check = (place: Place, element: Fields) => void
 const MENUS = ['static_select', 'external_select', 'users_select', 'conversations_select', 'channels_select']
 const MULTI_MENUS = MENUS.map((menu) => `multi_${menu}`)
 const PICKERS = ['checkboxes', 'radio_buttons', 'datepicker', 'timepicker', ...MENUS, ...MULTI_MENUS]
-const TYPED = ['plain_text_input', 'number_input', 'email_text_input', 'url_text_input', 'rich_text_input']
+const TEXT_INPUTS = ['plain_text_input', 'number_input', 'email_text_input', 'url_text_input', 'rich_text_input']
 
-/** Which elements Slack takes in which kind of block (docs.slack.dev/reference/block-kit/block-elements). */
-const ELEMENTS_OF: Record<string, readonly string[]> = {
+/** The element types that Slack allows in each type of block (docs.slack.dev/reference/block-kit/block-elements). */
+const ALLOWED_ELEMENTS: Record<string, readonly string[]> = {
   section: ['button', 'image', 'overflow', 'workflow_button', ...PICKERS],
   actions: ['button', 'overflow', 'workflow_button', 'datetimepicker', 'rich_text_input', ...PICKERS],
-  input: ['datetimepicker', 'file_input', ...PICKERS, ...TYPED],
+  input: ['datetimepicker', 'file_input', ...PICKERS, ...TEXT_INPUTS],
   context: ['image', 'plain_text', 'mrkdwn'],
   context_actions: ['feedback_buttons', 'icon_button'],
 }
 
-const LABEL = 75
-const OPTION_VALUE = 150
+const MAX_LABEL_LENGTH = 75
+const MAX_OPTION_VALUE_LENGTH = 150
 
 function checkConfirm(place: Place, value: unknown): void {
   if (value === undefined) return
@@ -29,14 +33,17 @@ function checkConfirm(place: Place, value: unknown): void {
   checkText(at(place, 'deny'), confirm.deny, { max: 30, required: true, plain: true })
 }
 
-/** The options of a menu, of checkboxes or of an answer to `block_suggestion`. */
+/**
+ * Checks the options of a menu, checkboxes or a `block_suggestion` response. If `plain` is false, labels may use
+ * mrkdwn.
+ */
 export function checkOptions(place: Place, value: unknown, max: number, plain = true): void {
   checkList(place, value, 1, max).forEach((item, index) => {
     const option = fields(item)
     const here = at(place, index)
-    checkText(at(here, 'text'), option.text, { max: LABEL, required: true, plain })
-    checkString(at(here, 'value'), option.value, OPTION_VALUE, true)
-    checkText(at(here, 'description'), option.description, { max: LABEL })
+    checkText(at(here, 'text'), option.text, { max: MAX_LABEL_LENGTH, required: true, plain })
+    checkString(at(here, 'value'), option.value, MAX_OPTION_VALUE_LENGTH, true)
+    checkText(at(here, 'description'), option.description, { max: MAX_LABEL_LENGTH })
   })
 }
 
@@ -47,14 +54,14 @@ function checkMenu(place: Place, element: Fields): void {
     const groups = checkList(at(place, 'option_groups'), element.option_groups, 1, 100)
     groups.forEach((item, index) => {
       const here = at(at(place, 'option_groups'), index)
-      checkText(at(here, 'label'), fields(item).label, { max: LABEL, required: true, plain: true })
+      checkText(at(here, 'label'), fields(item).label, { max: MAX_LABEL_LENGTH, required: true, plain: true })
       checkOptions(at(here, 'options'), fields(item).options, 100)
     })
   }
-  const all = [element, ...list(element.option_groups).map(fields)].flatMap((holder) => list(holder.options))
+  const allOptions = [element, ...list(element.option_groups).map(fields)].flatMap((holder) => list(holder.options))
   const initial = element.initial_option === undefined ? list(element.initial_options) : [element.initial_option]
   for (const chosen of initial) {
-    const known = all.some((option) => fields(option).value === fields(chosen).value)
+    const known = allOptions.some((option) => fields(option).value === fields(chosen).value)
     if (!known) report(place, 'the initial option is none of the options')
   }
 }
@@ -69,10 +76,10 @@ function checkInput(place: Place, element: Fields): void {
 }
 
 function checkButton(place: Place, element: Fields): void {
-  checkText(at(place, 'text'), element.text, { max: LABEL, required: true, plain: true })
+  checkText(at(place, 'text'), element.text, { max: MAX_LABEL_LENGTH, required: true, plain: true })
   checkString(at(place, 'value'), element.value, 2000)
   checkString(at(place, 'url'), element.url, 3000)
-  checkString(at(place, 'accessibility_label'), element.accessibility_label, LABEL)
+  checkString(at(place, 'accessibility_label'), element.accessibility_label, MAX_LABEL_LENGTH)
   const style = element.style
   if (style !== undefined && style !== 'primary' && style !== 'danger') report(place, `style "${style}" is not known`)
 }
@@ -94,11 +101,11 @@ const CHECKS: Record<string, Check> = {
   },
 }
 
-/** One interactive element in a block of kind `blockType`. */
+/** Checks that an element is allowed in a block of type `blockType`, and that its fields are within Slack's limits. */
 export function checkElement(place: Place, value: unknown, blockType: string): void {
   const element = fields(value)
   const type = String(element.type)
-  if (!ELEMENTS_OF[blockType]?.includes(type)) {
+  if (!ALLOWED_ELEMENTS[blockType]?.includes(type)) {
     report(place, `${type} does not belong in ${blockType}`)
     return
   }

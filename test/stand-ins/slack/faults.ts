@@ -1,4 +1,7 @@
-/** What the next calls of a method meet instead of a plain answer. Each fault is used up in the order it was asked for. */
+/**
+ * Lets tests make upcoming API calls fail, for example with a rate limit. The fake Slack and Discord servers both use
+ * it. Faults are queued per method, and each call uses up the oldest one.
+ */
 export type Fault =
   | { kind: 'rateLimit'; retryAfterSeconds: number }
   | { kind: 'fail'; status: number }
@@ -7,19 +10,20 @@ export type Fault =
   | { kind: 'dropAfterProcessing' }
 
 export interface FaultControls {
-  /** The next `times` calls of `method` get 429 with this Retry-After. */
+  /** Responds to the next `times` calls of `method` with 429 and this `Retry-After`. */
   rateLimit(method: string, times: number, retryAfterSeconds: number): void
-  /** The next call gets this HTTP status and no JSON. */
+  /** Responds to the next call with this HTTP status and an empty body. */
   fail(method: string, status: number, times?: number): void
-  /** The next call gets `{ok: false, error: code}`. */
+  /** Responds to the next call with `{ok: false, error: code}`. */
   error(method: string, code: string, times?: number): void
-  /** The next call is taken and never answered; its socket stays open until `close()`. Nothing is done. */
+  /** Accepts the next call, but never processes or answers it. Its socket stays open until the server closes. */
   hang(method: string, times?: number): void
-  /** The next call takes effect, then its socket is reset before the answer. */
+  /** Processes the next call, and then resets the connection instead of responding. */
   dropAfterProcessing(method: string, times?: number): void
 }
 
 export interface Faults extends FaultControls {
+  /** Removes and returns the method's next fault, if there is one. */
   take(method: string): Fault | undefined
 }
 

@@ -1,4 +1,7 @@
-/** Reading JSON that came over the wire without trusting its shape. */
+/**
+ * Helpers for reading received JSON without trusting its shape. Each returns an empty value if its input has the wrong
+ * type, so `string(fields(body.view).callback_id)` never throws.
+ */
 
 export type Fields = Record<string, unknown>
 
@@ -7,7 +10,7 @@ export interface Block extends Fields {
   block_id?: string
 }
 
-/** The value as an object; an empty one when it is anything else. */
+/** Returns the value if it is an object other than an array, and `{}` otherwise. */
 export function fields(value: unknown): Fields {
   return value !== null && typeof value === 'object' && !Array.isArray(value) ? (value as Fields) : {}
 }
@@ -20,14 +23,16 @@ export function string(value: unknown): string {
   return typeof value === 'string' ? value : ''
 }
 
-/** A list of blocks, however it arrived; what is not an object is left out. */
+/** Returns the items of a list that look like blocks, which means objects with a string `type`. */
 export function blockList(value: unknown): Block[] {
   return list(value)
     .map(fields)
     .filter((block): block is Block => typeof block.type === 'string')
 }
 
-/** Every text a person would read in these blocks, in order. Table cells are left out on request: Slack counts them apart. */
+/**
+ * Returns every `text` string in these blocks, in order. `tables: false` skips tables, which Slack counts separately.
+ */
 export function textsIn(value: unknown, options: { tables?: boolean } = {}): string[] {
   if (Array.isArray(value)) return value.flatMap((item) => textsIn(item, options))
   const object = fields(value)

@@ -1,53 +1,59 @@
+/**
+ * Converts what a test "enters" into a Slack modal or menu into the payload that Slack would send to the app. For
+ * example, choosing `pve1` in a `static_select` becomes `{ selected_option: { text: …, value: 'pve1' } }`.
+ */
 import { findOption } from './elements.ts'
 import { type Block, type Fields, fields, list, string } from './fields.ts'
 
-/** What a person types or picks in one field: text, an option's value or text, several of them, or an option itself. */
+/** What a user enters in one field: text, an option's value or label, several of those, or a complete option object. */
 export type FieldValue = string | number | string[] | Fields
 
 function option(element: Fields, value: FieldValue): Fields {
   return typeof value === 'object' && !Array.isArray(value) ? value : findOption(element, String(value))
 }
 
-const one = (element: Fields, value: FieldValue): Fields => ({ selected_option: option(element, value) })
-const several = (element: Fields, value: FieldValue): Fields => ({
+const singleChoice = (element: Fields, value: FieldValue): Fields => ({ selected_option: option(element, value) })
+const multipleChoice = (element: Fields, value: FieldValue): Fields => ({
   selected_options: (Array.isArray(value) ? value : [value]).map((item) => option(element, item)),
 })
-const plain =
+const valueUnder =
   (key: string) =>
   (_: Fields, value: FieldValue): Fields => ({ [key]: value })
 
-/** How the state of each kind of element is written (docs.slack.dev, view_submission payload). */
+/**
+ * Builds the state for each type of element (docs.slack.dev, view_submission payload). Other types just have `value`.
+ */
 const STATES: Record<string, (element: Fields, value: FieldValue) => Fields> = {
-  static_select: one,
-  external_select: one,
-  radio_buttons: one,
-  overflow: one,
-  checkboxes: several,
-  multi_static_select: several,
-  multi_external_select: several,
-  users_select: plain('selected_user'),
-  conversations_select: plain('selected_conversation'),
-  channels_select: plain('selected_channel'),
-  multi_users_select: plain('selected_users'),
-  datepicker: plain('selected_date'),
-  timepicker: plain('selected_time'),
-  datetimepicker: plain('selected_date_time'),
+  static_select: singleChoice,
+  external_select: singleChoice,
+  radio_buttons: singleChoice,
+  overflow: singleChoice,
+  checkboxes: multipleChoice,
+  multi_static_select: multipleChoice,
+  multi_external_select: multipleChoice,
+  users_select: valueUnder('selected_user'),
+  conversations_select: valueUnder('selected_conversation'),
+  channels_select: valueUnder('selected_channel'),
+  multi_users_select: valueUnder('selected_users'),
+  datepicker: valueUnder('selected_date'),
+  timepicker: valueUnder('selected_time'),
+  datetimepicker: valueUnder('selected_date_time'),
 }
 
-/** The element's part of an interaction payload once the person chose `value`. */
+/** Returns the element's state in an interaction payload after the user has chosen `value`. */
 export function chosen(element: Fields, value: FieldValue): Fields {
   const state = STATES[string(element.type)]
   return state ? state(element, value) : { value: String(value) }
 }
 
-/** What the field holds before anybody touches it. */
-function initial(element: Fields): Fields {
+/** Returns the state of a field that the user hasn't touched. */
+function initialState(element: Fields): Fields {
   if (element.initial_option) return { selected_option: element.initial_option }
   if (element.initial_options) return { selected_options: element.initial_options }
   if (element.initial_value !== undefined) return { value: String(element.initial_value) }
   const state = STATES[string(element.type)]
-  if (state === several) return { selected_options: [] }
-  return state === one ? { selected_option: null } : { value: null }
+  if (state === multipleChoice) return { selected_options: [] }
+  return state === singleChoice ? { selected_option: null } : { value: null }
 }
 
 function isEmpty(state: Fields): boolean {
@@ -56,8 +62,10 @@ function isEmpty(state: Fields): boolean {
   )
 }
 
-/** What the person's own client would stop before Slack hears of it. */
-function refuse(block: Block, element: Fields, state: Fields): void {
+/**
+ * Throws if Slack's client would block the submission: a required field is empty, or a text is too long or too short.
+ */
+function assertSubmittable(block: Block, element: Fields, state: Fields): void {
   const label = string(fields(block.label).text)
   if (block.optional !== true && isEmpty(state)) throw new Error(`"${label}" must be filled in before submitting`)
   const length = string(state.value).length
@@ -67,23 +75,23 @@ function refuse(block: Block, element: Fields, state: Fields): void {
 }
 
 /**
- * The `state.values` of a modal filled with `values`, keyed by block_id or action_id; fields not named keep what
- * they were opened with. Throws where the client would not let the person submit, and for a field that is not there.
+ * Returns a modal's `state.values` after filling in `values`, which is keyed by `block_id` or `action_id`. Other fields
+ * keep their initial values. Throws if Slack's client wouldn't let the user submit, or if a key matches no field.
  */
 export function formState(blocks: Block[], values: Record<string, FieldValue>): Record<string, Fields> {
   const unused = new Set(Object.keys(values))
   const state: Record<string, Fields> = {}
   for (const block of blocks) {
-    const holders = block.type === 'input' ? [block.element] : [block.accessory, ...list(block.elements)]
-    for (const element of holders.map(fields).filter(({ action_id }) => typeof action_id === 'string')) {
+    const elements = block.type === 'input' ? [block.element] : [block.accessory, ...list(block.elements)]
+    for (const element of elements.map(fields).filter(({ action_id }) => typeof action_id === 'string')) {
       if (element.type === 'button') continue
       const blockId = string(block.block_id)
       const actionId = string(element.action_id)
       const key = [blockId, actionId].find((name) => name in values)
-      const held = key === undefined ? initial(element) : chosen(element, values[key]!)
+      const fieldState = key === undefined ? initialState(element) : chosen(element, values[key]!)
       if (key !== undefined) unused.delete(key)
-      if (block.type === 'input') refuse(block, element, held)
-      state[blockId] = { ...state[blockId], [actionId]: { type: element.type, ...held } }
+      if (block.type === 'input') assertSubmittable(block, element, fieldState)
+      state[blockId] = { ...state[blockId], [actionId]: { type: element.type, ...fieldState } }
     }
   }
   if (unused.size > 0) throw new Error(`the form has no field ${[...unused].join(', ')}`)

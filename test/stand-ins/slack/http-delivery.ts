@@ -1,3 +1,7 @@
+/**
+ * Delivers slash commands, interactions and events from the fake Slack server to an app over HTTP, encoded and signed
+ * as Slack does it. This is the alternative to socket-mode.ts.
+ */
 import { createHmac, randomUUID } from 'node:crypto'
 import type { ChatSender, Envelope } from './delivery.ts'
 import { fields } from './fields.ts'
@@ -20,8 +24,9 @@ function readAck(text: string, type: string | null) {
 }
 
 /**
- * Posts to the app's request URL, signed as docs.slack.dev/authentication/verifying-requests-from-slack says;
- * whatever is not 200 is a failure to the person.
+ * Returns a sender that posts to the app's request URL, with the signature described in
+ * docs.slack.dev/authentication/verifying-requests-from-slack. It rejects on any status but 200, which a user would see
+ * as a failure.
  */
 export function httpCarrier(url: string, signingSecret: string): ChatSender {
   return async (envelope) => {

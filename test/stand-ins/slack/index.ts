@@ -1,3 +1,11 @@
+/**
+ * A fake Slack server for tests, which the real Slack SDKs can connect to. A test calls `startSlack`, points the bot at
+ * `apiUrl`, acts as a user with methods such as `slash` and `click`, and inspects what the bot posted.
+ *
+ * The npm package `emulate` provides the basic Web API. Our server sits in front of it, and adds Socket Mode, response
+ * URLs, Slack's limits and fault injection. This file wires the parts together. The interface is documented in
+ * stand-in.ts.
+ */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
@@ -24,13 +32,14 @@ export { textsIn } from './fields.ts'
 export type { SlackStandIn, SlackStandInOptions } from './stand-in.ts'
 export { viewProblems } from './view-limits.ts'
 
-/** Starts a Slack on a free port of 127.0.0.1. */
+/** Starts the fake Slack on a free port of 127.0.0.1. */
 export async function startSlack(options: SlackStandInOptions): Promise<SlackStandIn> {
   const scopes = options.scopes ?? DEFAULT_SCOPES
   const strictScopes = options.strictScopes ?? true
   const workspace = await startWorkspace({ ...options, scopes, strictScopes })
   const server = createServer((request, response) => void route(request, response))
-  // The client is in this process too. After a long stall it would send on an idle connection just as the server closes it.
+  // Never close idle connections. The client runs in this process too, so after a long stall it could send a request
+  // just as the server closes the connection.
   server.keepAliveTimeout = 0
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const port = () => (server.address() as AddressInfo).port
@@ -55,17 +64,17 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   let sender: ChatSender = socketMode.sender
   const deliverer = createDeliverer(() => sender, transcript, ackTimeoutMs)
   const parts = { workspace, transcript, triggers, responseUrls, deliver: deliverer.deliver, now }
-  const front = { ...parts, faults, socketMode, record, usergroups, scopes, strictScopes, appToken, publicUrl }
+  const webApiParts = { ...parts, faults, socketMode, record, usergroups, scopes, strictScopes, appToken, publicUrl }
   const { tokenExpiresInSeconds, isSocketModeOff = false, unsupportedBlocks = [] } = options
-  const webApi = createWebApi({ ...front, closures, tokenExpiresInSeconds, isSocketModeOff, unsupportedBlocks })
+  const webApi = createWebApi({ ...webApiParts, closures, tokenExpiresInSeconds, isSocketModeOff, unsupportedBlocks })
 
   async function respondTo(id: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { status, body } = await responseUrls.handle(id, readArgs(await text(request), 'json'))
     response.writeHead(status).end(body)
   }
 
-  /** Uploads and downloads of files go to emulate as they are. */
-  async function pass(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  /** Forwards a request to emulate unchanged. This is used for file uploads and downloads. */
+  async function proxyToEmulator(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = request.method === 'POST' ? await buffer(request) : null
     const { authorization } = request.headers
     const type = request.headers['content-type'] ?? 'application/octet-stream'
@@ -82,7 +91,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     try {
       if (path.startsWith('/api/')) await webApi(request, response)
       else if (path.startsWith('/response/')) await respondTo(path.slice('/response/'.length), request, response)
-      else await pass(request, response)
+      else await proxyToEmulator(request, response)
     } catch (error) {
       transcript.violations.push(`the stand-in failed at ${path}: ${(error as Error).stack}`)
       response.writeHead(500).end()

@@ -1,21 +1,26 @@
+/**
+ * The basic checks from which the fake Slack server's Block Kit validation is built. They don't throw, but add a
+ * message to a `Place`, such as `blocks[0].text: is required`.
+ */
 import { fields, list, string } from './fields.ts'
 
-/** Where in a payload a check stands, and where it writes what it finds. */
+/** A position in a payload, with the shared list in which problems are collected. */
 export interface Place {
   readonly path: string
   readonly problems: string[]
 }
 
+/** Returns the place of a property or array item inside `place`. */
 export function at(place: Place, key: string | number): Place {
   const step = typeof key === 'number' ? `[${key}]` : `.${key}`
   return { path: place.path + step, problems: place.problems }
 }
 
-export function report(place: Place, says: string): void {
-  place.problems.push(`${place.path}: ${says}`)
+export function report(place: Place, problem: string): void {
+  place.problems.push(`${place.path}: ${problem}`)
 }
 
-/** A string of 1 to `max` characters; absent is fine unless `required`. */
+/** Checks for a string of 1 to `max` characters. A missing value is allowed unless `required` is set. */
 export function checkString(place: Place, value: unknown, max: number, required = false): void {
   if (value === undefined || value === null) {
     if (required) report(place, 'is required')
@@ -27,11 +32,11 @@ export function checkString(place: Place, value: unknown, max: number, required 
 export interface TextRule {
   max: number
   required?: boolean
-  /** Slack takes mrkdwn only in some places; `plain_text` is right everywhere. */
+  /** Set where Slack only accepts `plain_text`. Otherwise `mrkdwn` is allowed too. */
   plain?: boolean
 }
 
-/** A text object: `{type: plain_text|mrkdwn, text}`. */
+/** Checks a text object, which has the form `{ type: 'plain_text' | 'mrkdwn', text }`. */
 export function checkText(place: Place, value: unknown, rule: TextRule): void {
   if (value === undefined || value === null) {
     if (rule.required) report(place, 'is required')
@@ -44,7 +49,7 @@ export function checkText(place: Place, value: unknown, rule: TextRule): void {
   checkString(at(place, 'text'), object.text, rule.max, true)
 }
 
-/** A list of `min` to `max` items; the items are returned even when there are too many. */
+/** Checks for an array of `min` to `max` items. Returns the items even if their number is wrong. */
 export function checkList(place: Place, value: unknown, min: number, max: number): unknown[] {
   if (!Array.isArray(value)) {
     if (min > 0 || value !== undefined) report(place, `must be a list of ${min} to ${max}`)
@@ -54,7 +59,7 @@ export function checkList(place: Place, value: unknown, min: number, max: number
   return value
 }
 
-/** The same value twice under `key` is an error of Slack's (`block_id` in a message, `action_id` in a block). */
+/** Reports items with the same `key`. Slack requires unique `block_id`s in a message and `action_id`s in a block. */
 export function checkUnique(place: Place, items: unknown, key: string): void {
   const seen = new Set<string>()
   for (const item of list(items)) {

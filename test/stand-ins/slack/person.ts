@@ -1,3 +1,7 @@
+/**
+ * Lets tests act as a Slack user: type slash commands, click buttons, pick from menus and mention the bot. Each action
+ * builds the payload that Slack would send, delivers it to the app, and resolves with the app's acknowledgement.
+ */
 import { randomUUID } from 'node:crypto'
 import { STRANGER_TEAM_ID } from './answers.ts'
 import type { Deliver, Delivery, Retry } from './delivery.ts'
@@ -20,37 +24,39 @@ export interface PersonParts {
   now: () => number
 }
 
-/** What people do in Slack. Users and channels are named or given by id. */
+/** The actions of a Slack user. Users and channels can be given by name or ID. */
 export interface Person {
-  /** Types a slash command; the ack's own text, if any, is shown as Slack would. */
+  /** Types a slash command. If the acknowledgement contains a message, it is shown as it would be in Slack. */
   slash(command: string, text: string, at: { user: string; channel: string }): Promise<Delivery>
-  /** Presses a button: `actionId` is its action_id, the beginning of it, or its label. A confirm dialog is confirmed. */
+  /** Presses a button, accepting any confirm dialog. `actionId` is its `action_id`, a prefix of that, or its label. */
   click(at: { user: string; target: Target; actionId: string }): Promise<Delivery>
   /**
-   * Picks from a menu in a message (in a modal, `submit` with the value). A menu keeps a person's pick until its
-   * message is drawn again, and the same pick is dropped meanwhile. An overflow menu keeps none.
+   * Picks from a menu in a message. For a menu in a modal, pass the value to `submit` instead.
+   *
+   * A menu keeps a user's selection until its message is redrawn, and until then Slack ignores the same selection, so
+   * the result is `dropped`. An overflow menu keeps no selection.
    */
   select(at: { user: string; target: Target; actionId: string; value: FieldValue }): Promise<Delivery | 'dropped'>
-  /** Types into an external menu; `options` is what the bot offered. */
+  /** Types into a menu whose options come from the app. The result's `options` are the bot's suggestions. */
   suggest(at: {
     user: string
     target: Target
     actionId: string
     value: string
   }): Promise<Delivery & { options: Fields[] }>
-  /** Writes a message that mentions the bot; `ts` is that message's. */
+  /** Posts a message that mentions the bot. The result's `ts` identifies that message. */
   mention(at: { user: string; channel: string; text: string; threadTs?: string }): Promise<Delivery & { ts: string }>
-  /** Writes to the bot directly. Slack sends no `app_mention` for it, whatever it says. */
+  /** Sends the bot a direct message. Slack sends no `app_mention` for these, even if they mention the bot. */
   directMessage(at: { user: string; text: string; subtype?: string }): Promise<Delivery>
-  /** The author changes the whole text of the message that this event was about. */
+  /** Replaces the text of the message from an earlier `mention` or `directMessage`, as its author. */
   editMessage(delivery: Delivery, text: string): Promise<Delivery>
-  /** Any other event of the Events API. */
+  /** Sends any other Events API event. */
   event(event: Fields): Promise<Delivery>
-  /** Slack sends the same thing again, as it does when an ack got lost. */
+  /** Sends the same payload again, as Slack does when an acknowledgement is lost. */
   redeliver(delivery: Delivery, retry?: Retry): Promise<Delivery>
 }
 
-/** The part every payload has in common. */
+/** Returns the fields that interaction payloads have in common: the user, the team and the app. */
 export function envelopeOf({ workspace }: PersonParts, userId: string): Fields {
   const { id, name, isStranger } = workspace.user(userId)
   const teamId = isStranger ? STRANGER_TEAM_ID : workspace.teamId
@@ -70,18 +76,20 @@ function channelName(workspace: Workspace, channelId: string): string {
   return known?.isPrivate ? 'privategroup' : (known?.name ?? 'unknown')
 }
 
-/** Slack's client gives a long pasted address a shortened label. */
+/** Gives each long URL a shortened label, as Slack's client does when one is pasted. */
 const withShortenedLinks = (text: string): string =>
   text.replace(/(?<![<|])https?:\/\/[^\s<>|]{80,}/g, (url) => `<${url}|${url.slice(0, 50)}[…]${url.slice(-20)}>`)
 
-/** The message as an interaction payload carries it. */
+/** Returns a message in the form that it has in an interaction payload. */
 function messagePayload({ ts, text, blocks, threadTs, attachments, metadata }: SlackMessage): Fields {
   const thread = threadTs ? { thread_ts: threadTs } : {}
   const author = { user: BOT_USER_ID, bot_id: BOT_ID, app_id: APP_ID }
   return { type: 'message', ...author, ts, text, blocks, attachments, metadata, ...thread }
 }
 
-/** Where the target is; of a message that one person alone sees, Slack does not send the content. */
+/**
+ * Returns the payload fields that say where an interaction happened. Slack omits the content of an ephemeral message.
+ */
 function placePayload(parts: PersonParts, target: Target, userId: string): Fields {
   if (target.kind === 'view') return { container: { type: 'view', view_id: target.id }, view: target.raw }
   const { workspace, responseUrls } = parts
@@ -100,17 +108,17 @@ export function createPerson(parts: PersonParts): Person {
   const { workspace, transcript, triggers, responseUrls, deliver } = parts
   const timestamp = () => (parts.now() / 1000).toFixed(6)
 
-  /** What was picked in the menus of a target so far; Slack sends it along with every later action. */
+  /** The current menu selections in each target. Slack includes them as `state.values` in every later action. */
   const picked = new WeakMap<Target, Record<string, Fields>>()
 
-  function pick(target: Target, { block, actionId, element }: PlacedElement, choice: Fields): void {
+  function storeSelection(target: Target, { block, actionId, element }: PlacedElement, choice: Fields): void {
     const values = picked.get(target) ?? {}
     const blockId = String(block.block_id)
     const inBlock = { ...values[blockId], [actionId]: { type: element.type, ...choice } }
     picked.set(target, { ...values, [blockId]: inBlock })
   }
 
-  /** The last pick of each person in each menu. An edit replaces the elements of a message, which resets its menus. */
+  /** Each user's last selection in each menu. An edit replaces a message's element objects, which resets its menus. */
   const picksByMenu = new WeakMap<Fields, Map<string, string>>()
 
   function keepPick(user: string, menu: Fields, choice: Fields): 'changed' | 'unchanged' {
@@ -122,7 +130,12 @@ export function createPerson(parts: PersonParts): Person {
     return 'changed'
   }
 
-  async function act(user: string, target: Target, placed: PlacedElement, choice: Fields): Promise<Delivery> {
+  async function sendBlockAction(
+    user: string,
+    target: Target,
+    placed: PlacedElement,
+    choice: Fields,
+  ): Promise<Delivery> {
     const { id } = workspace.user(user)
     const { element, block, actionId } = placed
     const common = { type: element.type, action_id: actionId, block_id: block.block_id, action_ts: timestamp() }
@@ -177,38 +190,38 @@ export function createPerson(parts: PersonParts): Person {
     },
     click({ user, target, actionId }) {
       const placed = findElement(target, actionId)
-      return act(user, target, placed, { text: placed.element.text, value: placed.element.value })
+      return sendBlockAction(user, target, placed, { text: placed.element.text, value: placed.element.value })
     },
     async select({ user, target, actionId, value }) {
       const placed = findElement(target, actionId)
       const choice = chosen(placed.element, value)
       if (keepPick(user, placed.element, choice) === 'unchanged') return 'dropped'
 
-      pick(target, placed, choice)
-      return act(user, target, placed, choice)
+      storeSelection(target, placed, choice)
+      return sendBlockAction(user, target, placed, choice)
     },
     async suggest({ user, target, actionId, value }) {
       const { block, actionId: action_id } = findElement(target, actionId)
       const { response_url: _, ...place } = placePayload(parts, target, workspace.user(user).id)
-      const asked = { type: 'block_suggestion', action_id, block_id: block.block_id, value }
-      const delivery = await deliver('interactive', { ...asked, ...envelopeOf(parts, user), ...place })
+      const request = { type: 'block_suggestion', action_id, block_id: block.block_id, value }
+      const delivery = await deliver('interactive', { ...request, ...envelopeOf(parts, user), ...place })
       const groups = list(fields(delivery.ack).option_groups).map(fields)
       const options = [fields(delivery.ack), ...groups].flatMap((holder) => list(holder.options).map(fields))
-      const found: Place = { path: `suggestions for ${action_id}`, problems: [] }
-      if (options.length > 0) checkOptions(found, options, 100)
-      transcript.violations.push(...found.problems)
+      const validation: Place = { path: `suggestions for ${action_id}`, problems: [] }
+      if (options.length > 0) checkOptions(validation, options, 100)
+      transcript.violations.push(...validation.problems)
       return { ...delivery, options }
     },
     async mention({ user, channel, text, threadTs }) {
       const { id, name } = workspace.user(user)
       const place = workspace.channelId(channel)
       const thread = threadTs ? { thread_ts: threadTs } : {}
-      const said = { text: `<@${BOT_USER_ID}> ${withShortenedLinks(text)}`, ...thread }
-      const posted = await workspace.call('chat.postMessage', { channel: place, ...said }, name)
+      const messageFields = { text: `<@${BOT_USER_ID}> ${withShortenedLinks(text)}`, ...thread }
+      const posted = await workspace.call('chat.postMessage', { channel: place, ...messageFields }, name)
       transcript.put(place, fields(posted.message))
       const ts = String(posted.ts)
       const where = { channel: place, ts, event_ts: ts, team: workspace.teamId }
-      return { ...(await event({ type: 'app_mention', user: id, ...said, ...where })), ts }
+      return { ...(await event({ type: 'app_mention', user: id, ...messageFields, ...where })), ts }
     },
     async directMessage({ user, ...message }) {
       const { id } = workspace.user(user)

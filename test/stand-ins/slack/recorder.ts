@@ -1,3 +1,9 @@
+/**
+ * Keeps the fake Slack server's view of the workspace up to date. After a successful Web API call, such as
+ * `chat.postMessage` or `views.open`, the recorder stores the resulting message or modal where tests can read it.
+ *
+ * The calls themselves are handled by the npm package `emulate` (see workspace.ts).
+ */
 import { withBlockIds } from './block-ids.ts'
 import { blockList, type Fields, fields, list, string } from './fields.ts'
 import type { EphemeralMessage, Transcript } from './transcript.ts'
@@ -5,10 +11,10 @@ import type { Triggers } from './triggers.ts'
 import type { Views } from './views.ts'
 import { BOT_USER_ID, type Workspace } from './workspace.ts'
 
-/** Does what a successful call did to the transcript and to the people's open modals. */
+/** Applies a successful call to the transcript and to the users' open modals. */
 export type Recorder = (method: string, args: Fields, answer: Fields) => void
 
-/** What a person alone sees; `body` is the part of the call that a message is made of. */
+/** Builds a message that only one user sees. `body` has the message's text, blocks and thread. */
 export function ephemeral(
   via: EphemeralMessage['via'],
   at: { user: string; channel: string; ts?: string },
@@ -20,7 +26,7 @@ export function ephemeral(
   return { kind: 'ephemeral', ts, channel: at.channel, user: at.user, text: string(body.text), blocks, threadTs, via }
 }
 
-/** The messages by which uploaded files appeared: emulate tells only where and under which ts. */
+/** Rebuilds the messages in which uploaded files were shared. Emulate's response only has their channel and `ts`. */
 function sharesOf(args: Fields, answer: Fields): { channel: string; message: Fields }[] {
   const files = list(answer.files).map(fields)
   const shares = fields(files[0]?.shares)
@@ -39,7 +45,8 @@ export function createRecorder(transcript: Transcript, views: Views, triggers: T
     'chat.delete': (_, answer) => transcript.removed(string(answer.channel), string(answer.ts)),
     'chat.postEphemeral': (args, answer) => {
       const at = { user: string(args.user), channel: string(args.channel), ts: string(answer.message_ts) }
-      // Slack accepts it, but shows it only in a thread that has replies (docs.slack.dev, chat.postEphemeral).
+      // Slack accepts the call, but only shows the message in a thread that has replies (docs.slack.dev,
+      // chat.postEphemeral).
       if (transcript.find(at.channel, string(args.thread_ts))?.replies.length === 0) return
       transcript.ephemerals.push(ephemeral('chat.postEphemeral', at, args))
     },
@@ -57,14 +64,17 @@ export function createRecorder(transcript: Transcript, views: Views, triggers: T
   }
 }
 
-/** Calls as the bot's own hand (all scopes, no faults) and keeps the transcript: for acks and response_urls. */
+/**
+ * Calls a Web API method as the bot, with all scopes and no injected faults, and records the result. The server uses
+ * this to apply acknowledgements and posts to response URLs.
+ */
 export type Act = (method: string, args: Fields) => Promise<Fields>
 
 export function createAct(workspace: Workspace, record: Recorder): Act {
   return async (method, args) => {
-    const whole = withBlockIds(args)
-    const answer = await workspace.call(method, whole)
-    record(method, whole, answer)
+    const argsWithIds = withBlockIds(args)
+    const answer = await workspace.call(method, argsWithIds)
+    record(method, argsWithIds, answer)
     return answer
   }
 }

@@ -1,13 +1,17 @@
+/**
+ * Implements `response_url` for the fake Slack server. Slack includes such a URL with each slash command and each click
+ * in a message. The app can post to it to reply, or to replace or delete the message that was clicked.
+ */
 import { randomUUID } from 'node:crypto'
 import { type Fields, fields, string } from './fields.ts'
 import { messageProblems } from './message-limits.ts'
 import { type Act, ephemeral } from './recorder.ts'
 import type { EphemeralMessage, SlackMessage, Transcript } from './transcript.ts'
 
-const USES = 5
+const MAX_USES = 5
 const LIFETIME_MS = 30 * 60_000
 
-/** Who acted, where, and on which message if any. */
+/** The interaction that a URL was issued for. `of` is the message that the user acted on, if any. */
 interface ResponseUrlSource {
   user: string
   channel: string
@@ -15,10 +19,14 @@ interface ResponseUrlSource {
 }
 
 export interface ResponseUrls {
+  /** Creates a new response URL. */
   issue(source: ResponseUrlSource): string
-  /** Answers one POST to `/response/ID`: 404 once it was used 5 times or is 30 minutes old. */
+  /** Handles a POST to `/response/ID`. Returns 404 once the URL has been used 5 times or is over 30 minutes old. */
   handle(id: string, body: Fields): Promise<{ status: number; body: string }>
-  /** Shows what an ack or a response_url carried, to the person or to the channel. */
+  /**
+   * Applies the message in an acknowledgement or a POST. By default only the user sees it. Returns Slack's error code
+   * if the message is rejected.
+   */
   show(via: 'ack' | 'response_url', source: ResponseUrlSource, body: Fields): Promise<string | undefined>
 }
 
@@ -31,14 +39,14 @@ export function createResponseUrls(parts: {
   const { transcript, act } = parts
   const issued = new Map<string, { source: ResponseUrlSource; uses: number; atMs: number }>()
 
-  async function remove(of: SlackMessage | EphemeralMessage): Promise<void> {
-    if (of.kind === 'message') await act('chat.delete', { channel: of.channel, ts: of.ts })
-    else transcript.ephemerals.splice(transcript.ephemerals.indexOf(of), 1)
+  async function remove(message: SlackMessage | EphemeralMessage): Promise<void> {
+    if (message.kind === 'message') await act('chat.delete', { channel: message.channel, ts: message.ts })
+    else transcript.ephemerals.splice(transcript.ephemerals.indexOf(message), 1)
   }
 
-  async function replace(of: SlackMessage | EphemeralMessage, body: Fields): Promise<void> {
-    if (of.kind === 'message') await act('chat.update', { ...body, channel: of.channel, ts: of.ts })
-    else Object.assign(of, ephemeral(of.via, of, body), { threadTs: of.threadTs })
+  async function replace(message: SlackMessage | EphemeralMessage, body: Fields): Promise<void> {
+    if (message.kind === 'message') await act('chat.update', { ...body, channel: message.channel, ts: message.ts })
+    else Object.assign(message, ephemeral(message.via, message, body), { threadTs: message.threadTs })
   }
 
   async function show(via: 'ack' | 'response_url', source: ResponseUrlSource, body: Fields) {
@@ -66,7 +74,7 @@ export function createResponseUrls(parts: {
       const known = issued.get(id)
       const gone = (error: string) => ({ status: 404, body: JSON.stringify({ ok: false, error }) })
       if (!known || parts.now() - known.atMs > LIFETIME_MS) return gone('expired_url')
-      if (known.uses >= USES) return gone('used_url')
+      if (known.uses >= MAX_USES) return gone('used_url')
       known.uses += 1
       const refused = await show('response_url', known.source, fields(body))
       return refused ? { status: 400, body: string(refused) } : { status: 200, body: 'ok' }

@@ -1,13 +1,17 @@
+/**
+ * A small bot built on the real Bolt framework, for testing the fake Slack server itself. It uses a slash command,
+ * buttons, menus, a modal and mentions, over Socket Mode or HTTP.
+ */
 import { App, HTTPReceiver, type Logger, LogLevel, type Receiver, SocketModeReceiver, webApi } from '@slack/bolt'
 import type { SlackStandIn } from './index.ts'
 
-/** A fresh object each time: SocketModeClient writes its retry policy into what it is given. */
+/** Returns a new object each time, because `SocketModeClient` writes its retry policy into the options it is given. */
 function clientOptions(slack: SlackStandIn) {
   return { slackApiUrl: slack.apiUrl, retryConfig: { retries: 3, minTimeout: 20, maxTimeout: 50 } }
 }
 
-/** The SDK logs each cut socket; the tests look at what came of it instead. */
-const quiet: Logger = {
+/** A logger that discards everything. The SDK logs every dropped socket, but the tests check the effects instead. */
+const silentLogger: Logger = {
   debug: () => {},
   info: () => {},
   warn: () => {},
@@ -21,7 +25,7 @@ export function socketReceiver(slack: SlackStandIn): SocketModeReceiver {
   return new SocketModeReceiver({
     appToken: slack.appToken,
     clientPingTimeout: 1000,
-    logger: quiet,
+    logger: silentLogger,
     installerOptions: { clientOptions: clientOptions(slack) },
   })
 }
@@ -30,9 +34,9 @@ export function httpReceiver(slack: SlackStandIn): HTTPReceiver {
   return new HTTPReceiver({ signingSecret: slack.signingSecret, logLevel: LogLevel.ERROR })
 }
 
-/** The real client alone, with the bot's token. */
+/** Returns a real Web API client with the bot's token, for tests that need no app. */
 export function webClient(slack: SlackStandIn, options: webApi.WebClientOptions = {}): webApi.WebClient {
-  return new webApi.WebClient(slack.botToken, { ...clientOptions(slack), logger: quiet, ...options })
+  return new webApi.WebClient(slack.botToken, { ...clientOptions(slack), logger: silentLogger, ...options })
 }
 
 const plain = (text: string) => ({ type: 'plain_text' as const, text })
@@ -69,16 +73,18 @@ const form = (title: string) => ({
 })
 
 export interface SampleBot {
-  /** What went wrong in its handlers. */
+  /** The errors that the bot's handlers threw. */
   errors: Error[]
-  /** The events it was handed, `id#retry`, duplicates too. */
+  /** The mention events that the bot received, including duplicates, each as `EVENT_ID#RETRY_NUMBER`. */
   heard: string[]
-  /** Lets `/pve late` acknowledge. */
+  /** Lets `/pve late` acknowledge. It waits until this is called. */
   letGo(): void
 }
 
-/** `/pve form | refused | confirm | menu | version | late`; anything else posts a card and edits it once. */
-function takeCommands(app: App, released: Promise<void>): void {
+/**
+ * Handles `/pve form | refused | confirm | menu | version | late`. Any other text posts a message and edits it once.
+ */
+function handleCommands(app: App, released: Promise<void>): void {
   app.command('/pve', async ({ ack, command, client, respond }) => {
     if (command.text === 'late') await released
     if (command.text === 'version') return ack('1.0')
@@ -101,7 +107,7 @@ function takeCommands(app: App, released: Promise<void>): void {
   })
 }
 
-function takeClicks(app: App): void {
+function handleClicks(app: App): void {
   app.action(/^cancel:/, async ({ ack, body, client }) => {
     await ack()
     if (body.type !== 'block_actions') return
@@ -119,7 +125,7 @@ function takeClicks(app: App): void {
   })
 }
 
-function takeForms(app: App): void {
+function handleForms(app: App): void {
   app.options('node', async ({ ack, options }) => {
     const nodes = ['pve1', 'pve2'].filter((node) => node.startsWith(options.value))
     await ack({ options: nodes.map((node) => ({ text: plain(node), value: node })) })
@@ -135,7 +141,7 @@ function takeForms(app: App): void {
   })
 }
 
-/** A small bot on the real Bolt, to prove the stand-in with; its first receiver belongs to the App, the others join it. */
+/** Creates the bot. The first receiver is passed to Bolt's `App`, and the others are attached to the same app. */
 export function sampleBot(slack: SlackStandIn, receivers: Receiver[]): SampleBot {
   const heard: string[] = []
   const errors: Error[] = []
@@ -146,9 +152,9 @@ export function sampleBot(slack: SlackStandIn, receivers: Receiver[]): SampleBot
   const options = { clientOptions: clientOptions(slack), logLevel: LogLevel.ERROR }
   const app = new App({ token: slack.botToken, receiver: receivers[0]!, ...options })
   for (const other of receivers.slice(1)) other.init(app)
-  takeCommands(app, released)
-  takeClicks(app)
-  takeForms(app)
+  handleCommands(app, released)
+  handleClicks(app)
+  handleForms(app)
   app.event('app_mention', async ({ event, body, client, context }) => {
     heard.push(`${body.event_id}#${context.retryNum ?? 0}`)
     await client.chat.postMessage({ channel: event.channel, thread_ts: event.thread_ts ?? event.ts, text: 'Hello.' })

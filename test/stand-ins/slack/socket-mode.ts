@@ -1,3 +1,10 @@
+/**
+ * Socket Mode for the fake Slack server: the WebSockets over which an app receives commands, interactions and events.
+ *
+ * The app gets a single-use URL from `apps.connections.open`, connects, and receives a hello. We then send envelopes to
+ * the open sockets in turn, and match each acknowledgement by its `envelope_id`. Tests use `SocketModeControls` to
+ * interrupt the connections.
+ */
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -6,25 +13,27 @@ import type { ChatSender } from './delivery.ts'
 import { type Fields, fields, string } from './fields.ts'
 import { APP_ID } from './workspace.ts'
 
-/** "Up to 10 open connections at the same time" (docs.slack.dev/apis/events-api/using-socket-mode). */
+/** Slack allows "up to 10 open connections at the same time" (docs.slack.dev/apis/events-api/using-socket-mode). */
 const MAX_SOCKETS = 10
 const PING_MS = 10_000
 
 type DisconnectReason = 'warning' | 'refresh_requested' | 'link_disabled' | 'too_many_websockets'
 
 export interface SocketModeControls {
-  /** How many sockets can take an envelope now. */
+  /** Returns how many sockets can currently receive an envelope. */
   sockets(): number
-  /** Asks sockets (one unless told) to reconnect, as Slack does every few hours; they get no envelope any more. */
+  /** Asks `count` sockets (default 1) to reconnect, as Slack does every few hours. They receive no more envelopes. */
   refresh(options?: { reason?: DisconnectReason; count?: number }): void
-  /** Cuts the TCP connections without a word. */
+  /** Drops the TCP connections without a close frame. */
   dropSockets(): void
-  /** Each of the next sockets is accepted, but never gets that answer. */
+  /**
+   * Makes the next connections stall, one per argument. Each is accepted, but never gets its handshake or its hello.
+   */
   withhold(...answers: ('handshake' | 'hello')[]): void
 }
 
 export interface SocketMode extends SocketModeControls {
-  /** The answer to apps.connections.open: a URL that opens one socket, once. */
+  /** Returns the response to `apps.connections.open`, whose URL can be used for one connection. */
   open(): Fields
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void
   sender: ChatSender
@@ -36,6 +45,7 @@ export function createSocketMode(port: () => number, changed: () => void): Socke
   const tickets = new Set<string>()
   const withheld: string[] = []
   let live: WebSocket[] = []
+  /** The callbacks that wait for an acknowledgement, by envelope ID. */
   const pending = new Map<string, (ack: Fields) => void>()
   const pings = setInterval(() => {
     for (const ws of live) ws.ping()
@@ -90,18 +100,19 @@ export function createSocketMode(port: () => number, changed: () => void): Socke
     },
     upgrade(request, socket, head) {
       const { pathname, searchParams } = new URL(request.url ?? '/', 'http://stand-in')
-      const known = pathname === '/link/' && tickets.delete(searchParams.get('ticket') ?? '')
-      const missing = withheld.shift()
-      if (missing === 'handshake')
+      const hasValidTicket = pathname === '/link/' && tickets.delete(searchParams.get('ticket') ?? '')
+      const stalledStep = withheld.shift()
+      if (stalledStep === 'handshake')
         socket
           .resume()
           .on('end', () => socket.destroy())
           .on('error', () => {})
-      else if (missing === 'hello') server.handleUpgrade(request, socket, head, (ws) => ws.on('error', () => {}))
-      else if (known) server.handleUpgrade(request, socket, head, accept)
+      else if (stalledStep === 'hello') server.handleUpgrade(request, socket, head, (ws) => ws.on('error', () => {}))
+      else if (hasValidTicket) server.handleUpgrade(request, socket, head, accept)
       else socket.end('HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n')
     },
     sender({ id, kind, payload, retry }) {
+      // Use the sockets in turn, by moving the first one to the back.
       const ws = live.shift()
       if (!ws) return Promise.reject(new Error('dispatch_failed, no socket is connected'))
       live.push(ws)
