@@ -1,3 +1,11 @@
+/**
+ * Finds the chat commands that Quorum's messages and docs suggest to users, such as `vm start web1`, so that tests can
+ * check that each is still a valid command. There are three steps:
+ *
+ * 1. `textsOfCode` and `textsOfPage` collect the strings in the source code and the code spans in a Markdown page.
+ * 2. `linesIn` finds the command lines in one of those texts.
+ * 3. `faultOf` checks a command line against the command catalogue.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseSync, type Span, Visitor } from 'oxc-parser'
@@ -12,26 +20,28 @@ import { assignArguments, type Token, tokenize } from '../../src/syntax/parse.ts
 const root = fileURLToPath(new URL('../../', import.meta.url))
 
 export interface Text {
-  /** From the root, with the line. */
+  /** Where the text is, as `path:line` relative to the repository root. */
   at: string
-  /** What a program fills in stands as `{}`. */
+  /** The text, with `{}` in place of each interpolated value. */
   text: string
-  /** It is the next step of a refusal. */
+  /** Whether the text is the `hint` of an error, which tells the user what to do next. */
   isHint: boolean
-  /** The functions, variables and properties that it is in, the outermost first. */
+  /** The names of the enclosing functions, variables and properties, outermost first. */
   names?: string[]
 }
 
-/** Where our own words are; the simulator's are Proxmox's. */
-const places = /^(?:src(?!\/simulator\/)|commands|workers)\/.*\.ts$/
+/**
+ * Matches the source files that contain Quorum's own texts. The simulator is excluded because its texts are Proxmox's.
+ */
+const ownSourceFile = /^(?:src(?!\/simulator\/)|commands|workers)\/.*\.ts$/
 
-/** Every text that our code holds, in both languages: literals, and templates with `{}` in their places. */
+/** Returns the string and template literals in our source code, in both English and Spanish. */
 export function textsOfCode(): Text[] {
   const files = ['commands', 'src', 'workers']
     .flatMap((folder) =>
       readdirSync(root + folder, { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
     )
-    .filter((path) => places.test(path))
+    .filter((path) => ownSourceFile.test(path))
   return files.flatMap((path) => textsIn(path, readFileSync(root + path, 'utf8')))
 }
 
@@ -39,47 +49,48 @@ function textsIn(path: string, source: string): Text[] {
   const { program } = parseSync(path, source)
   const lineStarts = [0, ...Array.from(source.matchAll(/\n/g), ({ index }) => index + 1)]
   const found: Text[] = []
+  // These two sets identify literals by their start offset in the source.
   const hints = new Set<number>()
   const skipped = new Set<number>()
   const scopes: (Span & { name: string })[] = []
-  const enter = ({ start, end }: Span, id: Span | null) => {
+  const addScope = ({ start, end }: Span, id: Span | null) => {
     if (id) scopes.push({ start, end, name: source.slice(id.start, id.end).replaceAll("'", '') })
   }
-  const put = (start: number, text: string) => {
+  const addText = (start: number, text: string) => {
     if (skipped.has(start)) return
     const line = lineStarts.findLastIndex((lineStart) => lineStart <= start) + 1
     const names = scopes.filter((scope) => scope.start <= start && start < scope.end).map(({ name }) => name)
     found.push({ at: `${path}:${line}`, text, isHint: hints.has(start), names })
   }
   new Visitor({
-    FunctionDeclaration: (node) => enter(node, node.id),
-    VariableDeclarator: (node) => enter(node, node.id),
-    // A text that is pushed to a list has the name of that list.
+    FunctionDeclaration: (node) => addScope(node, node.id),
+    VariableDeclarator: (node) => addScope(node, node.id),
+    // Treat `list.push(…)` as a scope, so that a pushed text gets the list's name.
     CallExpression(node) {
       const { callee } = node
       const isPush = callee.type === 'MemberExpression' && source.slice(callee.object.end, callee.end) === '.push'
-      if (isPush) enter(node, callee.object)
+      if (isPush) addScope(node, callee.object)
     },
     Property({ key, value }) {
-      enter(value, key)
+      addScope(value, key)
       const name = key.type === 'Identifier' ? key.name : ''
       if (name === 'hint') hints.add(value.start)
-      // An example is run as a test of its own.
+      // Skip the input of a command's example, because examples have their own tests.
       if (name === 'input') skipped.add(value.start)
-      // A key such as `learn cut:what` names the argument of a label, and is never shown.
+      // Skip label keys such as `learn cut:what`, which identify an argument and are never shown.
       if (path.startsWith('src/syntax/labels/')) skipped.add(key.start)
     },
     Literal(node) {
-      if (typeof node.value === 'string') put(node.start, node.value)
+      if (typeof node.value === 'string') addText(node.start, node.value)
     },
     TemplateLiteral({ start, quasis }) {
-      put(start, quasis.map(({ value }) => value.cooked ?? '').join('{}'))
+      addText(start, quasis.map(({ value }) => value.cooked ?? '').join('{}'))
     },
   }).visit(program)
   return found
 }
 
-/** What stands in backticks in a page, and the lines of its blocks. */
+/** Returns the inline code spans of a Markdown page, and the lines in its code blocks that start with `/pve`. */
 export function textsOfPage(path: string): Text[] {
   const lines = readFileSync(root + path, 'utf8').split('\n')
   let inBlock = false
@@ -91,65 +102,81 @@ export function textsOfPage(path: string): Text[] {
   })
 }
 
-/** A command line that a text holds; `whole`: nothing else stands in it, so that it can be pasted. */
+/** A command line found in a text. `whole` means that it is only the command, so that it can be pasted as it is. */
 interface Suggested {
   line: string
   whole: boolean
 }
 
-/** Where a line ends that stands in a sentence: at the remark behind it, or at the sentence's own marks. */
+/**
+ * Matches the end of a command within prose: a following remark, punctuation, a shell operator or the end of the line.
+ */
 const endOfLine = /\s{2,}|\s#|[,;.)»](?:\s|$)|\s[—–→]|\s(?:&&|\|\|?)\s|\n|$/
 
+/**
+ * Returns the command lines in a text. It looks in three places: in backticks, in the prose outside them, and in a hint
+ * that starts with a one-word command such as `status`.
+ */
 export function linesIn({ text, isHint }: Pick<Text, 'text' | 'isHint'>, catalogue: Catalogue): Suggested[] {
   const groups = [...catalogue.groups.keys()].join('|')
-  const alone = catalogue.entries.filter(({ path }) => !path.includes(' ')).map(({ path }) => path)
+  const oneWordCommands = catalogue.entries.filter(({ path }) => !path.includes(' ')).map(({ path }) => path)
   const found: Suggested[] = []
+  // Find code spans that start with a command group, such as `vm`, or with a one-word command.
   for (const [, typed] of text.matchAll(/`(?:\/pve )?([^`]+)`/g)) {
-    if (new RegExp(`^(?:(?:${groups})(?: |$)|(?:${alone.join('|')})(?: [^\\s]|$))`).test(typed!)) {
+    if (new RegExp(`^(?:(?:${groups})(?: |$)|(?:${oneWordCommands.join('|')})(?: [^\\s]|$))`).test(typed!)) {
       found.push({ line: typed!.split(/\s{2,}|\s#/)[0]!.trim(), whole: true })
     }
   }
-  const rest = text.replace(/`[^`]*`/g, '…')
-  const inText = new RegExp(`(^|[:;.,(] ?|\\/pve |[^\\p{L}\\w./:{-])((?:${groups}) [\\p{L}{][^\\n]*)`, 'gu')
-  for (let from = 0; from < rest.length; ) {
-    inText.lastIndex = from
-    const match = inText.exec(rest)
+  const prose = text.replace(/`[^`]*`/g, '…')
+  // Match a group name at the start of a word and the rest of its line, as in "Try: vm start web1". The first capture
+  // is the separator before the name.
+  const commandInProse = new RegExp(`(^|[:;.,(] ?|\\/pve |[^\\p{L}\\w./:{-])((?:${groups}) [\\p{L}{][^\\n]*)`, 'gu')
+  for (let from = 0; from < prose.length; ) {
+    commandInProse.lastIndex = from
+    const match = commandInProse.exec(prose)
     if (!match) break
     const [, before, tail] = match
     const start = match.index + before!.length
     const line = tail!.slice(0, tail!.search(endOfLine)).trim()
     const isFirst = start === 0
-    const isSaid = /: ?$|\/pve $/.test(before!) || (isFirst && isHint)
+    // After a colon or `/pve`, or at the start of a hint, this is meant to be typed. Elsewhere it may be ordinary
+    // prose, so it only counts if the command exists.
+    const isInstruction = /: ?$|\/pve $/.test(before!) || (isFirst && isHint)
     const known = catalogue.findExact(words(line))
-    if (isSaid || known) found.push({ line, whole: isSaid })
+    if (isInstruction || known) found.push({ line, whole: isInstruction })
+    // Continue after the group name, since the rest of the line may contain another command.
     from = start + tail!.split(' ')[0]!.length
   }
-  if (isHint && new RegExp(`^(?:${alone.join('|')})(?: |$)`).test(rest) && !/[.!]$/.test(rest)) {
-    found.push({ line: rest.slice(0, rest.search(endOfLine)).trim(), whole: true })
+  if (isHint && new RegExp(`^(?:${oneWordCommands.join('|')})(?: |$)`).test(prose) && !/[.!]$/.test(prose)) {
+    found.push({ line: prose.slice(0, prose.search(endOfLine)).trim(), whole: true })
   }
   return found
 }
 
 const words = (line: string): Token[] => line.split(/\s+/).map((text) => ({ text, quoted: false, endsQuoted: false }))
 
-/** What a person puts there: a place to fill, or a word in capitals. */
-const isOpen = (value: string) => value.includes('{') || /^[^a-záéíóúñ]*\p{Lu}[^a-záéíóúñ]*$/u.test(value)
+/** Returns whether the value is a placeholder: an interpolation (`{}`) or a word in capitals, such as `NAME`. */
+const isPlaceholder = (value: string) => value.includes('{') || /^[^a-záéíóúñ]*\p{Lu}[^a-záéíóúñ]*$/u.test(value)
 
-/** Subcommands of the `quorum` executable: `quorum doctor` is typed in a shell. The chat has a command `quorum` too, without words behind it. */
-const shell = new Set(['--version', ...createProgram().commands.map((command) => command.name())])
+/**
+ * The subcommands of the `quorum` executable, such as `doctor`, which are typed in a shell. The chat has a `quorum`
+ * command too, but no words follow it.
+ */
+const shellSubcommands = new Set(['--version', ...createProgram().commands.map((command) => command.name())])
 
-/** Why a line could not be typed; undefined where it can. */
+/** Returns why the line isn't a valid command, or `undefined` if it is valid or isn't meant for the chat. */
 export function faultOf({ line, whole }: Suggested, catalogue: Catalogue): string | undefined {
   const tokens = tokenize(line)
   const [first, second] = tokens
-  if (first?.text === 'quorum' && second && shell.has(second.text)) return undefined
-  // With a script, `node` is Node.js and not the chat's group of commands.
+  if (first?.text === 'quorum' && second && shellSubcommands.has(second.text)) return undefined
+  // Followed by a script, `node` is Node.js rather than the chat's command group.
   if (first?.text === 'node' && second && /\.m?js$/.test(second.text)) return undefined
-  // `ceph mon` is a command of Ceph's own tool, which has the same name as the chat's group.
+  // `ceph mon` belongs to Ceph's own CLI, which has the same name as the chat's command group.
   if (first?.text === 'ceph' && second?.text === 'mon') return undefined
   if (!first) return 'is empty'
   const found = catalogue.findExact(tokens)
   if (!found) {
+    // Accept a single word, and a group whose subcommand is interpolated.
     if (tokens[1]?.text.includes('{') || tokens.length === 1) return undefined
     return `there is no command ${first.text} ${second?.text}`
   }
@@ -161,30 +188,34 @@ function faultOfWhole({ entry, rest }: { entry: Entry; rest: readonly Token[] })
     return faultOfValues(entry, assignArguments(rest, entry.command).values)
   } catch (error) {
     if (!(error instanceof UserError)) throw error
-    // A place that stands for arguments with their names.
+    // Allow a leftover `{}`, which stands for named arguments that are interpolated.
     if (error.code === 'left-over' && String(error.values.given).startsWith('{')) return undefined
     return `${entry.path}: ${error.code} ${JSON.stringify(error.values)}`
   }
 }
 
-/** In a sentence, words follow that are not typed; what is named must be an argument. */
+/**
+ * Checks a command that appears inside a sentence. Ordinary words may follow it, so only `name:value` pairs are
+ * checked.
+ */
 function faultOfNamed({ entry, rest }: { entry: Entry; rest: readonly Token[] }): string | undefined {
   const named = rest.map(({ text }) => /^([a-z]+):(.+)$/.exec(text)).filter((match) => match !== null)
   const shape = entry.command.args.shape
   const commonNames = ['cluster', 'vm', 'ct']
   if (takesAt(entry.command)) commonNames.push('at')
 
-  const odd = named.find(([, name]) => !(name! in shape) && !commonNames.includes(name!))
-  if (odd) return `${entry.path}: no argument ${odd[1]}`
+  const unknownArgument = named.find(([, name]) => !(name! in shape) && !commonNames.includes(name!))
+  if (unknownArgument) return `${entry.path}: no argument ${unknownArgument[1]}`
   return faultOfValues(entry, Object.fromEntries(named.map(([, name, value]) => [name!, value!])))
 }
 
-const closed = new Set(['choice', 'boolean', 'integer', 'vmid', 'size', 'disk', 'name'])
+/** The kinds of argument whose values we validate against their schema. */
+const validatedKinds = new Set(['choice', 'boolean', 'integer', 'vmid', 'size', 'disk', 'name'])
 
 function faultOfValues({ path, command }: Entry, values: Record<string, string>): string | undefined {
   for (const [name, value] of Object.entries(values)) {
     const schema = command.args.shape[name] as z.ZodType | undefined
-    if (!schema || isOpen(value) || !closed.has(describeArg(schema).kind)) continue
+    if (!schema || isPlaceholder(value) || !validatedKinds.has(describeArg(schema).kind)) continue
     if (!schema.safeParse(value).success) return `${path}: ${name} does not take ${value}`
   }
   return undefined

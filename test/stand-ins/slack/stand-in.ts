@@ -1,3 +1,6 @@
+/**
+ * The interface through which tests control and inspect the fake Slack server. `startSlack` in index.ts implements it.
+ */
 import type { StandInUsergroup } from './answers.ts'
 import type { ClosureControls } from './closures.ts'
 import type { Delivery } from './delivery.ts'
@@ -9,7 +12,7 @@ import type { ApiCall, EphemeralMessage, SlackMessage } from './transcript.ts'
 import type { View } from './views.ts'
 import type { StandInChannel, StandInUser } from './workspace.ts'
 
-/** The bot scopes of the app's manifest, as the stand-in grants them unless told otherwise. */
+/** The scopes that the bot's token has by default: those in the app's manifest, plus a few more read scopes. */
 export const DEFAULT_SCOPES = [
   'commands chat:write chat:write.public files:write app_mentions:read im:write',
   'users:read users:read.email usergroups:read channels:read groups:read',
@@ -20,24 +23,23 @@ export interface SlackStandInOptions {
   users: StandInUser[]
   channels: StandInChannel[]
   usergroups?: StandInUsergroup[]
-  /** What the bot token may do; DEFAULT_SCOPES when left out. */
+  /** The scopes of the bot's token. Defaults to `DEFAULT_SCOPES`. */
   scopes?: string[]
-  /** false: every method is allowed, whatever the scopes. */
+  /** Set to `false` to allow every method regardless of the scopes. */
   strictScopes?: boolean
-  /** For tests of an app that does not answer. @default see ../ack-timeout.ts */
+  /** How long the app has to acknowledge. Lower it to test timeouts. For the default, see ../ack-timeout.ts. */
   ackTimeoutMs?: number
-  /** The app has Socket Mode turned off: `apps.connections.open` succeeds with a warning. */
+  /** Simulates an app with Socket Mode turned off, for which `apps.connections.open` succeeds with a warning. */
   isSocketModeOff?: boolean
-  /** The app has token rotation: `auth.test` gives this as `expires_in`. */
+  /** Simulates an app with token rotation. `auth.test` returns this value as `expires_in`. */
   tokenExpiresInSeconds?: number
-  /** Types of block that `blocks.validate` refuses. */
+  /** The block types that `blocks.validate` rejects. */
   unsupportedBlocks?: string[]
 }
 
 /**
- * A Slack for tests on loopback: the Web API is npm `emulate`, Socket Mode, signed delivery, people and faults are
- * added here. `violations` holds every rule of Slack's that the bot broke, and every time a person would have seen
- * "did not respond"; a good test ends with it empty.
+ * A fake Slack on loopback. Its Web API is based on the npm package `emulate`, to which we add Socket Mode, signed HTTP
+ * delivery, user actions and fault injection.
  */
 export interface SlackStandIn extends Person, Modal, FaultControls, ClosureControls, SocketModeControls {
   apiUrl: string
@@ -46,35 +48,41 @@ export interface SlackStandIn extends Person, Modal, FaultControls, ClosureContr
   signingSecret: string
   teamId: string
   botUserId: string
-  /** Their ids by name. */
+  /** User IDs by name. `channels` works the same way. */
   users: Record<string, string>
   channels: Record<string, string>
-  /** Live: change the members and the next usergroups call tells so. */
+  /** The user groups. A test can change their members, and the next `usergroups.*` call reflects that. */
   usergroups: StandInUsergroup[]
-  /** Delivers to this request URL (…/slack/events) instead of Socket Mode; undefined goes back. */
+  /** Switches delivery from Socket Mode to this request URL (…/slack/events). Pass `undefined` to switch back. */
   deliverTo(url: string | undefined): void
-  /** The top-level messages of a channel (name or id), each with its replies, oldest first. */
+  /** Returns the top-level messages in a channel (given by name or ID), each with its replies, oldest first. */
   messages(channel: string): SlackMessage[]
-  /** Somebody opens a tab of the app. */
+  /** Opens one of the app's tabs as this user. */
   openHome(user: string, tab?: 'home' | 'messages'): Promise<Delivery>
-  /** The Home tab as it was last published for this person. */
+  /** Returns the Home tab that was last published for this user. */
   home(user: string): View | undefined
-  /** Somebody deletes a message of the bot. */
+  /** Deletes one of the bot's messages, as a user would. */
   deleteMessage(message: SlackMessage): Promise<void>
-  /** What this person alone was shown, oldest first. */
+  /** Returns the messages that only this user can see, oldest first. */
   ephemerals(user: string): EphemeralMessage[]
-  /** The channel id of the bot's direct messages with this person. */
+  /** Returns the channel ID of the bot's direct messages with this user. */
   dm(user: string): Promise<string>
-  /** Every Web API call, of one method if named, oldest first. */
+  /** Returns the bot's Web API calls, oldest first, optionally only those of one method. */
   calls(method?: string): ApiCall[]
-  /** Waits until `check` gives something; looks again whenever anything changed. Rejects after 10 s unless told. */
+  /**
+   * Waits until `check` returns a truthy value, calling it again after every change. Times out after 40 s by default.
+   */
   until<T>(check: () => T | undefined | null | false, timeoutMs?: number): Promise<T>
-  /** on: no connection succeeds and all sockets are cut. `silent`: requests get no answer instead of a reset. */
+  /**
+   * Starts or ends an outage, which drops the WebSockets and resets all requests. With `silent`, requests get no
+   * response instead of a reset.
+   */
   outage(on: boolean | 'silent'): void
-  /** Moves the stand-in's clock ahead: triggers and response_urls expire by it. */
+  /** Moves the server's clock forward, for example to make trigger IDs and response URLs expire. */
   advance(ms: number): void
-  /** The bytes of an uploaded file, from where its message says. */
+  /** Downloads an uploaded file from the URL in its message. */
   file(url: string): Promise<Buffer>
+  /** Every rule that the bot broke, and every time a user would have seen "did not respond". Should end up empty. */
   violations: string[]
   close(): Promise<void>
 }

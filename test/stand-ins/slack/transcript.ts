@@ -1,6 +1,10 @@
+/**
+ * The fake Slack server's record of what the bot did: its messages, its API calls and the rules that it broke. The
+ * server writes to it, and tests read it or wait for something to appear with `until`.
+ */
 import { type Block, blockList, type Fields, fields, list, string } from './fields.ts'
 
-/** One message as it stands now; the object follows later edits and replies. */
+/** The current state of a message. Edits and replies update this object in place. */
 export interface SlackMessage {
   kind: 'message'
   ts: string
@@ -12,17 +16,19 @@ export interface SlackMessage {
   metadata: Fields | undefined
   files: Fields[]
   threadTs: string | undefined
-  /** How often it was edited. */
+  /** How many times the message has been edited. */
   edits: number
   replies: SlackMessage[]
 }
 
-/** What one person alone was shown. `via` tells how: the Web API, a response_url, or the text of an ack. */
+/**
+ * A message that only one user sees. `via` says whether it came from the Web API, a response URL or an acknowledgement.
+ */
 export interface EphemeralMessage {
   kind: 'ephemeral'
   ts: string
   channel: string
-  /** Who sees it. */
+  /** The ID of the user who sees the message. */
   user: string
   text: string
   blocks: Block[]
@@ -34,11 +40,11 @@ export interface ApiCall {
   method: string
   args: Fields
   atMs: number
-  /** What was answered: `ok`, Slack's error code, an HTTP status, or how the connection ended; undefined while under way. */
+  /** `ok`, Slack's error code, an HTTP status or `hang`. Undefined while the call is being handled. */
   outcome: string | undefined
 }
 
-/** Everything that came of the bot's calls, and a way to wait for more of it. */
+/** The results of the bot's API calls, with a way to wait for more. */
 export interface Transcript {
   calls: ApiCall[]
   violations: string[]
@@ -48,11 +54,15 @@ export interface Transcript {
   put(channel: string, message: Fields): void
   edited(channel: string, ts: string, message: Fields): void
   removed(channel: string, ts: string): void
+  /** Makes all pending `until` calls check their condition again. */
   changed(): void
+  /**
+   * Resolves with the first truthy result of `check`. On a timeout, the error lists the last calls and the violations.
+   */
   until<T>(check: () => T | undefined | null | false, timeoutMs?: number): Promise<T>
 }
 
-function read(channel: string, message: Fields): SlackMessage {
+function parseMessage(channel: string, message: Fields): SlackMessage {
   return {
     kind: 'message',
     ts: string(message.ts),
@@ -74,39 +84,42 @@ export function createTranscript(): Transcript {
   const calls: ApiCall[] = []
   const violations: string[] = []
   const waiting = new Set<() => void>()
-  const all = (channel: string) => byChannel.get(channel) ?? new Map<string, SlackMessage>()
-  const find = (channel: string, ts: string) => all(channel).get(ts)
-  let isTold = false
-  /** Tells the waiting once per turn, so that they never see a call half done. */
+  const messagesIn = (channel: string) => byChannel.get(channel) ?? new Map<string, SlackMessage>()
+  const find = (channel: string, ts: string) => messagesIn(channel).get(ts)
+  let isNotifyScheduled = false
+  /**
+   * Notifies the waiters once, after the current turn of the event loop, so that they never see a half-handled call.
+   */
   const changed = () => {
-    if (isTold) return
-    isTold = true
+    if (isNotifyScheduled) return
+    isNotifyScheduled = true
     setImmediate(() => {
-      isTold = false
-      for (const look of waiting) look()
+      isNotifyScheduled = false
+      for (const recheck of waiting) recheck()
     })
   }
   return {
     calls,
     violations,
     ephemerals: [],
-    messages: (channel) => [...all(channel).values()].filter((m) => !m.threadTs || m.threadTs === m.ts),
+    messages: (channel) => [...messagesIn(channel).values()].filter((m) => !m.threadTs || m.threadTs === m.ts),
     find,
     put(channel, message) {
-      const read_ = read(channel, message)
-      byChannel.set(channel, all(channel).set(read_.ts, read_))
-      if (read_.threadTs && read_.threadTs !== read_.ts) find(channel, read_.threadTs)?.replies.push(read_)
+      const parsed = parseMessage(channel, message)
+      byChannel.set(channel, messagesIn(channel).set(parsed.ts, parsed))
+      if (parsed.threadTs && parsed.threadTs !== parsed.ts) find(channel, parsed.threadTs)?.replies.push(parsed)
       changed()
     },
     edited(channel, ts, message) {
       const known = find(channel, ts)
-      if (known) Object.assign(known, read(channel, message), { edits: known.edits + 1, replies: known.replies })
+      if (known)
+        Object.assign(known, parseMessage(channel, message), { edits: known.edits + 1, replies: known.replies })
       changed()
     },
     removed(channel, ts) {
       const parent = find(channel, find(channel, ts)?.threadTs ?? '')
       if (parent) parent.replies = parent.replies.filter((reply) => reply.ts !== ts)
-      all(channel).delete(ts)
+      messagesIn(channel).delete(ts)
       changed()
     },
     changed,
@@ -114,10 +127,10 @@ export function createTranscript(): Transcript {
       return new Promise((resolve, reject) => {
         const end = (finish: () => void) => {
           clearTimeout(timer)
-          waiting.delete(look)
+          waiting.delete(recheck)
           finish()
         }
-        const look = () => {
+        const recheck = () => {
           try {
             const found = check()
             if (found) end(() => resolve(found))
@@ -135,8 +148,8 @@ export function createTranscript(): Transcript {
             ),
           )
         }, timeoutMs)
-        waiting.add(look)
-        look()
+        waiting.add(recheck)
+        recheck()
       })
     },
   }

@@ -1,6 +1,9 @@
 /**
- * The `trigger_id` with which an app opens a dialog, once and only soon after what a person did. Those of emulate expire after 2 to
- * 3 s of real time, so the app gets one of the stand-in, which is exchanged for one of emulate when it is used.
+ * Manages `trigger_id`s for the fake Slack server. Slack sends one with a user's action, and the app can use it once,
+ * soon afterwards, to open a modal.
+ *
+ * The IDs from `emulate`, the npm package behind our Web API, expire after 2 to 3 s of real time. So we give the app an
+ * ID of our own, and exchange it for one of emulate's at the moment it is used.
  */
 import { randomUUID } from 'node:crypto'
 import { string } from './fields.ts'
@@ -8,8 +11,12 @@ import type { Workspace } from './workspace.ts'
 
 export interface Triggers {
   issue(userId: string, viewId?: string): string
-  /** The same id each time, so that emulate refuses a second use. An unknown id is returned as it is. */
+  /**
+   * Returns emulate's ID for one of ours, always the same, so that emulate rejects a second use. Returns an unknown ID
+   * unchanged.
+   */
   exchange(triggerId: string): Promise<string>
+  /** Returns the ID of the user who caused the trigger, or an empty string if the trigger is unknown. */
   ownerOf(triggerId: string): string
   isExpired(triggerId: string): boolean
 }
@@ -39,7 +46,7 @@ export function createTriggers(workspace: Workspace, now: () => number, lifetime
       if (!trigger) return triggerId
 
       trigger.exchanged ??= generate(trigger)
-      // The stand-in itself calls emulate with the new id, and then records whose dialog it is.
+      // Register emulate's ID too. The server itself calls emulate with it, and then looks up whose modal that opened.
       issued.set(await trigger.exchanged, trigger)
       return trigger.exchanged
     },

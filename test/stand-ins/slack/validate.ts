@@ -1,8 +1,14 @@
+/**
+ * Implements Slack's `blocks.validate` method for the fake Slack server, since the `emulate` package doesn't have it.
+ */
 import { blockProblems } from './block-limits.ts'
 import { type Fields, fields } from './fields.ts'
 import { viewProblems } from './view-limits.ts'
 
-/** `blocks[0].text: is required` as an entry of Slack's `errors`. */
+/**
+ * Converts a problem such as `blocks[0].text: is required` into an entry of `errors`, with the pointer
+ * `/blocks/0/text`.
+ */
 function errorOf(problem: string): Fields {
   const [path = '', ...message] = problem.split(': ')
   const pointer = `/${path.replace(/\[(\d+)\]/g, '.$1').replaceAll('.', '/')}`
@@ -10,8 +16,9 @@ function errorOf(problem: string): Fields {
 }
 
 /**
- * The answer of `blocks.validate`, which emulate does not have (docs.slack.dev/reference/methods/blocks.validate).
- * @param unsupportedBlocks types of block that this workspace does not know
+ * Returns the response to `blocks.validate` (docs.slack.dev/reference/methods/blocks.validate). The call must have
+ * exactly one of `blocks`, `message` and `view`.
+ * @param unsupportedBlocks the block types that this workspace doesn't support
  */
 export function validationAnswer(args: Fields, unsupportedBlocks: readonly string[]): Fields {
   const [kind, ...others] = ['blocks', 'message', 'view'].filter((name) => args[name] !== undefined)

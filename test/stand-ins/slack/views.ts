@@ -1,7 +1,8 @@
+/** Tracks the views that each user of the fake Slack server has open: a stack of modals, and the app's Home tab. */
 import { type Block, blockList, type Fields, fields, string } from './fields.ts'
 import type { FieldValue } from './form-values.ts'
 
-/** A modal as its owner has it open. */
+/** A user's open modal or Home tab. */
 export interface View {
   kind: 'view'
   id: string
@@ -9,9 +10,9 @@ export interface View {
   title: string
   callbackId: string
   blocks: Block[]
-  /** All of it, as the Web API gave it. */
+  /** The complete view, as the Web API returned it. */
   raw: Fields
-  /** What its owner has typed or picked so far, by block_id. */
+  /** What the user has typed or selected so far, by `block_id`. */
   typed: Record<string, FieldValue>
 }
 
@@ -29,16 +30,23 @@ function readView(user: string, raw: Fields): View {
   }
 }
 
-/** Slack keeps what is in an input only if its block_id and its action_id stay (docs.slack.dev/surfaces/modals). */
+/**
+ * Returns the view after an update. As in Slack, an input only keeps its value if its `block_id` and `action_id` are
+ * unchanged (docs.slack.dev/surfaces/modals).
+ */
 function updatedView(before: View, raw: Fields): View {
   const view = readView(before.user, raw)
-  const actionIn = ({ blocks }: View, blockId: string) =>
+  const actionIdOf = ({ blocks }: View, blockId: string) =>
     fields(blocks.find(({ block_id }) => block_id === blockId)?.element).action_id
-  const kept = Object.entries(before.typed).filter(([blockId]) => actionIn(view, blockId) === actionIn(before, blockId))
+  const kept = Object.entries(before.typed).filter(
+    ([blockId]) => actionIdOf(view, blockId) === actionIdOf(before, blockId),
+  )
   return { ...view, typed: Object.fromEntries(kept) }
 }
 
-/** Each person's stack of open modals. */
+/**
+ * Each user's stack of open modals. `open` replaces the whole stack, and `replace` updates the view with the same ID.
+ */
 export interface Views {
   top(user: string): View | undefined
   open(user: string, raw: Fields): void
@@ -46,7 +54,7 @@ export interface Views {
   replace(raw: Fields): void
   pop(user: string): void
   clear(user: string): void
-  /** The Home tab as it was last published for this person. */
+  /** Returns the Home tab that was last published for this user. */
   home(user: string): View | undefined
   publish(user: string, raw: Fields): void
 }

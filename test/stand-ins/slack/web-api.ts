@@ -1,3 +1,13 @@
+/**
+ * The Web API of the fake Slack server. Most methods are implemented by the npm package `emulate`, and this file sits
+ * in front of it. For each call it:
+ *
+ * 1. Applies a fault if the test has queued one, such as a rate limit or a hang.
+ * 2. Checks the token.
+ * 3. Answers a few methods itself, such as `apps.connections.open` and `usergroups.*`.
+ * 4. Rejects what Slack would reject, such as invalid blocks or a post to an archived channel.
+ * 5. Forwards the call to emulate, and records the resulting message or view for tests to read.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { argumentFindings, completed, type StandInUsergroup, usergroupAnswer } from './answers.ts'
@@ -36,15 +46,17 @@ interface Reply {
   headers: Record<string, string>
   body: string
 }
+/** A response to send, or `hang` to never respond, or `drop` to reset the connection. */
 type Outcome = Reply | 'hang' | 'drop'
 
-/** Arguments that travel as JSON text inside a form. */
-const NESTED = ['blocks', 'attachments', 'metadata', 'view', 'files', 'message']
+/** The arguments that are JSON strings when a request is form-encoded. */
+const JSON_ARGUMENTS = ['blocks', 'attachments', 'metadata', 'view', 'files', 'message']
 
 export function readArgs(body: string, type: string): Fields {
   if (type.includes('json')) return fields(JSON.parse(body || '{}'))
   const args: Fields = Object.fromEntries(new URLSearchParams(body))
-  for (const key of NESTED) if (typeof args[key] === 'string' && args[key] !== '') args[key] = JSON.parse(args[key])
+  for (const key of JSON_ARGUMENTS)
+    if (typeof args[key] === 'string' && args[key] !== '') args[key] = JSON.parse(args[key])
   return args
 }
 
@@ -52,7 +64,8 @@ function json(body: Fields, status = 200, headers: Record<string, string> = {}):
   return { status, headers: { 'content-type': 'application/json', ...headers }, body: JSON.stringify(body) }
 }
 
-function faulty(fault: Fault | undefined): Outcome | undefined {
+/** Returns the outcome for a fault that replaces the call, or `undefined` if the call should be processed. */
+function toFaultOutcome(fault: Fault | undefined): Outcome | undefined {
   if (fault?.kind === 'hang') return 'hang'
   if (fault?.kind === 'error') return json({ ok: false, error: fault.code })
   if (fault?.kind === 'fail') return { status: fault.status, headers: {}, body: '' }
@@ -60,24 +73,28 @@ function faulty(fault: Fault | undefined): Outcome | undefined {
   return json({ ok: false, error: 'ratelimited' }, 429, { 'retry-after': String(fault.retryAfterSeconds) })
 }
 
-/** The front of the Web API: faults, tokens, limits and what emulate lacks; everything else is emulate's answer. */
+/** Returns the HTTP request listener for `/api/METHOD`. */
 export function createWebApi(parts: WebApiParts) {
   const { workspace, transcript } = parts
 
-  function violation(method: string, says: string): void {
-    transcript.violations.push(`${method}: ${says}`)
+  function recordViolation(method: string, problem: string): void {
+    transcript.violations.push(`${method}: ${problem}`)
   }
 
-  function refusal(method: string, args: Fields): Fields | undefined {
+  /**
+   * Records each problem with the arguments as a violation. Returns an error response if Slack would reject the call.
+   */
+  function checkArguments(method: string, args: Fields): Fields | undefined {
     const channel = [...workspace.channels.values()].find(({ id }) => id === (args.channel ?? args.channel_id))
     const found = argumentFindings(method, args, { channel, triggers: parts.triggers, scopes: parts.scopes })
-    for (const { says } of found) violation(method, says)
+    for (const { says } of found) recordViolation(method, says)
     const refused = found.filter((finding) => finding.refusal !== undefined)
     if (!refused[0]) return undefined
     const messages = refused.map(({ says }) => `[ERROR] ${says}`)
     return { ok: false, error: refused[0].refusal, response_metadata: { messages } }
   }
 
+  /** Sends a call to emulate. Swaps in emulate's trigger ID, and makes the URLs in the response point to our server. */
   async function forward(method: string, args: Fields): Promise<Fields> {
     const headers = { 'content-type': 'application/json', authorization: `Bearer ${BOT_TOKEN}` }
     const trigger_id = args.trigger_id && (await parts.triggers.exchange(String(args.trigger_id)))
@@ -113,26 +130,26 @@ export function createWebApi(parts: WebApiParts) {
     if (method.startsWith('usergroups.')) return usergroups(method, args)
     if (method === 'blocks.validate') return validationAnswer(args, parts.unsupportedBlocks)
     if (method === 'chat.getPermalink') return permalink(String(args.channel), String(args.message_ts))
-    const closed = parts.closures.findRefusal(method, args)
-    if (closed !== undefined) return { ok: false, error: closed }
-    const refused = refusal(method, args)
+    const closedError = parts.closures.findRefusal(method, args)
+    if (closedError !== undefined) return { ok: false, error: closedError }
+    const refused = checkArguments(method, args)
     if (refused) return refused
-    const whole = withBlockIds(args)
-    const answer = completed(method, args, await forward(method, whole), workspace)
+    const argsWithIds = withBlockIds(args)
+    const answer = completed(method, args, await forward(method, argsWithIds), workspace)
     if (method === 'auth.test') answer.expires_in = parts.tokenExpiresInSeconds
-    if (answer.ok === true) parts.record(method, whole, answer)
+    if (answer.ok === true) parts.record(method, argsWithIds, answer)
     return answer
   }
 
   async function answer(call: ApiCall, token: string): Promise<Outcome> {
     const fault = parts.faults.take(call.method)
-    const faultReply = faulty(fault)
+    const faultReply = toFaultOutcome(fault)
     if (fault?.kind === 'error') call.outcome = fault.code
     if (faultReply) return faultReply
     const body = await perform(call.method, call.args, token)
     call.outcome = body.ok === true ? 'ok' : String(body.error)
-    if (call.outcome === 'missing_scope') violation(call.method, `missing scope ${body.needed}`)
-    if (call.outcome === 'unknown_method') violation(call.method, 'no such method in the stand-in')
+    if (call.outcome === 'missing_scope') recordViolation(call.method, `missing scope ${body.needed}`)
+    if (call.outcome === 'unknown_method') recordViolation(call.method, 'no such method in the stand-in')
     return fault?.kind === 'dropAfterProcessing'
       ? 'drop'
       : json(body, 200, { 'x-oauth-scopes': parts.scopes.join(',') })

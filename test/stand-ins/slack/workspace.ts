@@ -1,25 +1,32 @@
+/**
+ * Starts the npm package `emulate` as the backend of the fake Slack server, seeded with a test's users and channels.
+ * Tests refer to those by name, and this file maps the names to the IDs that emulate assigned.
+ */
 import { createEmulator } from 'emulate'
 import { type Fields, fields, list, string } from './fields.ts'
 
-/** A person (or another bot) of the workspace; what is left out is a full member. */
+/** A user or another bot in the workspace. By default, a full member. */
 export interface StandInUser {
   name: string
-  /** `users.info` gives it with include_locale only, as Slack does. */
+  /** As in Slack, `users.info` only returns this if `include_locale` is set. */
   locale?: string
   tz?: string
   isRestricted?: boolean
   isUltraRestricted?: boolean
   isBot?: boolean
+  /** Whether the user belongs to another workspace. */
   isStranger?: boolean
   deleted?: boolean
-  /** On Enterprise Grid: the person has no `team_id`, and is a member of our workspace or only of a sibling. */
+  /**
+   * Makes this an Enterprise Grid user, who has no `team_id`, and belongs to our workspace or only to a sibling one.
+   */
   grid?: 'member' | 'sibling'
 }
 
 export interface StandInChannel {
   name: string
   isPrivate?: boolean
-  /** false: the bot was not invited. */
+  /** Set to `false` if the bot hasn't been invited to the channel. */
   hasBot?: boolean
 }
 
@@ -34,21 +41,23 @@ export const APP_ID = 'A0QUORUM0'
 export const BOT_ID = 'B0QUORUM0'
 export const BOT_USER_ID = 'U0QUORUM0'
 export const BOT_TOKEN = 'xoxb-stand-in-bot'
-/** Acts as the bot with every scope: the stand-in's own hand, so that a test of missing scopes cannot bind it. */
-const OWN_TOKEN = 'xoxb-stand-in-own'
+/** A bot token with all scopes for the server's own calls, so that tests of missing scopes don't affect those calls. */
+const INTERNAL_TOKEN = 'xoxb-stand-in-own'
 const TEAM_DOMAIN = 'quorum'
 
-/** The Slack Web API of npm `emulate`, with names resolved to the ids it gave. */
+/** A running instance of emulate's Slack Web API. The maps are keyed by name. */
 export interface Workspace {
   url: string
   teamId: string
   teamDomain: string
   users: ReadonlyMap<string, StandInUser & { id: string }>
   channels: ReadonlyMap<string, StandInChannel & { id: string }>
-  /** A name or an id; throws for a name nobody has. */
+  /** Looks up a user by name or ID. Throws if there is none. */
   user(nameOrId: string): StandInUser & { id: string }
   channelId(nameOrId: string): string
-  /** Calls a method as the bot with all scopes, or as a person; throws when Slack would answer `ok: false`. */
+  /**
+   * Calls a method as the bot with all scopes, or as the user named `asUser`. Throws if the response has `ok: false`.
+   */
   call(method: string, args: Fields, asUser?: string): Promise<Fields>
   close(): Promise<void>
 }
@@ -65,7 +74,7 @@ function seed(options: WorkspaceOptions) {
       ],
       tokens: [
         { ...bot, token: BOT_TOKEN, type: 'bot', user_id: BOT_USER_ID, scopes: options.scopes },
-        { ...bot, token: OWN_TOKEN, type: 'bot', user_id: BOT_USER_ID },
+        { ...bot, token: INTERNAL_TOKEN, type: 'bot', user_id: BOT_USER_ID },
         ...['admin', ...options.users.map(({ name }) => name)].map((name) => ({ token: `xoxp-${name}`, user: name })),
       ],
       strict_scopes: options.strictScopes,
@@ -81,14 +90,17 @@ async function post(url: string, method: string, args: Fields, token: string): P
   return answer
 }
 
-/** name → what the test said of it plus the id emulate gave it. */
+/** Returns the test's users or channels by name, each with the ID that it has in emulate's list. */
 function withIds<T extends { name: string }>(named: T[], listed: unknown): Map<string, T & { id: string }> {
   const ids = new Map(list(listed).map((item) => [string(fields(item).name), string(fields(item).id)]))
   return new Map(named.map((item) => [item.name, { ...item, id: ids.get(item.name) ?? '' }]))
 }
 
-/** Makes these people (and the bot) members: emulate lets the bot into no channel, and nobody into its own `general`. */
-async function fill(url: string, channel: string, wanted: string[]): Promise<void> {
+/**
+ * Invites those of the `wanted` users who aren't in the channel yet. Emulate doesn't add the bot to any channel, and
+ * adds nobody to its built-in `general`.
+ */
+async function inviteMissing(url: string, channel: string, wanted: string[]): Promise<void> {
   const { members } = await post(url, 'conversations.members', { channel, limit: 1000 }, 'xoxp-admin')
   const missing = wanted.filter((id) => !list(members).includes(id))
   const users = missing.join(',')
@@ -98,15 +110,15 @@ async function fill(url: string, channel: string, wanted: string[]): Promise<voi
 export async function startWorkspace(options: WorkspaceOptions): Promise<Workspace> {
   const emulator = await createEmulator({ service: 'slack', port: 0, seed: seed(options) })
   const { url } = emulator
-  const listed = await post(url, 'users.list', { limit: 1000 }, OWN_TOKEN)
+  const listed = await post(url, 'users.list', { limit: 1000 }, INTERNAL_TOKEN)
   const types = 'public_channel,private_channel'
   const conversations = await post(url, 'conversations.list', { limit: 1000, types }, 'xoxp-admin')
   const users = withIds(options.users, listed.members)
   const channels = withIds(options.channels, conversations.channels)
   const people = [...users.values()].map(({ id }) => id)
   for (const { id, hasBot } of channels.values())
-    await fill(url, id, hasBot === false ? people : [...people, BOT_USER_ID])
-  const info = fields((await post(url, 'team.info', {}, OWN_TOKEN)).team)
+    await inviteMissing(url, id, hasBot === false ? people : [...people, BOT_USER_ID])
+  const info = fields((await post(url, 'team.info', {}, INTERNAL_TOKEN)).team)
   return {
     url,
     teamId: string(info.id),
@@ -123,7 +135,7 @@ export async function startWorkspace(options: WorkspaceOptions): Promise<Workspa
       if (!/^[CDG][A-Z0-9]+$/.test(id)) throw new Error(`the stand-in has no channel ${nameOrId}`)
       return id
     },
-    call: (method, args, asUser) => post(url, method, args, asUser === undefined ? OWN_TOKEN : `xoxp-${asUser}`),
+    call: (method, args, asUser) => post(url, method, args, asUser === undefined ? INTERNAL_TOKEN : `xoxp-${asUser}`),
     close: () => emulator.close(),
   }
 }
