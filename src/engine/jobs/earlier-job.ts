@@ -11,6 +11,7 @@
  *
  * A job that is held back releases its locks, so jobs can't deadlock.
  */
+import type { Command } from '../../core/command.ts'
 import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
 import { isDrill, listJobSubjects, matchDependencies, withoutWildcards } from '../../core/work/subjects.ts'
@@ -43,42 +44,50 @@ export async function findEarlierJob(
   const locks = listJobLocks(record, catalogue)
   const subjects = withoutWildcards(listJobSubjects(record, command, locks))
   const dependsOn = matchDependencies(subjects)
-  const mayWaitFor = ({ id, path }: OwnOrder): boolean =>
-    id !== record.id && (command.waitsOnlyFor?.includes(path) ?? !command.overtakes?.includes(path))
-  const blocksOnSharedSubjects = (other: OwnOrder): boolean => {
-    // The card would show the other job, which a user whose role is limited to pools may not be allowed to see.
-    if (record.within) return false
-    // Of the requester's own jobs, only drills apply. A command that specifies no node doesn't wait for a drill before
-    // planning, but its plan may have found no other node than the drill's.
-    return other.requester !== record.requester || isDrill(other.subjects)
-  }
-  const isAwaited = (other: OwnOrder): boolean =>
-    mayWaitFor(other) &&
-    (blocksOnSharedSubjects(other) || coversManyGuests(other)) &&
-    dependsOn(withoutWildcards(other.subjects))
+
+  // First narrow the search by all of each job's subjects. The loop below then checks those that the job still holds.
+  const candidates = await work.listUnfinished(
+    record.cluster,
+    (other) => mayWaitFor(other, record, command) && dependsOn(withoutWildcards(other.subjects)),
+  )
 
   // Use the time at which this job became ready to run, not when its command was typed. Otherwise a retried or
   // scheduled job would appear to predate a running job on many guests, and would wait longer than necessary.
   const laterWork = describeLaterWork({ values: record.values, askedAt: readyAtOf(record) }, entry)
-  const toBlocker = (subject: string | undefined, { id }: OwnJob): Blocker => ({
-    lock: `${record.cluster}:${subject}`,
-    holder: id,
-  })
 
-  for (const job of await work.listUnfinished(record.cluster, isAwaited)) {
+  for (const job of candidates) {
     if (!goesFirst(job, record)) continue
 
     const held = listHeldSubjects(job, laterWork)
     // A job on many guests has released most of its locks, but this job may still have to wait for some of those
     // guests.
     const heldLock = job.guestProgress && locks.find((lock) => held.changes.includes(lock))
-    if (heldLock !== undefined) return toBlocker(heldLock, job)
+    if (heldLock !== undefined) return { lock: `${record.cluster}:${heldLock}`, holder: job.id }
 
-    if (blocksOnSharedSubjects(job) && dependsOn(withoutWildcards(held))) {
-      return toBlocker(subjects.changes.find((subject) => held.uses.includes(subject)) ?? held.changes[0], job)
+    if (blocksOnSharedSubjects(job, record) && dependsOn(withoutWildcards(held))) {
+      const subject = subjects.changes.find((changed) => held.uses.includes(changed)) ?? held.changes[0]
+      return { lock: `${record.cluster}:${subject}`, holder: job.id }
     }
   }
   return undefined
+}
+
+/** Returns whether `other` is the kind of job that `record` waits for if the two have a subject in common. */
+function mayWaitFor(other: OwnOrder, record: JobRecord, command: Command): boolean {
+  if (other.id === record.id) return false
+
+  const isAwaitedCommand = command.waitsOnlyFor?.includes(other.path) ?? !command.overtakes?.includes(other.path)
+  if (!isAwaitedCommand) return false
+  return blocksOnSharedSubjects(other, record) || coversManyGuests(other)
+}
+
+/** Returns whether a common subject is enough for `other` to hold `record` back, even without a common lock. */
+function blocksOnSharedSubjects(other: OwnOrder, record: JobRecord): boolean {
+  // The card would show the other job, which a user whose role is limited to pools may not be allowed to see.
+  if (record.within) return false
+  // Of the requester's own jobs, only drills apply. A command that specifies no node doesn't wait for a drill before
+  // planning, but its plan may have found no other node than the drill's.
+  return other.requester !== record.requester || isDrill(other.subjects)
 }
 
 /**
