@@ -124,20 +124,14 @@ function applyEvent(
 
   const isExisting = placement.kind === 'joins' || placement.kind === 'reopens'
   const before = isExisting ? placement.incident : createIncident(event, allIncidents, context)
-  // Never move `lastAt` backwards. Events can arrive out of order, for example when Proxmox lists a task late.
-  let incident = { ...before, lastAt: later(before.lastAt, at) }
-  // Guests keep running for a while on a node that is only cut off from the cluster. `correctDowntime` subtracts that
-  // time from their downtime.
-  incident = appendToTimeline(incident, { at, event: correctDowntime(event, before) }, appendOptions)
+  let incident = addToTimeline(before, event, appendOptions)
   if (placement.kind === 'reopens') incident = reopen(incident, now)
   incident = alignReportedDowntime(updateGuest(incident, event, guests))
 
-  // Record any new problem, raise the severity if needed, and decide whether to alert again.
   if (isUnresolved(incident) && event.severity !== 'info') {
     const problem = findNewProblem(incident, event)
     if (problem) incident = addProblem(incident, problem, event, guests ?? [])
-    const isMoreSevere = !isHarmless(event) && isWorse(event.severity, incident.severity)
-    if (isMoreSevere) incident = { ...incident, severity: event.severity }
+    incident = raiseSeverity(incident, event)
     // A new incident already has its first alert. Pass `before` to `mustAlert`, so that it can tell when a warning has
     // become critical.
     if (isExisting && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
@@ -151,6 +145,22 @@ function applyEvent(
   for (const id of [incident.id, ...endProblems(incidents, event)]) {
     incidents.set(id, resolveIfOver(incidents.get(id)!, context, at))
   }
+}
+
+/** Returns the incident with the event on its timeline, and with `lastAt` advanced to the event's time. */
+function addToTimeline(incident: Incident, event: ClusterEvent, options: AppendOptions): Incident {
+  // Never move `lastAt` backwards. Events can arrive out of order, for example when Proxmox lists a task late.
+  const lastAt = later(incident.lastAt, event.at)
+  // Guests keep running for a while on a node that is only cut off from the cluster. `correctDowntime` subtracts that
+  // time from their downtime.
+  const entry = { at: event.at, event: correctDowntime(event, incident) }
+  return appendToTimeline({ ...incident, lastAt }, entry, options)
+}
+
+/** Gives the incident the event's severity if that is worse, unless the event is harmless. */
+function raiseSeverity(incident: Incident, event: ClusterEvent): Incident {
+  if (isHarmless(event) || !isWorse(event.severity, incident.severity)) return incident
+  return { ...incident, severity: event.severity }
 }
 
 /**
