@@ -47,12 +47,14 @@ export interface RecentTask extends Task {
 
 export interface RecentTaskOptions extends CallOptions {
   /** Set by a caller that must see every task, no matter what pushed it out of the list. */
-  follow?: {
-    /** Returns a time in seconds on the node's clock. All of its tasks that finished since then are included. */
-    endedSince(node: string): number
-    /** The only nodes whose history may be requested. */
-    onlineNodes: readonly string[]
-  }
+  follow?: Follow
+}
+
+interface Follow {
+  /** Returns a time in seconds on the node's clock. All of its tasks that finished since then are included. */
+  endedSince(node: string): number
+  /** The only nodes whose history may be requested. */
+  onlineNodes: readonly string[]
 }
 
 interface Sources {
@@ -89,24 +91,38 @@ export class RecentTasks {
     const tasks = await this.#sources.readList(options)
     const nodes = [...new Set(tasks.map(({ node }) => node))]
 
-    const lists = nodes.map(async (node) => {
+    const lists = nodes.map((node) => {
       const listed = tasks.filter((task) => task.node === node)
-      let record = addList(this.#records.get(node), listed)
-
-      const shouldFillGap = follow ? follow.onlineNodes.includes(node) : isCrowded(listed) && mayRetry(record)
-      if (shouldFillGap) record = await this.#fillGap(node, record, options)
-
-      // Only prune the stored tasks for a `follow` caller, since only it knows which older tasks are still needed.
-      const recent = listRecent(record.ended, follow?.endedSince(node))
-      this.#records.set(node, follow ? { ...record, ended: recent } : record)
-
-      if (record.gapSince === undefined) return combine(listed, recent)
-
-      // There is still a gap, so ignore the remembered tasks. A remembered failure may have been followed by a success
-      // that we missed.
-      return follow ? listed.map((task): RecentTask => ({ ...task, followsGap: true })) : combine(listed, [])
+      return follow ? this.#readForWatcher(node, listed, follow, options) : this.#readForCommand(node, listed, options)
     })
     return (await Promise.all(lists)).flat()
+  }
+
+  /** Returns a node's tasks for a caller that must see all of them, and marks them if some may be missing. */
+  async #readForWatcher(
+    node: string,
+    listed: readonly Task[],
+    follow: Follow,
+    options: CallOptions,
+  ): Promise<RecentTask[]> {
+    let record = addList(this.#records.get(node), listed)
+    if (follow.onlineNodes.includes(node)) record = await this.#fillGap(node, record, options)
+
+    // Only this caller knows which older tasks are still needed, so this is where the stored tasks are pruned.
+    const recent = listRecent(record.ended, follow.endedSince(node))
+    this.#records.set(node, { ...record, ended: recent })
+
+    if (hasGap(record)) return listed.map((task) => ({ ...task, followsGap: true }))
+    return combine(listed, recent)
+  }
+
+  /** Returns a node's tasks for a command, which only waits for the node's history if consoles have flooded the list. */
+  async #readForCommand(node: string, listed: readonly Task[], options: CallOptions): Promise<RecentTask[]> {
+    let record = addList(this.#records.get(node), listed)
+    if (isCrowded(listed) && mayRetry(record)) record = await this.#fillGap(node, record, options)
+    this.#records.set(node, record)
+
+    return combine(listed, hasGap(record) ? [] : listRecent(record.ended))
   }
 
   async #fillGap(node: string, record: NodeRecord, options: CallOptions): Promise<NodeRecord> {
@@ -120,6 +136,12 @@ export class RecentTasks {
 }
 
 const hasEnded = ({ endtime }: Task): boolean => endtime !== undefined
+
+/**
+ * Returns whether tasks may be missing from the record. If so, the remembered tasks must be ignored, because a failure
+ * among them may have been followed by a success that we missed.
+ */
+const hasGap = ({ gapSince }: NodeRecord): boolean => gapSince !== undefined
 
 const isCrowded = (listed: readonly Task[]): boolean => listed.filter(isVncProxy).length > maxToleratedConsoles
 
