@@ -97,45 +97,70 @@ const crowdSize = 10
  * the one in flight could use up its time.
  */
 function coalesceCalls<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Read<T> {
-  let currentTurn: Promise<unknown> = Promise.resolve()
-  let nextRequest: Promise<T> | undefined
-  let callerCount = 0
-  let inFlightCount = 0
-  let isCrowd = false
-  let hasJustOverlapped = false
+  const sharedRequests = new SharedRequests(call, pauseAfterCrowd)
 
-  function sendNext(): Promise<T> {
-    isCrowd = callerCount >= crowdSize
-    nextRequest = undefined
-    callerCount = 0
+  return (options = {}) => {
+    const needsOwnRequest = options.avoid || options.prefer || options.wait || options.timeoutMs !== undefined
+    if (needsOwnRequest) return call(options)
 
-    inFlightCount += 1
-    const request = call().finally(() => {
-      inFlightCount -= 1
-    })
-    currentTurn = Promise.allSettled([request, isCrowd ? pauseAfterCrowd?.() : undefined])
-    return request
+    const response = sharedRequests.joinNext()
+    return options.signal ? race(response, options.signal) : response
+  }
+}
+
+/** Sends requests for one list in turns. All callers that arrive before a request is sent share its response. */
+class SharedRequests<T> {
+  readonly #call: Read<T>
+  readonly #pauseAfterCrowd: Pause | undefined
+
+  /** The request that is still collecting callers, and how many have joined it. */
+  #nextRequest: Promise<T> | undefined
+  #callerCount = 0
+  /** Settles when the latest request has finished, and so has the pause that follows a crowd. */
+  #currentTurn: Promise<unknown> = Promise.resolve()
+  #inFlightCount = 0
+  /** Whether the latest request was shared by a crowd. */
+  #wasCrowd = false
+  /** Set for the length of one pause after two requests have overlapped, to limit how often that happens. */
+  #hasJustOverlapped = false
+
+  constructor(call: Read<T>, pauseAfterCrowd: Pause | undefined) {
+    this.#call = call
+    this.#pauseAfterCrowd = pauseAfterCrowd
+  }
+
+  /** Returns the response to the next request that is sent. */
+  joinNext(): Promise<T> {
+    this.#callerCount += 1
+    this.#nextRequest ??= this.#awaitTurn().then(() => this.#send())
+    return this.#nextRequest
   }
 
   /** Waits for the previous request and its pause, unless the next request is allowed to overlap it. */
-  async function awaitTurn(): Promise<void> {
-    const mayOverlap = pauseAfterCrowd !== undefined && inFlightCount === 1 && !isCrowd && !hasJustOverlapped
-    if (!mayOverlap) {
-      await currentTurn
+  async #awaitTurn(): Promise<void> {
+    const mayOverlap = this.#inFlightCount === 1 && !this.#wasCrowd && !this.#hasJustOverlapped
+    if (!mayOverlap || !this.#pauseAfterCrowd) {
+      await this.#currentTurn
       return
     }
 
-    hasJustOverlapped = true
-    void pauseAfterCrowd().then(() => {
-      hasJustOverlapped = false
+    this.#hasJustOverlapped = true
+    void this.#pauseAfterCrowd().then(() => {
+      this.#hasJustOverlapped = false
     })
   }
 
-  return (options = {}) => {
-    if (options.avoid || options.prefer || options.wait || options.timeoutMs !== undefined) return call(options)
+  #send(): Promise<T> {
+    this.#wasCrowd = this.#callerCount >= crowdSize
+    this.#nextRequest = undefined
+    this.#callerCount = 0
 
-    callerCount += 1
-    nextRequest ??= awaitTurn().then(sendNext)
-    return options.signal ? race(nextRequest, options.signal) : nextRequest
+    this.#inFlightCount += 1
+    const request = this.#call().finally(() => {
+      this.#inFlightCount -= 1
+    })
+    const pause = this.#wasCrowd ? this.#pauseAfterCrowd?.() : undefined
+    this.#currentTurn = Promise.allSettled([request, pause])
+    return request
   }
 }
