@@ -103,58 +103,76 @@ export async function readCephLosses(
 
 /** Predicts a loss from facts that were already read. If several pools are affected, the worst outcome is returned. */
 export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
-  const { status, osds, pools, monitors, offlineNodes } = facts
-  const redundancy = judgeRedundancy(status)
-  const isDegraded = redundancy === 'degraded' || redundancy === 'unavailable'
-  const toLoss = ({ reason, values }: LossFinding): CephLoss => ({
+  const redundancy = judgeRedundancy(facts.status)
+  const { reason, values, isErasureCoded } = evaluateLoss(facts, target)
+
+  const loss: CephLoss = {
     verdict: reason,
-    isDegraded,
+    isDegraded: redundancy === 'degraded' || redundancy === 'unavailable',
     values: { target: describeTarget(target), ...values },
-  })
+  }
+  if (isErasureCoded !== undefined) loss.isErasureCoded = isErasureCoded
+  return loss
+}
 
-  const isTarget = ({ node, id }: CephOsd): boolean => ('node' in target ? node === target.node : id === target.osdId)
-  const isRunning = ({ isUp, node }: CephOsd): boolean => isUp && !offlineNodes.some((name) => name === node)
-  const holdsData = (osd: CephOsd): boolean => isRunning(osd) && (osd.isIn || osd.pgCount > 0)
+/** Checks the monitors, then the copies that are already missing, then each pool. The first finding is returned. */
+function evaluateLoss(facts: LossFacts, target: LossTarget): LossFinding & { isErasureCoded?: boolean } {
+  if (facts.pools.length === 0) return { reason: 'no-data' }
 
-  if (pools.length === 0) return toLoss({ reason: 'no-data' })
+  const clusterFinding = findLostMonitorQuorum(facts, target) ?? findUnlocatedOsd(facts)
+  if (clusterFinding) return clusterFinding
 
-  // Check that a majority of the monitors would remain.
+  const stoppingOsds = facts.osds.filter((osd) => isTargetOsd(osd, target) && holdsData(osd, facts))
+  if (stoppingOsds.length === 0) return { reason: 'no-data' }
+
+  const redundancyFinding = findMissingCopies(facts, stoppingOsds[0]!.node)
+  if (redundancyFinding) return redundancyFinding
+
+  const affectedPools = findAffectedPools(facts, facts.status, stoppingOsds)
+  if ('reason' in affectedPools) return affectedPools
+
+  const outcomes = affectedPools.map((placement) => predictPoolLoss(placement, facts, target))
+  const [worst] = outcomes.sort(compareOutcomes)
+  if (!worst) return { reason: 'no-data' }
+  return { reason: worst.verdict, values: worst.values, isErasureCoded: worst.isErasureCoded }
+}
+
+const isTargetOsd = ({ node, id }: CephOsd, target: LossTarget): boolean =>
+  'node' in target ? node === target.node : id === target.osdId
+
+const isRunning = ({ isUp, node }: CephOsd, { offlineNodes }: LossFacts): boolean =>
+  isUp && !offlineNodes.some((name) => name === node)
+
+const holdsData = (osd: CephOsd, facts: LossFacts): boolean => isRunning(osd, facts) && (osd.isIn || osd.pgCount > 0)
+
+/** Returns a finding if no majority of the monitors would remain. */
+function findLostMonitorQuorum(
+  { status, monitors, offlineNodes }: LossFacts,
+  target: LossTarget,
+): LossFinding | undefined {
   const stoppedNodes = 'node' in target ? [...offlineNodes, target.node] : offlineNodes
   const monitorsLeft = monitors.filter(({ node, isInQuorum }) => isInQuorum && !stoppedNodes.includes(node))
-  const keepsMonitorQuorum = monitorsLeft.length * 2 > status.monitors.length
-  if (!keepsMonitorQuorum)
-    return toLoss({ reason: 'no-quorum', values: { left: monitorsLeft.length, count: status.monitors.length } })
 
-  const unlocatedFinding = findUnlocatedOsd(facts)
-  if (unlocatedFinding) return toLoss(unlocatedFinding)
+  const keepsQuorum = monitorsLeft.length * 2 > status.monitors.length
+  if (keepsQuorum) return undefined
+  return { reason: 'no-quorum', values: { left: monitorsLeft.length, count: status.monitors.length } }
+}
 
-  const stoppingOsds = osds.filter((osd) => isTarget(osd) && holdsData(osd))
-  if (stoppingOsds.length === 0) return toLoss({ reason: 'no-data' })
+/** Returns a finding if Ceph is or may be missing copies already, in which case stopping more OSDs is unsafe. */
+function findMissingCopies(facts: LossFacts, targetNode: CephOsd['node']): LossFinding | undefined {
+  const redundancy = judgeRedundancy(facts.status)
+  if (redundancy === 'unknown') return { reason: 'unknown' }
+  if (redundancy === 'unavailable') return { reason: 'degraded' }
 
-  if (redundancy === 'unknown') return toLoss({ reason: 'unknown' })
-
-  // Check whether Ceph is already missing copies, in which case stopping more OSDs is unsafe.
-  const stoppedOsds = osds.filter((osd) => !isRunning(osd))
-  const stoppedElsewhere = stoppedOsds.filter(({ node }) => node !== stoppingOsds[0]!.node)
-  if (redundancy === 'unavailable' || stoppedElsewhere.some(({ isIn }) => isIn)) return toLoss({ reason: 'degraded' })
+  const stoppedOsds = facts.osds.filter((osd) => !isRunning(osd, facts))
+  const stoppedElsewhere = stoppedOsds.filter(({ node }) => node !== targetNode)
+  if (stoppedElsewhere.some(({ isIn }) => isIn)) return { reason: 'degraded' }
 
   // Allow it if only the target's own node is missing copies, so that it can be shut down to swap its failed disk.
   const lacksOwnCopiesOnly =
-    stoppedOsds.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(status, ...unsettledPgStates)
-  if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return toLoss({ reason: 'degraded' })
-
-  // Predict the outcome for each affected pool, and report the worst.
-  const affected = findAffectedPools(facts, status, stoppingOsds)
-  if ('reason' in affected) return toLoss(affected)
-
-  const outcomes = affected.map((placement) => {
-    const osdsWithData = placement.osds.filter(holdsData)
-    return predictPoolLoss({ ...placement, osds: osdsWithData }, isTarget)
-  })
-
-  const [worst] = outcomes.sort(compareOutcomes)
-  if (!worst) return toLoss({ reason: 'no-data' })
-  return { ...toLoss({ reason: worst.verdict, values: worst.values }), isErasureCoded: worst.isErasureCoded }
+    stoppedOsds.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(facts.status, ...unsettledPgStates)
+  if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return { reason: 'degraded' }
+  return undefined
 }
 
 /** The possible verdicts for a single pool, from worst to best. */
@@ -167,8 +185,10 @@ interface PoolOutcome {
   values: { pool: string; size: number; minSize: number; left: number; spare: number }
 }
 
-/** Predicts the outcome for a pool that loses one copy or chunk. `osds` must only contain OSDs that hold data now. */
-function predictPoolLoss({ pool, osds }: PoolPlacement, isTarget: (osd: CephOsd) => boolean): PoolOutcome {
+/** Predicts the outcome for a pool that loses one copy or chunk. */
+function predictPoolLoss(placement: PoolPlacement, facts: LossFacts, target: LossTarget): PoolOutcome {
+  const { pool } = placement
+  const osds = placement.osds.filter((osd) => holdsData(osd, facts))
   const { name, size, minSize } = pool
   const isErasureCoded = pool.type === 'erasure'
   const remainingCount = Math.max(0, Math.min(size, countFailureDomains(osds)) - 1)
@@ -181,7 +201,7 @@ function predictPoolLoss({ pool, osds }: PoolPlacement, isTarget: (osd: CephOsd)
     return { ...outcome, verdict: isGuess ? 'unknown-coding' : 'last-copy' }
   }
 
-  const rebuildTargets = osds.filter((osd) => acceptsData(osd) && !isTarget(osd))
+  const rebuildTargets = osds.filter((osd) => acceptsData(osd) && !isTargetOsd(osd, target))
   return { ...outcome, verdict: countFailureDomains(rebuildTargets) >= size ? 'recovers' : 'stays-degraded' }
 }
 
