@@ -118,26 +118,57 @@ function isWaitOver(
   pendingByCard: PendingByCard,
   services: DispatchServices,
 ): boolean {
-  const { order, waitsFor = [], needs = [], heldBy = [], heldGuests = {}, expiresAt } = pending
+  if (pending.expiresAt < services.now()) return true
+
   const ended = awaited.filter(({ state }) => state !== 'open')
-  if (ended.length === new Set(waitsFor).size || expiresAt < services.now()) return true
+  return (
+    hasDecisiveWorkEnded(pending, ended, services) ||
+    isCardOutdated(pending, ended, pendingByCard) ||
+    areAwaitedGuestsReleased(pending, awaited, services) ||
+    hasEarlierOrderLostItsPlace(pending, pendingByCard)
+  )
+}
+
+/** Returns whether the work that has ended so far may be enough to run the order, or to drop it. */
+function hasDecisiveWorkEnded(
+  pending: PendingOrder,
+  ended: readonly OrderOutcome[],
+  services: DispatchServices,
+): boolean {
+  const { waitsFor = [], needs = [] } = pending
+  if (ended.length === new Set(waitsFor).size) return true
   if (findObstacle(pending, ended, services)) return true
   // Don't wait for all the commands that the order needs, because one of them may be enough.
-  if (ended.some(({ card }) => needs.includes(card))) return true
-  // Refresh a stop command's card, so that it only offers to cancel work that is still blocking it.
+  return ended.some(({ card }) => needs.includes(card))
+}
+
+/** Returns whether the order's card no longer shows what the order is waiting for. */
+function isCardOutdated(pending: PendingOrder, ended: readonly OrderOutcome[], pendingByCard: PendingByCard): boolean {
+  const { order, heldBy = [] } = pending
+  // A stop command's card must only offer to cancel work that is still blocking it.
   if (isStopCommand(order.path) && ended.some(({ state }) => state === 'done')) return true
-  // Refresh the card if the order is now waiting for a different set of unanswered questions.
-  if (listHoldingQuestions(pending, pendingByCard).join() !== heldBy.join()) return true
+  // The order may now be waiting for a different set of unanswered questions.
+  return listHoldingQuestions(pending, pendingByCard).join() !== heldBy.join()
+}
 
-  // Check whether a job that works through many guests has released the ones that this order is waiting for.
-  const entry = services.catalogue.get(order.path)
-  const hasReleasedAwaitedGuests = ({ card, job }: OrderOutcome): boolean =>
-    job !== undefined &&
-    entry !== undefined &&
-    hasReleasedGuests(job, heldGuests[card] ?? [], describeLaterWork(order, entry))
-  if (awaited.some(hasReleasedAwaitedGuests)) return true
+/** Returns whether a job that works through many guests has released the ones that this order is waiting for. */
+function areAwaitedGuestsReleased(
+  { order, heldGuests = {} }: PendingOrder,
+  awaited: readonly OrderOutcome[],
+  { catalogue }: DispatchServices,
+): boolean {
+  const entry = catalogue.get(order.path)
+  if (!entry) return false
 
-  // An order that was ahead in the queue loses its place if it has since asked for confirmation or other input.
+  const laterWork = describeLaterWork(order, entry)
+  return awaited.some(({ card, job }) => job !== undefined && hasReleasedGuests(job, heldGuests[card] ?? [], laterWork))
+}
+
+/** Returns whether an order that was ahead in the queue has lost its place, by asking for confirmation or input. */
+function hasEarlierOrderLostItsPlace(
+  { order, waitsFor = [], needs = [] }: PendingOrder,
+  pendingByCard: PendingByCard,
+): boolean {
   return waitsFor
     .filter((card) => !needs.includes(card) && !order.follows?.includes(card))
     .some((card) => pendingByCard.has(card) && !isAhead(pendingByCard.get(card)!, order, pendingByCard))
