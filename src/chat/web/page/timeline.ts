@@ -50,32 +50,49 @@ const parentOf = ({ threadId, message }: ChatMessage): string | undefined => thr
  */
 function withoutReplaced(timeline: Timeline): Timeline {
   const entries = [...timeline.values()]
-  // Each slot is a message and its position. Once a card is replaced, its ID maps to the slot of its successor.
-  const slots = new Map(
-    entries.map((entry, index) => [entry.id, { entry, index, parent: parentOf(entry), formerIds: [] as string[] }]),
-  )
+  const slotsById = assignSlots(entries)
+  const remainingSlots = [...new Set(slotsById.values())].sort((a, b) => a.index - b.index)
+
+  const shown = new Map<string, ShownMessage>()
+  for (const { entry, index, parent, formerIds } of remainingSlots) {
+    const threadId = slotsById.get(parent ?? '')?.entry.id ?? parent
+    shown.set(entry.id, { ...entry, at: entries[index]!.at, threadId, formerIds } as ShownMessage)
+  }
+  return shown
+}
+
+/** A message and the place where it is shown: its position in the channel, and the ID of its thread. */
+interface Slot {
+  entry: ChatMessage
+  index: number
+  parent: string | undefined
+  formerIds: string[]
+}
+
+/** Returns the slot for each message ID. The ID of a replaced card maps to the slot of its latest successor. */
+function assignSlots(entries: readonly ChatMessage[]): Map<string, Slot> {
+  const slotsById = new Map<string, Slot>()
+  for (const [index, entry] of entries.entries()) {
+    slotsById.set(entry.id, { entry, index, parent: parentOf(entry), formerIds: [] })
+  }
 
   for (const { id, message } of entries) {
-    const replaced = slots.get(id)!
-    const successor = slots.get(message.replacedBy ?? id)
+    const replaced = slotsById.get(id)!
+    const successor = slotsById.get(message.replacedBy ?? id)
     if (!successor || successor === replaced) continue
 
     // If no user message comes directly before the successor, assume that a click caused it.
     const followsClick = successor.index > replaced.index && entries[successor.index - 1]!.author === 'quorum'
-    if (followsClick || slots.get(successor.parent ?? '') === replaced) {
+    const isReplyToReplaced = slotsById.get(successor.parent ?? '') === replaced
+    if (followsClick || isReplyToReplaced) {
       successor.index = replaced.index
       successor.parent = replaced.parent
     }
-    successor.formerIds.push(id, ...replaced.formerIds)
-    for (const formerId of successor.formerIds) slots.set(formerId, successor)
-  }
 
-  const shown = new Map<string, ShownMessage>()
-  for (const { entry, index, parent, formerIds } of [...new Set(slots.values())].sort((a, b) => a.index - b.index)) {
-    const threadId = slots.get(parent ?? '')?.entry.id ?? parent
-    shown.set(entry.id, { ...entry, at: entries[index]!.at, threadId, formerIds } as ShownMessage)
+    successor.formerIds.push(id, ...replaced.formerIds)
+    for (const formerId of successor.formerIds) slotsById.set(formerId, successor)
   }
-  return shown
+  return slotsById
 }
 
 /** Groups the messages into threads. A reply whose parent isn't loaded becomes a thread of its own. */
