@@ -1,6 +1,5 @@
-/**
- * The checks of backup cover, support, Secure Boot, services, votes and clocks, and what only looks like their faults.
- */
+/** The checks of backup cover, support, Secure Boot, services, votes and clocks, and what only looks like their faults. */
+
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { clocks } from '../../../src/features/health/checks/clocks.ts'
 import { listFindings } from '../../../src/features/health/report.ts'
@@ -9,6 +8,7 @@ import { createProxmox } from '../../../src/proxmox/client.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { createScenarioSetup } from '../../../src/simulator/scenarios.ts'
+import { sixNodes } from '../../cluster/hosts/six-nodes.ts'
 import { addVmWithLocalBackup, addVmWithoutJob, oldEfiDisk, plantCommonFaults } from './common-faults.ts'
 import { addBackup, addBareVm, addSoundVm, answerWith, configOf, day, linesOf, nowOf } from './healthy-cluster.ts'
 import { open } from './open-health.ts'
@@ -287,4 +287,10 @@ test('the news of many checks share one card', async () => {
   addSoundVm(sim, 101, { keys: { ...leftOutDisk(101), ...oldEfiDisk(101) } })
   expect((await round()).map(({ message }) => message.title)).toEqual(['New: Health of main: 3 findings'])
   expect(await round()).toEqual([])
+})
+
+test('a guest that HA could not start on five nodes is reported with all five', async () => {
+  const { sim, health } = await open({ scenario: sixNodes() })
+  addSoundVm(sim, 113, { state: 'ha', keys: { ide2: 'local:iso/alpine-virt-3.22.iso,media=cdrom' } })
+  expect(linesOf(await health('health ha')).join('\n')).toContain('on pve2, pve3, pve4, pve5, pve6: ide2')
 })
