@@ -11,6 +11,7 @@ import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { sixNodes } from '../hosts/six-nodes.ts'
 
 let harness: CommandHarness
 const node = (i: number) => harness.sim.cluster.nodes[i]!
@@ -64,8 +65,16 @@ describe('on a cluster', () => {
     const card = await say('ceph plan')
     expect(card.title).toBe('No recommendation while pve3 is offline')
     expect(card.table?.rows.map(([name]) => name)).toEqual(['pve1', 'pve1', 'pve2', 'pve2'])
-    expect(card.actions).toMatchObject([{ line: 'why pve3' }, { line: 'ceph plan nodes:pve1,pve2' }])
+    expect(card.actions).toMatchObject([{ line: 'why pve3' }])
     expect((await say('ceph plan', 'es')).text).toContain('Se desconocen los de pve3.')
+  })
+
+  test('with a node off, a plan for the others is offered if they are enough for three copies', async () => {
+    const cluster = await open(0, { scenario: sixNodes() })
+    cutPower(cluster, node(5))
+    await cluster.clock.advance(60)
+    const { actions } = await say('ceph plan')
+    expect(actions).toMatchObject([{ line: 'why pve6' }, { line: 'ceph plan nodes:pve1,pve2,pve3,pve4,pve5' }])
   })
 
   test('a disk with partitions is used only if it is named and another person approves', async () => {
