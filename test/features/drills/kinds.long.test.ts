@@ -181,6 +181,13 @@ test('a network cut: the node resets itself, its guest starts elsewhere, and nob
   const { message } = await world.endOf(card)
   expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
   expect([pve1.network, pve1.power]).toEqual(['up', 'on'])
+  const trail = await world.answerTo(
+    `audit list job:${message.job} most:50`,
+    ({ table }) => table !== undefined,
+    'admin',
+  )
+  expect(visibleText(trail)).toMatch(/network pve1 off.*network pve1 on|network pve1 on.*network pve1 off/s)
+  expect(visibleText(trail)).not.toContain('power pve1 on')
   // The events of the drill appear in its thread, each once.
   const kinds = ['drill.started', 'node.lost', 'node.fencing', 'guest.recovered', 'node.back', 'drill.ended']
   const isEnd = ({ event }: Message, { threadId }: Listed) => threadId === card && event?.kind === 'drill.ended'
