@@ -14,39 +14,42 @@
  * fails. If the command may have been sent, we first wait up to five minutes for the node to go down.
  */
 import { z } from 'zod'
-import { reducesCopies } from '../../src/cluster/ceph/loss.ts'
 import {
   cleanUpNoout,
   listNooutLeftovers,
+  type NooutOwner,
   nooutPermission,
   nooutTexts,
   releaseNoout,
   setNoout,
 } from '../../src/cluster/ceph/noout.ts'
 import { lossErrors } from '../../src/cluster/ceph/texts.ts'
-import { readConditions } from '../../src/cluster/guests/guest-states.ts'
 import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
-import { readNodeStop, requireCephAllowsStop } from '../../src/cluster/ha/node-stop.ts'
+import { requireCephAllowsStop } from '../../src/cluster/ha/node-stop.ts'
 import {
   describePresence,
   hasBootedSince,
   listWorkersForAbsentNode,
   mayHaveArrived,
+  type PowerCommand,
   sendPowerCommand,
 } from '../../src/cluster/hosts/node-presence.ts'
-import { askNode, isOnlyWayIn, waitForPowerOff } from '../../src/cluster/hosts/node-probe.ts'
-import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
+import { lacksApi, type NodeState, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { requireBoot } from '../../src/cluster/nodes/boot.ts'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
-import { isAlive, judgeLiveness, type Liveness } from '../../src/core/evidence/node-liveness.ts'
-import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
-import { interpolate } from '../../src/core/language.ts'
-import { describeReason, known, observe, type Reason, unobserved } from '../../src/core/observed.ts'
+import { isAlive } from '../../src/core/evidence/node-liveness.ts'
+import { defineTexts, interpolate } from '../../src/core/language.ts'
+import { describeReason, known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
-import { defineWorker, type RunContext, type WorkerStrings } from '../../src/core/worker.ts'
-import { expectNodeLoss } from '../../src/features/incidents/separate-expected.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import {
+  type OutagePrediction,
+  predictImpact,
+  type RecoveringGuest,
+  waitForRecovery,
+  waitUntilOff,
+} from '../../src/features/power/node-outage.ts'
 
 /**
  * The iteration numbers for results that reuse another step's name. Running jobs have stored them, so don't change
@@ -65,18 +68,99 @@ const returnTimeoutMs = 2 * bootLimitMs
  * After a crash, how long to wait for the node to go down before resending the command. Guests may still be stopping.
  */
 const appearTimeoutMs = 300_000
-/** How much longer than predicted HA may take to recover the guests. */
-const recoverySlackSeconds = 60
-/** How long the node may keep responding after it has left the cluster. Corosync is among the last services to stop. */
-const silentTimeoutMs = 120_000
+
+const NodePowerPayload = z.object({
+  node: z.string(),
+  action: z.enum(['shutdown', 'reboot']),
+  /** Set if there is no other node that could report this node's state. */
+  lone: z.boolean(),
+})
+
+const text = defineTexts({
+  en: {
+    steps: {
+      predict: 'Predict the impact',
+      noout: nooutTexts.en.noout,
+      act: 'Send the command',
+      down: 'Wait until it is off',
+      recovered: 'Wait until HA has recovered its guests on other nodes',
+      back: 'Wait until it is back in the cluster',
+      redundancy: nooutTexts.en.redundancy,
+    },
+    done: 'Node {node}: {now}',
+    strings: {
+      off: 'off, confirmed by its BMC',
+      left: 'offline, and no longer answers',
+      stillOn: 'offline, but still on',
+      checkConsole: '{node} may still run guests. Check its console before you cut its power.',
+      recoveryUnknown: 'It is unknown whether HA has recovered {name}: {reason}',
+      offAlone: 'no longer answers',
+      back: 'rebooted, {votes} of {expected} votes present',
+      wake: 'To power it on: node wake {node}',
+      notRecovered: 'HA has not recovered {name} on another node. See: why {guest}',
+    },
+    errors: {
+      'booted-since': {
+        says: 'Node {node} has booted again since this shutdown was ordered. No other command was sent.',
+        hint: 'node shutdown {node}',
+      },
+      ...lossErrors.en,
+      'still-up': { says: 'Node {node} is still running one hour after the command.', hint: 'node list' },
+      'not-back': { says: 'Node {node} went down and has not come back.', hint: 'node wake {node}' },
+    },
+  },
+  es: {
+    steps: {
+      predict: 'Prever el impacto',
+      noout: nooutTexts.es.noout,
+      act: 'Enviar la orden',
+      down: 'Esperar a que se apague',
+      recovered: 'Esperar a que HA recupere sus guests en otros nodos',
+      back: 'Esperar a que vuelva al clúster',
+      redundancy: nooutTexts.es.redundancy,
+    },
+    done: 'Nodo {node}: {now}',
+    strings: {
+      off: 'apagado, confirmado por su BMC',
+      left: 'fuera de línea, y ya no responde',
+      stillOn: 'fuera de línea, pero sigue encendido',
+      checkConsole: 'Puede que {node} aún ejecute guests. Revisa su consola antes de cortarle la energía.',
+      recoveryUnknown: 'No se sabe si HA recuperó {name}: {reason}',
+      offAlone: 'ya no responde',
+      back: 'reiniciado, {votes} de {expected} votos presentes',
+      wake: 'Para encenderlo: node wake {node}',
+      notRecovered: 'HA no ha recuperado {name} en otro nodo. Mira: why {guest}',
+    },
+    errors: {
+      'booted-since': {
+        says: 'El nodo {node} arrancó otra vez desde que se pidió apagarlo. No se envió otra orden.',
+        hint: 'node shutdown {node}',
+      },
+      ...lossErrors.es,
+      'still-up': { says: 'El nodo {node} sigue encendido una hora después de la orden.', hint: 'node list' },
+      'not-back': { says: 'El nodo {node} se apagó y no ha vuelto.', hint: 'node wake {node}' },
+    },
+  },
+})
+
+type Context = RunContext<z.output<typeof NodePowerPayload>, typeof text.en>
+type PowerOutcome = OutcomeWith<'node' | 'now'>
+
+/** What the phases after the prediction work with. */
+interface Outage {
+  context: Context
+  prediction: OutagePrediction
+  command: PowerCommand
+}
+
+/** `isDown` is also set if the node has already booted again, because we may have missed its time offline. */
+type OutageState = NodeState & { hasRebooted: boolean; isDown: boolean }
+
+/** `never-sent` means that the node was already down, and that no attempt of this job sent the command. */
+type Delivery = 'maybe-sent' | 'never-sent'
 
 export default defineWorker({
-  payload: z.object({
-    node: z.string(),
-    action: z.enum(['shutdown', 'reboot']),
-    /** Set if there is no other node that could report this node's state. */
-    lone: z.boolean(),
-  }),
+  payload: NodePowerPayload,
   permissions: [
     readPermissions.cluster,
     readPermissions.storages,
@@ -85,75 +169,9 @@ export default defineWorker({
   ],
   locks: ({ node }) => ['ha', `node:${node}`],
   sharesLocksWith: listWorkersForAbsentNode,
-  text: {
-    en: {
-      steps: {
-        predict: 'Predict the impact',
-        noout: nooutTexts.en.noout,
-        act: 'Send the command',
-        down: 'Wait until it is off',
-        recovered: 'Wait until HA has recovered its guests on other nodes',
-        back: 'Wait until it is back in the cluster',
-        redundancy: nooutTexts.en.redundancy,
-      },
-      done: 'Node {node}: {now}',
-      strings: {
-        off: 'off, confirmed by its BMC',
-        left: 'offline, and no longer answers',
-        stillOn: 'offline, but still on',
-        checkConsole: '{node} may still run guests. Check its console before you cut its power.',
-        recoveryUnknown: 'It is unknown whether HA has recovered {name}: {reason}',
-        offAlone: 'no longer answers',
-        back: 'rebooted, {votes} of {expected} votes present',
-        wake: 'To power it on: node wake {node}',
-        notRecovered: 'HA has not recovered {name} on another node. See: why {guest}',
-      },
-      errors: {
-        'booted-since': {
-          says: 'Node {node} has booted again since this shutdown was ordered. No other command was sent.',
-          hint: 'node shutdown {node}',
-        },
-        ...lossErrors.en,
-        'still-up': { says: 'Node {node} is still running one hour after the command.', hint: 'node list' },
-        'not-back': { says: 'Node {node} went down and has not come back.', hint: 'node wake {node}' },
-      },
-    },
-    es: {
-      steps: {
-        predict: 'Prever el impacto',
-        noout: nooutTexts.es.noout,
-        act: 'Enviar la orden',
-        down: 'Esperar a que se apague',
-        recovered: 'Esperar a que HA recupere sus guests en otros nodos',
-        back: 'Esperar a que vuelva al clúster',
-        redundancy: nooutTexts.es.redundancy,
-      },
-      done: 'Nodo {node}: {now}',
-      strings: {
-        off: 'apagado, confirmado por su BMC',
-        left: 'fuera de línea, y ya no responde',
-        stillOn: 'fuera de línea, pero sigue encendido',
-        checkConsole: 'Puede que {node} aún ejecute guests. Revisa su consola antes de cortarle la energía.',
-        recoveryUnknown: 'No se sabe si HA recuperó {name}: {reason}',
-        offAlone: 'ya no responde',
-        back: 'reiniciado, {votes} de {expected} votos presentes',
-        wake: 'Para encenderlo: node wake {node}',
-        notRecovered: 'HA no ha recuperado {name} en otro nodo. Mira: why {guest}',
-      },
-      errors: {
-        'booted-since': {
-          says: 'El nodo {node} arrancó otra vez desde que se pidió apagarlo. No se envió otra orden.',
-          hint: 'node shutdown {node}',
-        },
-        ...lossErrors.es,
-        'still-up': { says: 'El nodo {node} sigue encendido una hora después de la orden.', hint: 'node list' },
-        'not-back': { says: 'El nodo {node} se apagó y no ha vuelto.', hint: 'node wake {node}' },
-      },
-    },
-  },
+  text,
   async run(context) {
-    const { payload, job, proxmox, runStep, applyOnce, pollUntil, translate, expectChanges, signal, userError } =
-      context
+    const { payload, job, proxmox, runStep, signal } = context
     const { node, action } = payload
 
     const prediction = await runStep('predict', () => predictImpact(proxmox, payload, signal))
@@ -162,118 +180,16 @@ export default defineWorker({
     const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
     const startTime = await runStep('predict', readStartTime, iterations.startTime)
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
-
-    const readState = async () => {
-      const state = await readNodeState(proxmox, node, { isAlone: payload.lone || prediction.isOnlyWayIn })
-      const hasRebooted = state.uptime !== undefined && (await hasBootedSince(proxmox, command, state.uptime))
-      if (hasRebooted && action === 'shutdown') throw userError('booted-since', { node })
-
-      return { ...state, hasRebooted, isDown: hasRebooted || !isAlive(state.liveness) }
-    }
-
-    const waitForState = (isReached: (state: Awaited<ReturnType<typeof readState>>) => boolean, timeoutMs: number) => {
-      const checkState = async () => {
-        const state = await readState()
-        return isReached(state) ? state : undefined
-      }
-      return pollUntil(checkState, { intervalMs: 2000, timeoutMs })
-    }
+    const outage = { context, prediction, command }
 
     const nooutOwner = action === 'reboot' && prediction.stopsOsds ? await setNoout(context) : 'nobody'
-    // Both calls suppress alerts for the predicted events. `expectOutage` keeps doing so for a while after the job
-    // fails, because a command that has been sent can't be taken back.
-    const expectOutage = (forMs: number) => expectChanges(prediction.changes, { forMs, afterFailureMs: bootLimitMs })
-    const expectUntilJobEnds = (forMs: number) => expectChanges(prediction.changes, { forMs })
-    await expectUntilJobEnds(downTimeoutMs)
+    await expectUntilJobEnds(outage, downTimeoutMs)
+    const delivery = await new CommandSender(outage).sendOnce()
 
-    let mayBeSent = job.mayHaveActed
-    const delivery = await applyOnce('act', {
-      call: `POST /nodes/${node}/status`,
-      id: `${action} ${node}`,
-      async isDone() {
-        // If an earlier attempt told the node to go down, some requests fail until it is off. Wait until it is down or
-        // a cluster member responds.
-        const awaitedState = mayBeSent
-          ? await waitForState(({ isDown, seenBy }) => isDown || seenBy !== undefined, downTimeoutMs)
-          : undefined
-        const state = awaitedState ?? (await readState())
+    await expectOutage(outage, downTimeoutMs)
+    const { seenBy } = await runStep('down', () => waitUntilDown(outage))
 
-        // Don't guess if the node may already be booting again, or if perhaps only this process can't reach it.
-        const isUncertain = lacksApi(state) || (state.seenBy === undefined && !mayBeSent)
-        if (isUncertain) throw new Unavailable('node-unreachable', { service: `Proxmox ${job.cluster}` })
-        return state.isDown
-      },
-      async send() {
-        // Check Ceph again, because a resumed job or a child job may have been planned long ago.
-        if (prediction.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
-
-        mayBeSent = true
-        await expectOutage(downTimeoutMs)
-        await sendPowerCommand(context, command, () => proxmox.hostPower(node, action)).catch(async (error) => {
-          if (!mayHaveArrived(error)) await expectUntilJobEnds(downTimeoutMs)
-          throw error
-        })
-      },
-      appearTimeoutMs,
-    })
-
-    await expectOutage(downTimeoutMs)
-    const { seenBy } = await runStep('down', async () => {
-      const state = await waitForState(({ isDown }) => isDown, downTimeoutMs)
-      if (!state) throw userError('still-up', { node })
-      return { seenBy: state.seenBy }
-    })
-
-    if (action === 'shutdown') {
-      const power = await runStep('down', () => waitUntilOff(context, node), iterations.powerOff)
-      const unrecovered = await runStep('recovered', () => waitForRecovery(context, node, prediction))
-
-      const warnings = unrecovered.map(({ name, sid, unread }) =>
-        unread
-          ? translate('recoveryUnknown', { name, reason: describeReason(unread, job.language) })
-          : translate('notRecovered', { name, guest: vmidOfSid(sid) }),
-      )
-      const verified = known(power)
-      if (power === 'has-power') {
-        return {
-          verified,
-          values: { node, now: translate('stillOn') },
-          warnings: [translate('checkConsole', { node }), ...warnings],
-        }
-      }
-
-      // If the node was already offline, we never told it to shut down, so it may still be running guests.
-      const gotNoCommand = delivery !== 'made' && !mayBeSent
-      if (gotNoCommand && power !== 'powered-off') warnings.push(translate('checkConsole', { node }))
-
-      const offlineTextKey = seenBy === undefined ? 'offAlone' : 'left'
-      const now = translate(power === 'powered-off' ? 'off' : offlineTextKey)
-      const needsPerson = (await context.powerDevices.listUnwakeableNodes(job.cluster, [node])).includes(node)
-      const powerOnHint = needsPerson
-        ? interpolate(context.strings.ha.outlook.powerOnByHand, { node })
-        : translate('wake', { node })
-      return { verified, values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings }
-    }
-
-    await expectOutage(bootLimitMs)
-    const rebootOutcome = await runStep('back', async () => {
-      const state = await waitForState(
-        ({ online, quorate, hasRebooted }) => online && quorate && hasRebooted,
-        returnTimeoutMs,
-      )
-      if (!state && lacksApi(await readState())) throw new UserError('node-without-api', { node })
-      if (!state) throw userError('not-back', { node })
-
-      await expectOutage(bootLimitMs)
-      await requireBoot(context, node)
-      return { values: { node, now: translate('back', { votes: state.votes, expected: state.expected }) } }
-    })
-
-    await expectUntilJobEnds(bootLimitMs)
-    const ceph = await releaseNoout(context, nooutOwner)
-    // Set `summary` to hide the plan's fields, such as the votes without this node. They only applied during the
-    // outage.
-    return { verified: known(rebootOutcome), ...rebootOutcome, ...ceph, summary: { fields: ceph.fields } }
+    return action === 'shutdown' ? finishShutdown(outage, delivery, seenBy) : finishReboot(outage, nooutOwner)
   },
   cleanUp: cleanUpNoout,
   /** Assumes that the command was already sent if the node is down, or has booted since the user's request. */
@@ -291,80 +207,164 @@ export default defineWorker({
   },
 })
 
-/** Predicts what taking the node down will cause, such as cluster events, HA recoveries and stopped Ceph OSDs. */
-async function predictImpact(
-  proxmox: ProxmoxWriterPort,
-  { node, action }: { node: string; action: 'shutdown' | 'reboot' },
-  signal: AbortSignal,
-) {
-  const [{ snapshot, impact, cephLoss }, isOnlyWay] = await Promise.all([
-    readNodeStop(proxmox, { node, kind: action }, signal),
-    isOnlyWayIn(proxmox, node, signal),
-  ])
+/** Suppresses alerts for the predicted events. */
+const expectUntilJobEnds = ({ context, prediction }: Outage, forMs: number): Promise<void> =>
+  context.expectChanges(prediction.changes, { forMs })
 
-  const staysOff = action === 'shutdown'
-  const recovering = impact.predictions.filter(({ outcome }) => outcome === 'moves')
-  return {
-    changes: expectNodeLoss(impact, { staysOff, isOnlyWayIn: isOnlyWay }),
-    // Whether we lose all access to the cluster while this node is down.
-    isOnlyWayIn: isOnlyWay,
-    needsCephCheck: cephLoss.verdict !== 'no-ceph' && hasSecondNode(snapshot.status.members),
-    stopsOsds: reducesCopies(cephLoss),
-    recovering: isOnlyWay || !staysOff ? [] : recovering.map(({ sid, name }) => ({ sid, name })),
-    recoveryMs: (impact.down.to + recoverySlackSeconds) * 1000,
+/** Suppresses those alerts even for a while after the job fails, because a sent command can't be taken back. */
+const expectOutage = ({ context, prediction }: Outage, forMs: number): Promise<void> =>
+  context.expectChanges(prediction.changes, { forMs, afterFailureMs: bootLimitMs })
+
+/** Reads the node's state. Throws `booted-since` if a node that was to shut down has booted again. */
+async function readState({ context, prediction, command }: Outage): Promise<OutageState> {
+  const { payload, proxmox, userError } = context
+  const { node, action } = command
+
+  const state = await readNodeState(proxmox, node, { isAlone: payload.lone || prediction.isOnlyWayIn })
+  const hasRebooted = state.uptime !== undefined && (await hasBootedSince(proxmox, command, state.uptime))
+  if (hasRebooted && action === 'shutdown') throw userError('booted-since', { node })
+
+  return { ...state, hasRebooted, isDown: hasRebooted || !isAlive(state.liveness) }
+}
+
+/** Returns the first state for which `isReached` is true, or `undefined` after the timeout. */
+function waitForState(
+  outage: Outage,
+  isReached: (state: OutageState) => boolean,
+  timeoutMs: number,
+): Promise<OutageState | undefined> {
+  const checkState = async () => {
+    const state = await readState(outage)
+    return isReached(state) ? state : undefined
   }
+  return outage.context.pollUntil(checkState, { intervalMs: 2000, timeoutMs })
 }
 
-type WaitContext = Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'powerDevices' | 'pollUntil'>
+/** Sends the command unless the node is already down, and tracks whether any attempt of the job may have sent it. */
+class CommandSender {
+  readonly #outage: Outage
+  /** Whether this attempt or an earlier one may have sent the command. It is never reset, even if sending fails. */
+  #mayBeSent: boolean
 
-/**
- * Waits until the node stops responding and its BMC, if any, reports it off. Returns `has-power` if it stays on.
- * Leaving the cluster doesn't prove that a node is off, since it may only have lost its cluster network.
- */
-async function waitUntilOff(context: WaitContext, node: string): Promise<Liveness | 'has-power'> {
-  // This request lets the client find out which API endpoint belongs to the node.
-  await context.proxmox.otherStatuses([node], { wait: 'probe' })
-
-  const checkSilence = async () => {
-    const answer = await askNode(context.proxmox, node, { onlyNode: node, wait: 'probe' })
-    return isAlive(judgeLiveness(answer)) ? undefined : 'silent'
+  constructor(outage: Outage) {
+    this.#outage = outage
+    this.#mayBeSent = outage.context.job.mayHaveActed
   }
-  const silence = await context.pollUntil(checkSilence, { intervalMs: 1000, timeoutMs: silentTimeoutMs })
-  return silence ? waitForPowerOff(context, node) : 'has-power'
-}
 
-interface RecoveringGuest {
-  sid: string
-  name: string
-  /** Why the guest's state couldn't be read, if it couldn't. */
-  unread?: Reason
-}
-
-/**
- * Waits for the guests to be working on other nodes, and returns those that aren't by the timeout. We check the guests
- * themselves, because HA reports `started` too early.
- */
-async function waitForRecovery(
-  { proxmox, pollUntil }: WaitContext,
-  node: string,
-  { recovering, recoveryMs }: { recovering: RecoveringGuest[]; recoveryMs: number },
-): Promise<RecoveringGuest[]> {
-  if (recovering.length === 0) return []
-
-  const vmids = recovering.map(({ sid }) => vmidOfSid(sid))
-  let pending = recovering
-  const checkRecovered = async () => {
-    const guests = await observe(readConditions(proxmox, vmids))
-    pending = recovering.flatMap((guest) => {
-      if (!guests.isKnown) return [{ ...guest, unread: guests.reason }]
-
-      const reading = guests.value.get(vmidOfSid(guest.sid))
-      if (!reading || reading.node === node) return [guest]
-      if (reading.condition === 'unknown') return [{ ...guest, unread: unobserved('no-answer').reason }]
-      return reading.condition === 'works' ? [] : [guest]
+  async sendOnce(): Promise<Delivery> {
+    const { node, action } = this.#outage.command
+    const result = await this.#outage.context.applyOnce('act', {
+      call: `POST /nodes/${node}/status`,
+      id: `${action} ${node}`,
+      isDone: () => this.#isNodeDown(),
+      send: () => this.#send(),
+      appearTimeoutMs,
     })
-    return pending.length === 0 ? 'recovered' : undefined
+    return result === 'made' || this.#mayBeSent ? 'maybe-sent' : 'never-sent'
   }
-  await pollUntil(checkRecovered, { intervalMs: 2000, timeoutMs: recoveryMs })
-  return pending
+
+  async #isNodeDown(): Promise<boolean> {
+    const outage = this.#outage
+    // If an earlier attempt told the node to go down, some requests fail until it is off. Wait until it is down or a
+    // cluster member responds.
+    const awaitedState = this.#mayBeSent
+      ? await waitForState(outage, ({ isDown, seenBy }) => isDown || seenBy !== undefined, downTimeoutMs)
+      : undefined
+    const state = awaitedState ?? (await readState(outage))
+
+    // Don't guess if the node may already be booting again, or if perhaps only this process can't reach it.
+    const isSilenceUnexplained = state.seenBy === undefined && !this.#mayBeSent
+    if (lacksApi(state) || isSilenceUnexplained)
+      throw new Unavailable('node-unreachable', { service: `Proxmox ${outage.context.job.cluster}` })
+    return state.isDown
+  }
+
+  async #send(): Promise<void> {
+    const { context, prediction, command } = this.#outage
+    const { job, proxmox, signal } = context
+    const { node, action } = command
+    // Check Ceph again, because a resumed job or a child job may have been planned long ago.
+    if (prediction.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
+
+    this.#mayBeSent = true
+    await expectOutage(this.#outage, downTimeoutMs)
+    try {
+      await sendPowerCommand(context, command, () => proxmox.hostPower(node, action))
+    } catch (error) {
+      if (!mayHaveArrived(error)) await expectUntilJobEnds(this.#outage, downTimeoutMs)
+      throw error
+    }
+  }
+}
+
+/** Waits for the node to go down, and returns the member that reported it, if any. */
+async function waitUntilDown(outage: Outage): Promise<{ seenBy: string | undefined }> {
+  const state = await waitForState(outage, ({ isDown }) => isDown, downTimeoutMs)
+  if (!state) throw outage.context.userError('still-up', { node: outage.command.node })
+  return { seenBy: state.seenBy }
+}
+
+/** Waits for the node to be off and for HA to recover its guests, and builds the job's result. */
+async function finishShutdown(
+  { context, prediction }: Outage,
+  delivery: Delivery,
+  seenBy: string | undefined,
+): Promise<PowerOutcome> {
+  const { payload, job, runStep, translate } = context
+  const { node } = payload
+
+  const power = await runStep('down', () => waitUntilOff(context, node), iterations.powerOff)
+  const unrecovered = await runStep('recovered', () => waitForRecovery(context, node, prediction))
+
+  const warnings = unrecovered.map((guest) => describeUnrecovered(context, guest))
+  const verified = known(power)
+  if (power === 'has-power') {
+    return {
+      verified,
+      values: { node, now: translate('stillOn') },
+      warnings: [translate('checkConsole', { node }), ...warnings],
+    }
+  }
+
+  // If the node was already offline, we never told it to shut down, so it may still be running guests.
+  if (delivery === 'never-sent' && power !== 'powered-off') warnings.push(translate('checkConsole', { node }))
+
+  const offlineTextKey = seenBy === undefined ? 'offAlone' : 'left'
+  const now = translate(power === 'powered-off' ? 'off' : offlineTextKey)
+  const needsPerson = (await context.powerDevices.listUnwakeableNodes(job.cluster, [node])).includes(node)
+  const powerOnHint = needsPerson
+    ? interpolate(context.strings.ha.outlook.powerOnByHand, { node })
+    : translate('wake', { node })
+  return { verified, values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings }
+}
+
+function describeUnrecovered({ job, translate }: Context, { name, sid, unread }: RecoveringGuest): string {
+  if (unread) return translate('recoveryUnknown', { name, reason: describeReason(unread, job.language) })
+  return translate('notRecovered', { name, guest: vmidOfSid(sid) })
+}
+
+/** Waits for the node to return, clears `noout` if this job set it, and builds the job's result. */
+async function finishReboot(outage: Outage, nooutOwner: NooutOwner): Promise<PowerOutcome> {
+  await expectOutage(outage, bootLimitMs)
+  const rebootOutcome = await outage.context.runStep('back', () => waitUntilBack(outage))
+
+  await expectUntilJobEnds(outage, bootLimitMs)
+  const ceph = await releaseNoout(outage.context, nooutOwner)
+  // Set `summary` to hide the plan's fields, such as the votes without this node. They only applied during the outage.
+  return { verified: known(rebootOutcome), ...rebootOutcome, ...ceph, summary: { fields: ceph.fields } }
+}
+
+/** Waits until the node has rebooted, rejoined a quorate cluster and finished booting. */
+async function waitUntilBack(outage: Outage): Promise<{ values: { node: string; now: string } }> {
+  const { payload, translate, userError } = outage.context
+  const { node } = payload
+
+  const isBack = ({ online, quorate, hasRebooted }: OutageState) => online && quorate && hasRebooted
+  const state = await waitForState(outage, isBack, returnTimeoutMs)
+  if (!state && lacksApi(await readState(outage))) throw new UserError('node-without-api', { node })
+  if (!state) throw userError('not-back', { node })
+
+  await expectOutage(outage, bootLimitMs)
+  await requireBoot(outage.context, node)
+  return { values: { node, now: translate('back', { votes: state.votes, expected: state.expected }) } }
 }
