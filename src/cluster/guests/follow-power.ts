@@ -1,0 +1,127 @@
+/**
+ * Follows a guest after a power task that has left work undone: a request that HA still has to carry out, or a reboot
+ * that still has to start the guest again. These waits only read, so they are safe to repeat after a crash.
+ */
+import type { RunContext } from '../../core/worker.ts'
+import type { GuestRef, Proxmox } from '../../proxmox/port.ts'
+import { readStartError } from '../../proxmox/tasks/task-error.ts'
+import { type PowerAction, stateAfter } from './power-command.ts'
+import { type ConditionReading, isInTransition, judgeState, readCondition } from './read-condition.ts'
+
+/** How long to wait for HA to act. The HA manager and the node's HA service each work in 10-second rounds. */
+const haTimeoutMs = 180_000
+/** How long to wait for the node to start the guest again after the reboot task has finished. */
+const rebootTimeoutMs = 60_000
+
+type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'pollUntil'>
+
+interface HaRequest {
+  vmid: number
+  action: PowerAction
+  /** How long the guest may take to shut down. */
+  timeoutSeconds?: number | undefined
+}
+
+/** `late` means that our wait timed out, but HA may still act. It has no reading if we never got one. */
+type HaRequestEnd =
+  | { kind: 'settled'; reading: ConditionReading; node: string }
+  | { kind: 'given-up'; startError: string }
+  | { kind: 'late'; reading: ConditionReading | undefined; startError: string | undefined }
+
+/** `left-to-ha` means that the guest has shut down, and that HA is responsible for starting it. */
+type RebootEnd =
+  | { kind: 'started'; reading: ConditionReading }
+  | { kind: 'left-to-ha' }
+  | { kind: 'start-failed'; startError: string }
+  | { kind: 'timed-out' }
+
+/**
+ * Waits until HA has carried out a request or has given up starting the guest.
+ * @param sinceSeconds when the job's task started. Earlier failed starts are ignored.
+ */
+export async function followHaRequest(
+  { proxmox, pollUntil }: Context,
+  request: HaRequest,
+  sinceSeconds: number,
+): Promise<HaRequestEnd> {
+  const watch = new HaRequestWatch(proxmox, request, sinceSeconds)
+  const timeoutMs = haTimeoutMs + (request.timeoutSeconds ?? 0) * 1000
+
+  const end = await pollUntil(() => watch.findEnd(), { intervalMs: 2000, timeoutMs })
+  return end ?? { kind: 'late', reading: watch.latestReading, startError: watch.startError }
+}
+
+/** Checks HA's progress with a request, and remembers what it has seen in case the wait times out. */
+class HaRequestWatch {
+  readonly #proxmox: Proxmox
+  readonly #request: HaRequest
+  readonly #sinceSeconds: number
+  latestReading: ConditionReading | undefined
+  /** The latest error of a failed start. It is kept if HA moves the guest to a node where no start has failed. */
+  startError: string | undefined
+
+  constructor(proxmox: Proxmox, request: HaRequest, sinceSeconds: number) {
+    this.#proxmox = proxmox
+    this.#request = request
+    this.#sinceSeconds = sinceSeconds
+  }
+
+  /** Reads the guest once. Returns `undefined` if HA hasn't finished yet. */
+  async findEnd(): Promise<HaRequestEnd | undefined> {
+    const proxmox = this.#proxmox
+    const { vmid, action } = this.#request
+    const wantedState = stateAfter[action]
+    const shouldRun = wantedState === 'running'
+
+    // Look up the guest's node each time, because HA may start it on a different one.
+    const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
+    if (!location) return undefined
+
+    const reading = shouldRun ? await readCondition(proxmox, location) : judgeState(await proxmox.guestState(location))
+    this.latestReading = reading
+    if (shouldRun && reading.condition === 'stopped') {
+      this.startError = (await readStartError(proxmox, location, this.#sinceSeconds)) ?? this.startError
+      // After a failed start, HA keeps retrying, possibly on another node, until it enters the `error` state.
+      if (this.startError !== undefined && location.haState === 'error')
+        return { kind: 'given-up', startError: this.startError }
+    }
+
+    const hasSettled = shouldRun ? hasStartEnded(reading) : reading.condition === wantedState
+    // Wait until the HA manager has noticed the stop too, because it drops new requests for the guest until then.
+    const isStopPending = wantedState === 'stopped' && location.haState === 'request_stop'
+    return hasSettled && !isStopPending ? { kind: 'settled', reading, node: location.node } : undefined
+  }
+}
+
+/**
+ * Waits for the guest to start again after its reboot task.
+ * @param sinceSeconds when the reboot task started
+ */
+export async function followReboot(
+  { proxmox, pollUntil }: Context,
+  guest: GuestRef,
+  sinceSeconds: number,
+): Promise<RebootEnd> {
+  const polling = { intervalMs: 1000, timeoutMs: rebootTimeoutMs }
+  const end = await pollUntil(() => findRebootEnd(proxmox, guest, sinceSeconds), polling)
+  return end ?? { kind: 'timed-out' }
+}
+
+/** Reads the guest once. Returns `undefined` if it is still rebooting. */
+async function findRebootEnd(proxmox: Proxmox, guest: GuestRef, sinceSeconds: number): Promise<RebootEnd | undefined> {
+  const { uptime, haManaged } = await proxmox.guestState(guest)
+  // An uptime that reaches back to before the task means that the guest hasn't restarted yet.
+  const isOldProcess = uptime > (await proxmox.nodeTime(guest.node)) - sinceSeconds
+  if (isOldProcess) return undefined
+
+  const reading = await readCondition(proxmox, guest)
+  if (reading.condition !== 'stopped') return hasStartEnded(reading) ? { kind: 'started', reading } : undefined
+  if (haManaged) return { kind: 'left-to-ha' }
+
+  const startError = await readStartError(proxmox, guest, sinceSeconds)
+  return startError === undefined ? undefined : { kind: 'start-failed', startError }
+}
+
+/** Returns whether a guest has finished starting, whether or not it now works. */
+const hasStartEnded = (reading: ConditionReading): boolean =>
+  reading.condition !== 'stopped' && reading.condition !== 'unknown' && !isInTransition(reading)
