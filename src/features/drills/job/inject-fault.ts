@@ -64,25 +64,15 @@ export async function findEarlyStop({ context }: Drill): Promise<StopReason | un
  *
  * @throws UserError `checks-failed` or `device-failed`, or if Proxmox rejects the request
  */
-export async function injectFault({ context, clockNode, nooutOwner, mustRecountVotes }: Drill): Promise<InjectedFault> {
-  const { payload, proxmox, powerDevices, runStep } = context
+export async function injectFault(drill: Drill): Promise<InjectedFault> {
+  const { payload, powerDevices, runStep } = drill.context
   const { node } = payload
-  const readTime = () => proxmox.nodeTime(clockNode, { avoid: [node] })
 
-  // After a crash, `runStep` returns the stored result without calling the function, so this stays true.
-  let isResumed = true
-  const from = await runStep('inject', async () => {
-    const earlierFaultAt = await findUnrecordedFault(context)
-    if (earlierFaultAt !== undefined) return earlierFaultAt
+  const attempt = new FaultAttempt(drill)
+  const from = await runStep('inject', () => attempt.prepare())
+  const { isResumed } = attempt
 
-    isResumed = false
-    // Repeat the critical checks. The owner of Ceph's `noout` flag is only `nobody` if the drill stops no OSD.
-    if (nooutOwner !== 'nobody') await requireSafeCeph(context, readTime)
-    if (mustRecountVotes) await requireQuorumWithoutNode(context, readTime)
-    return readTime()
-  })
-
-  const result = await sendFault(context, { from, isResumed })
+  const result = await sendFault(drill.context, attempt, from)
   const isCertain = result === 'made'
   if (isCausedByProxmox(payload)) return { from, to: from, isCertain, isResumed }
 
@@ -90,10 +80,70 @@ export async function injectFault({ context, clockNode, nooutOwner, mustRecountV
   const latestFaultTime =
     from + (powerDevices.powerControl(node).restore === 'redfish' ? redfishTimeoutSeconds : deviceTimeoutSeconds)
   const readEnd = async () =>
-    Math.min(latestFaultTime, (await bestEffort(readTime(), 'the uncertainty grows instead')) ?? latestFaultTime)
+    Math.min(latestFaultTime, (await bestEffort(readTime(drill), 'the uncertainty grows instead')) ?? latestFaultTime)
   const to = await runStep('inject', readEnd, iterations.readEnd)
   return { from, to, isCertain, isResumed }
 }
+
+/** Tracks whether this attempt of the job may send the fault, and whether it has. Only `prepare` can allow sending. */
+class FaultAttempt {
+  readonly #drill: Drill
+  /**
+   * - `resumed`: an earlier attempt may have sent the fault, so this one never does. This is the initial state because
+   *   after a crash, `runStep` returns the stored time without calling `prepare`.
+   * - `unsent`: no earlier attempt has sent the fault, and this one hasn't yet.
+   * - `sent`: this attempt has sent the fault, or has tried to.
+   */
+  #state: 'resumed' | 'unsent' | 'sent' = 'resumed'
+
+  constructor(drill: Drill) {
+    this.#drill = drill
+  }
+
+  get isResumed(): boolean {
+    return this.#state === 'resumed'
+  }
+
+  /**
+   * Returns the earliest time of the fault, and allows sending unless an earlier attempt may have injected it. Call
+   * this only inside the step that stores the time.
+   */
+  async prepare(): Promise<number> {
+    const { context, nooutOwner, mustRecountVotes } = this.#drill
+    const earlierFaultAt = await findUnrecordedFault(context)
+    if (earlierFaultAt !== undefined) return earlierFaultAt
+
+    this.#state = 'unsent'
+    // Repeat the critical checks. The owner of Ceph's `noout` flag is only `nobody` if the drill stops no OSD.
+    if (nooutOwner !== 'nobody') await requireSafeCeph(this.#drill)
+    if (mustRecountVotes) await requireQuorumWithoutNode(this.#drill)
+    return readTime(this.#drill)
+  }
+
+  /** Returns whether the fault counts as injected. `applyOnce` only calls `send` after this has returned false. */
+  async isDone(): Promise<boolean> {
+    if (this.#state === 'resumed') return true
+    // Only query the cluster after sending. Before that, it would just delay the fault past the time that we stored.
+    if (this.#state === 'unsent') return false
+    return isInEffect(this.#drill.context)
+  }
+
+  async send(): Promise<void> {
+    const { context } = this.#drill
+    const { payload, proxmox } = context
+
+    this.#state = 'sent'
+    if (isCausedByProxmox(payload)) await proxmox.hostPower(payload.node, choosePowerCommand(payload))
+    else await cutOff(context)
+  }
+}
+
+/** Returns the time in seconds on the clock of another node, which the fault doesn't affect. */
+const readTime = ({ context: { payload, proxmox }, clockNode }: Drill): Promise<number> =>
+  proxmox.nodeTime(clockNode, { avoid: [payload.node] })
+
+const choosePowerCommand = ({ kind }: DrillContext['payload']): 'reboot' | 'shutdown' =>
+  kind === 'reboot' ? 'reboot' : 'shutdown'
 
 const isCausedByProxmox = ({ kind }: DrillContext['payload']): boolean =>
   kind === 'shutdown' || kind === 'migrate' || kind === 'reboot'
@@ -101,42 +151,36 @@ const isCausedByProxmox = ({ kind }: DrillContext['payload']): boolean =>
 /**
  * Throws if Ceph can't safely lose the node. We check again because after a crash the first check may be out of date.
  */
-async function requireSafeCeph(context: DrillContext, readTime: () => Promise<number>): Promise<void> {
-  const { payload, job, proxmox, drills } = context
+async function requireSafeCeph(drill: Drill): Promise<void> {
+  const { payload, job, proxmox, drills } = drill.context
   const { node } = payload
   const loss = await readCephLoss(proxmox, { node })
-  if (!isSafeLoss(loss)) await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime() })
+  if (!isSafeLoss(loss)) await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime(drill) })
   requireSafeLoss(loss, job.language)
 }
 
-async function requireQuorumWithoutNode(context: DrillContext, readTime: () => Promise<number>): Promise<void> {
-  const { payload, job, proxmox, drills, strings } = context
+async function requireQuorumWithoutNode(drill: Drill): Promise<void> {
+  const { payload, job, proxmox, drills, strings, userError } = drill.context
   const { node } = payload
   const failure = describeFailure(checkQuorum(node, await readVoters(proxmox, {})), payload, strings)
   if (!failure) return
 
-  await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime() })
-  throw context.userError('checks-failed', failure)
+  await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime(drill) })
+  throw userError('checks-failed', failure)
 }
 
 /** Sends the command at most once. Returns `made` if this attempt sent it, and `there` if not. */
-async function sendFault(context: DrillContext, { from, isResumed }: Pick<InjectedFault, 'from' | 'isResumed'>) {
-  const { payload, job, proxmox, drills, applyOnce } = context
+async function sendFault(context: DrillContext, attempt: FaultAttempt, from: number): Promise<'made' | 'there'> {
+  const { payload, job, drills, applyOnce } = context
   const { node, kind } = payload
   const isByProxmox = isCausedByProxmox(payload)
-  const command = kind === 'reboot' ? 'reboot' : 'shutdown'
+  const command = choosePowerCommand(payload)
 
-  let isSent = false
   const fault = {
     call: isByProxmox ? `POST /nodes/${node}/status ${command}` : `${kind} ${nameFaultTarget(payload)} off`,
     id: node,
-    // Only query the cluster after sending. Before that, it would just delay the fault past the time that we stored.
-    isDone: async () => isResumed || (isSent && (await isInEffect(context))),
-    async send() {
-      isSent = true
-      if (isByProxmox) await proxmox.hostPower(node, command)
-      else await cutOff(context)
-    },
+    isDone: () => attempt.isDone(),
+    send: () => attempt.send(),
     appearTimeoutMs: 30_000,
   }
 
