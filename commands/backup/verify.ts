@@ -115,7 +115,7 @@ export default defineCommand({
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
       node: order.node,
-      ...(args.anyway && { risk: 'endangers' }),
+      risk: args.anyway ? 'endangers' : undefined,
       fields: [...fields, ...storageField(order, plan, strings)],
       warnings: [...plan.warnings, ...warnings],
       explain: {

@@ -187,8 +187,8 @@ export default defineCommand({
     const requestedChanges = [
       ...newGuests.map(({ sid }): HaChange => ({ what: 'resource', id: sid, was: null, to: settings })),
       ...joins.map(({ change }) => change),
-      ...(rule === undefined ? [] : joinNodeAffinity(snapshot, drafts, sids, rule)),
     ]
+    if (rule !== undefined) requestedChanges.push(...joinNodeAffinity(snapshot, drafts, sids, rule))
     const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, requestedChanges, []))
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title }).withMetGoal()
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
@@ -221,12 +221,15 @@ export default defineCommand({
 
     // Put each guest's node and configuration digest in `state`, so that a confirmation expires if they change.
     const [first, ...further] = guests.map(({ guest, config }) => ({ node: guest.node, config: config.digest }))
+    const state: Record<string, unknown> = { ha: plan.state, ...first }
+    if (hasSeveralGuests) state.further = further
+
     const jobPlan = planJob(haConfig.job(payload), {
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
       ...plan,
       node: first!.node,
-      state: { ha: plan.state, ...first, ...(hasSeveralGuests && { further }) },
+      state,
     })
     // Add warnings about the migrations that the changes will trigger, and about guests that couldn't fail over.
     return withFailoverCheck(context, jobPlan, { anyway: args.anyway })

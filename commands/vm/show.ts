@@ -190,7 +190,8 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   card.actions.push(...listNotesButton(guest.vmid, facts.config, caller))
 
   // The chat gets a more compact version of the fields than scripts do.
-  const minorNames = [translate('lastBackup'), ...(isUnresponsive ? [] : responseFields.map(({ name }) => name))]
+  const minorNames = [translate('lastBackup')]
+  if (!isUnresponsive) minorNames.push(...responseFields.map(({ name }) => name))
   card.abridged = { fields: fitToPhone(withoutRepeats(fields, strings), minorNames) }
   return { card, guest }
 }

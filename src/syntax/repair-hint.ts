@@ -83,11 +83,14 @@ interface Refusal {
  * that can become buttons.
  */
 export function repairHint(error: MessageError, refused: RefusedLine | undefined, catalogue: Catalogue): RepairedHint {
+  const invalid = Object.keys(error.fields ?? {})
+  if (refused?.isPastDue) invalid.push('at')
+
   const refusal = refused && {
     entry: refused.entry,
     typed: toArguments(refused.given),
     rule: findHintRule(refused.entry.file, error.code),
-    invalid: [...Object.keys(error.fields ?? {}), ...(refused.isPastDue ? ['at'] : [])],
+    invalid,
   }
   const suggest = (written: string): Suggestion | undefined => suggestLine(written, refusal, catalogue)
 
@@ -218,12 +221,15 @@ function replacesRejectedCommand({ file, command }: Entry, hinted: Arguments, { 
 /** Returns the typed arguments in their original order, with the hint's changes and additions applied. */
 function mergeArguments({ command }: Entry, hinted: Arguments, refusal: Refusal): Record<string, string> {
   const { typed, rule, invalid } = refusal
-  const known = [...Object.keys(command.args.shape), 'cluster', 'explain', ...(readsAt(command) ? ['at'] : [])]
+  const known = [...Object.keys(command.args.shape), 'cluster', 'explain']
+  if (readsAt(command)) known.push('at')
   const unwanted = [...(rule.removes ?? []), ...invalid].filter((name) => !(name in hinted))
 
   // If the user listed several guests, the hint's `guest` is the one that caused the error. It must not replace the
   // first guest in the list.
-  const kept = pick(typed, [...(rule.keeps ?? []), ...('guests' in typed ? ['guest'] : [])])
+  const keptNames = [...(rule.keeps ?? [])]
+  if ('guests' in typed) keptNames.push('guest')
+  const kept = pick(typed, keptNames)
   const merged = { ...omit(pick(typed, known), unwanted), ...hinted, ...kept }
 
   // Drop typed arguments that conflict with the hint's choice, such as `template:` if the hint has `image:`.

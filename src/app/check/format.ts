@@ -21,11 +21,12 @@ export function formatResult(result: CheckReport, language: Language): string[] 
   const strings = texts[language]
   const count = describeFindingCount(findings, { isComplete, language })
   const section = (title: string, lines: string[]): string[] => (lines.length > 0 ? ['', title, ...lines] : [])
+  const findingLines = findings.length > 0 ? ['', ...formatFindings(findings, language)] : []
 
   return [
     interpolate(healthTexts[language].title, { cluster, count }),
     interpolate(strings.size, { version, nodeCount, guestCount }),
-    ...(findings.length > 0 ? ['', ...formatFindings(findings, language)] : []),
+    ...findingLines,
     ...section(
       strings.impact,
       impact.map(({ node, state, text }) => `${stateMarks[state]} ${node}: ${text.replaceAll('\n', '. ')}`),

@@ -42,7 +42,8 @@ export async function runCheck(address: string | undefined, flags: CheckFlags): 
   } catch (error) {
     const cause = error instanceof Error ? error.message : String(error)
     const hasNoTrustFlag = !flags.fingerprint && !flags.ca
-    console.error(toTerminalText([...(hasNoTrustFlag ? notes : []), cause].flatMap((text) => text.split('\n'))))
+    const messages = hasNoTrustFlag ? [...notes, cause] : [cause]
+    console.error(toTerminalText(messages.flatMap((text) => text.split('\n'))))
     if (json) console.log(JSON.stringify({ result: 'failed', error: cause }, null, 2))
     return exitCodes.failed
   }

@@ -70,16 +70,11 @@ export async function checkNewGuest(
   const nodeNames = snapshot.nodes.map((member) => member.name)
   const targets = allowedNodes(applyChanges(snapshot, changes).affinities, sid, nodeNames)
   // Find what would prevent a start on those nodes. `wordBlocker` adapts the advice to this cluster's storage.
-  const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => ({
-    code: blocker.code,
-    values: {
-      ...wordBlocker(blocker, facts),
-      ...blocker.values,
-      name,
-      guest: vmid,
-      ...(blocker.isLate && { textCode: 'ha-start-late' }),
-    },
-  }))
+  const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => {
+    const values = { ...wordBlocker(blocker, facts), ...blocker.values, name, guest: vmid }
+    if (blocker.isLate) return { code: blocker.code, values: { ...values, textCode: 'ha-start-late' } }
+    return { code: blocker.code, values }
+  })
   // A template can't start anywhere, so reject it even with `anyway`.
   refuseFirst(blockers.filter(({ code }) => code === 'ha-template'))
   // Report all problems together, so that the user doesn't fix one only to be rejected for the next.

@@ -100,7 +100,8 @@ export function describeGroupResult(
   // Report on the guests that joined or left, or on all members if the group's own settings changed.
   const changesSettings = changes.some((change) => change.id === savedName && changesGroupSettings(change))
   const concernsAll = changesSettings || draftName !== undefined
-  const sids = new Set([...changes.flatMap(listMovedMembers), ...(concernsAll ? (group?.sids ?? []) : [])])
+  const affectedMembers = concernsAll && group ? group.sids : []
+  const sids = new Set([...changes.flatMap(listMovedMembers), ...affectedMembers])
   const locations = listLocations(snapshot, sids, moves)
   const fields: Field[] = group ? [{ name: strings.ha.labels.group, value: describeNodeEffect(group, strings) }] : []
   fields.push(...describeFailback(changes, strings))

@@ -164,11 +164,12 @@ export function nodePowerCommand(
       if (usesLastSpareVote && votes.tone === 'warning' && !hasLoweredVotes(impact.before)) replacedFields.push(votes)
 
       const clusterFields = snapshot.status.cluster ? [...quorumFields, ...lossFields(cephLoss, caller.language)] : []
+      const shownClusterFields = hasOtherNodes ? clusterFields : clusterFields.map(forPrograms)
       // `lone` tells the worker that no other node is online to report this node's state.
       const job = planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: interpolate(power.titles[action], { node }),
         node: otherNodes[0] ?? node,
-        fields: [...(hasOtherNodes ? clusterFields : clusterFields.map(forPrograms)), ...guestFields],
+        fields: [...shownClusterFields, ...guestFields],
         warnings,
         explain: {
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],

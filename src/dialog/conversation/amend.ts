@@ -75,7 +75,8 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Resol
 
   // Keep any "not …" or "if …" from the previous request, since it still applies with the new value.
   const conditionWords = listLimitWords(reader.read(request.unplaced?.join(' ') ?? '')).map(({ text }) => text)
-  const unplaced = [...(amended === request ? [] : (amended.unplaced ?? [])), ...conditionWords]
+  const newUnplaced = amended === request ? undefined : amended.unplaced
+  const unplaced = [...(newUnplaced ?? []), ...conditionWords]
   const unused = kept && redact(remarks.join(' '))
   return { request: { ...amended, unplaced, at: timed ? timed.at : request.at }, unused, isCorrection }
 }

@@ -92,11 +92,9 @@ export async function converse(
   if (isWithdrawn) await withdraw(question, typed, language, services)
   if (isWithdrawn && onlyExplainsNo(understood)) {
     const title = interpolate(texts.cancelled, { title: titleAsStatement(question.card) })
-    return {
-      kind: 'card',
-      locale,
-      message: { title, state: 'info', ...(question.pending?.kind === 'confirm' && { replacedBy: question.card.key }) },
-    }
+    const message: Message = { title, state: 'info' }
+    if (question.pending?.kind === 'confirm') message.replacedBy = question.card.key
+    return { kind: 'card', locale, message }
   }
 
   const isAside = question !== undefined && !isWithdrawn && keepsQuestionOpen(question, text, understood)

@@ -88,7 +88,8 @@ export async function findSubject(
   // An overview such as `status` lists nodes, but shouldn't displace the guest of an alert.
   const isOverview = ({ path }: Mention): boolean => alerts.length > 0 && ['status', 'down'].includes(path)
   const newest = mentions.find((mention) => (mention.things.length > 0 || mention.isGone) && !isOverview(mention))
-  const things = withoutRepeats([...(hasNewAlert ? alertMention.things : []), ...(newest?.things ?? [])])
+  const alertThings = hasNewAlert ? alertMention.things : []
+  const things = withoutRepeats([...alertThings, ...(newest?.things ?? [])])
   const guests = things.filter(({ guest }) => guest)
   const listed = mentions.find(({ list }) => list !== undefined)
 
@@ -132,7 +133,9 @@ interface Mention {
 const maxAlertReferences = 20
 
 function toAlertMention(alerts: readonly AlertSubject[], inventory: Inventory): Mention {
-  const references = alerts.flatMap(({ node, vmids }) => [...(node === undefined ? [] : [node]), ...vmids.map(String)])
+  const references = alerts
+    .flatMap(({ node, vmids }) => [node, ...vmids.map(String)])
+    .filter((reference) => reference !== undefined)
   const things = findThings(references.slice(0, maxAlertReferences), inventory)
   const seenAtSeconds = Math.min(...alerts.map((alert) => alert.seenAtSeconds))
   const isGone = references.length > 0 && things.length === 0
@@ -164,7 +167,8 @@ async function readMention(
   const isAboutRows =
     turn.choices !== undefined || named.length === 0 || (path.endsWith(' list') && !named.some(({ guest }) => guest))
   const hosts = named.filter(({ kind }) => kind === 'host')
-  const things = withoutRepeats(hosts.length > 0 ? hosts : [...(isAboutRows ? rowThings : []), ...named])
+  const candidates = isAboutRows ? [...rowThings, ...named] : named
+  const things = withoutRepeats(hosts.length > 0 ? hosts : candidates)
 
   return {
     path,

@@ -104,13 +104,14 @@ export function findNamed(word: string, inventory: Inventory): Entity | undefine
 
   const storageNames = storages.map(({ storage }) => storage)
   const guest = findGuestNamed(word, inventory)
+  const guestEntity = guest && toGuestEntity(guest, isSameName(guest.name, word) ? guest.name : word)
   const [first, namesake] = [
     ...findAmong('node', nodes.map(toName)),
-    ...(guest ? [toGuestEntity(guest, isSameName(guest.name, word) ? guest.name : word)] : []),
+    guestEntity,
     ...findAmong('host', listed?.host),
     ...findAmong('group', groups.map(toName)),
     ...findAmong('storage', storageNames),
-  ]
+  ].filter((entity) => entity !== undefined)
   return first && { ...first, namesake }
 }
 

@@ -50,12 +50,13 @@ export function abridgeFailure(card: Message, situation: Situation, texts: Texts
   const isRedundant = ({ name }: Field): boolean =>
     name === translate('incidents') && incident !== undefined && incidents.length === 1
   const notable = (card.fields ?? []).filter((field) => field.name === quorum.name || isNotable(field, texts))
+  const downNodeFields = title ? [] : describeDownNodes(situation, texts, context)
 
   const abridged = {
     text: [title ? undefined : incidentTitle, text].filter(Boolean).join('\n'),
     fields: [
       ...fields.filter(({ weight }) => weight !== 'detail'),
-      ...(title ? [] : describeDownNodes(situation, texts, context)),
+      ...downNodeFields,
       ...notable.filter((field) => !isRedundant(field)),
     ],
   }

@@ -59,9 +59,11 @@ export async function deferOrder(
   // Carry over the unsuccessful work from the previous wait, so that the order still takes it into account later.
   const setbacks = (await readOutcomes(before?.waitsFor ?? [], services)).filter(hasEndedBadly)
   const fresh = createPendingOrder('wait', order, services, before)
+  // An order that was already confirmed or approved keeps its plan and approvals.
+  const base: PendingOrder =
+    answer && before ? { ...before, kind: 'wait', order, answer, version: fresh.version } : fresh
   const pending: PendingOrder = {
-    // An order that was already confirmed or approved keeps its plan and approvals.
-    ...(answer && before ? { ...before, kind: 'wait', order, answer, version: fresh.version } : fresh),
+    ...base,
     waitsFor: [...new Set([...setbacks.map(({ card }) => card), ...cards])],
     needs: refusal ? cards : [],
     heldGuests: Object.fromEntries(dependencies.map(({ card, heldGuests = [] }) => [card, heldGuests])),
