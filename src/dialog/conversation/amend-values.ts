@@ -21,6 +21,7 @@ import type { Sentence } from '../resolver/sentence.ts'
 import { isName, isUnknown, type Word } from '../resolver/words.ts'
 import { listItems, type Resolver, readComplete } from './completion.ts'
 import type { Relation } from './markers.ts'
+import { type MergeRules, mergeArgument } from './merge-argument.ts'
 
 /** How a follow-up relates to the request. */
 export interface Manner {
@@ -36,6 +37,15 @@ export interface Manner {
 }
 
 type Values = Record<string, string>
+
+/** The values that the resolver found in a follow-up, and the words that no argument took. */
+type Filled = ReturnType<Resolver['fill']>
+
+type Assignment =
+  /** `unplaced` holds the words that we tolerate but can't assign. */
+  | { kind: 'assigned'; values: Values; unplaced: Word[] }
+  /** The message has words that this command can neither use nor tolerate. */
+  | { kind: 'unfit' }
 
 /** Terms that label a value, as in "4 cores" or "the vm web2". */
 const labelTerms: Term[] = ['memory', 'cores', 'disk', 'space', 'vm', 'container', 'node', 'server', 'storage', 'group']
@@ -74,52 +84,87 @@ export function putValues(
   // Carry over an unresolved "iso" or "template". After "from an iso", "the debian one" means an ISO image, and we keep
   // asking until we have one.
   const pendingSourceLabels = reader.read(request.unplaced?.join(' ') ?? '').words.filter(isSourceLabel)
-  const describesSystem =
-    sentence.words.some(({ thing }) => thing?.kind === 'system') && !sentence.words.some(isSourceLabel)
-  const { values, left, isOwnWord } = reader.fill(request.path, {
-    ...sentence,
-    words: [...sentence.words, ...(describesSystem ? pendingSourceLabels : [])],
-  })
-  // Of the words that no argument took, ignore those that only connect values. If exactly one word remains, try to use
-  // it as a bare number or name.
-  const mayHaveVerb = before.isChange && (manner.isOpen || manner.relations.has('repetition'))
-  const isLink = (word: Word): boolean =>
-    (word.term !== 'value' && !isUnknown(word) && linkingTerms.includes(word.term)) ||
-    /^(?:for|para|but|pero)\b/i.test(word.text) ||
-    (mayHaveVerb &&
-      ((isOwnWord(word) && !isModifier(word)) || (settingTerms.includes(word.term) && !(word.form && values.guest))))
+  const filled = reader.fill(request.path, withSourceLabels(sentence, pendingSourceLabels))
 
+  const assignment = assignWords(filled, request, before, sentence, manner)
+  if (assignment.kind === 'unfit') return findRelatedCommand(before, sentence, manner, reader)
+
+  const { values, unplaced } = assignment
+  const changesNothing = Object.keys(values).length === 0 && unplaced.length === 0 && manner.denied === undefined
+  if (changesNothing) return request
+
+  // A name doesn't resolve the 5 in "create 5 vms".
+  const hasUnresolvedCount = request.unplaced?.some((word) => /^\d$/.test(word))
+  if (hasUnresolvedCount && !sentence.words.some(({ thing }) => thing)) return undefined
+
+  // "More memory" for a guest that has already been created must not create it again.
+  const isAlreadyCreated = !manner.isOpen && / (?:create|clone)$/.test(request.path)
+  if (isAlreadyCreated && values.name === undefined) return undefined
+
+  const mentionsSource = sources.some((name) => name in values) || unplaced.some(isSourceLabel)
+  const wordsToAsk = mentionsSource ? unplaced : [...unplaced, ...pendingSourceLabels]
+  const base = wordsToAsk.some(isSourceLabel) ? withoutSource(request) : request
+  const merged = merge(base, values, manner)
+  return merged && { path: request.path, values: merged, unplaced: wordsToAsk.map(({ text }) => text) }
+}
+
+/** Appends `labels` to a sentence that names an operating system without saying "iso" or "template". */
+function withSourceLabels(sentence: Sentence, labels: readonly Word[]): Sentence {
+  const words = [...sentence.words]
+  const namesSystem = words.some(({ thing }) => thing?.kind === 'system')
+  if (namesSystem && !words.some(isSourceLabel)) words.push(...labels)
+  return { ...sentence, words }
+}
+
+/**
+ * Returns the follow-up's values, including a bare size, number or name.
+ * @param request the request to amend, which differs from `before.request` if a clone has become a `vm create`
+ */
+function assignWords(
+  filled: Filled,
+  request: Request,
+  before: Candidate,
+  sentence: Sentence,
+  manner: Manner,
+): Assignment {
+  // Of the words that no argument took, ignore those that only connect values or repeat the request.
+  const mayHaveVerb = before.isChange && (manner.isOpen || manner.relations.has('repetition'))
+  const contentWords = filled.left.filter((word) => !connectsValues(word))
+  const unplaced = mayHaveVerb ? contentWords.filter((word) => !repeatsRequest(word, filled)) : contentWords
+
+  // If exactly one word remains, try to use it as a bare number or name. When a name is missing, a message of one word
+  // may be that name even if we would otherwise ignore the word.
   const mayBeBareName =
     sentence.words.length === 1 && listMissingArguments(before, before.entry.command).includes('name')
-  const [extraWord, second] = mayBeBareName ? left : left.filter((word) => !isLink(word))
-  const placed =
-    extraWord && !second
-      ? (extraWord.thing?.kind === 'number' ? placeNumber : placeName)(extraWord, before, sentence, manner)
-      : undefined
-  const unplaced = placed ? [] : left.filter((word) => !isLink(word))
+  const extraWords = mayBeBareName ? filled.left : unplaced
+  const values = placeBareSize(filled.values, request, sentence)
+  if (extraWords.length === 0) return { kind: 'assigned', values, unplaced: [] }
+
+  const placed = extraWords.length === 1 ? placeWord(extraWords[0]!, before, sentence, manner) : undefined
+  if (placed) return { kind: 'assigned', values: { ...values, ...placed }, unplaced: [] }
+
   // Commands that are usually phrased at length tolerate unknown words. We keep the values and ask about the rest in a
   // form.
-  const isPartial =
-    mayHaveVerb &&
-    takesRemarks(before.entry) &&
-    (Object.keys(values).length > 0 || (request.path === 'vm create' && unplaced.every(isSourceLabel))) &&
-    !unplaced.some(({ form, thing }) => form || thing)
-  if (extraWord && !placed && !isPartial) return findRelatedCommand(before, sentence, manner, reader)
+  if (!mayHaveVerb || !takesRemarks(before.entry)) return { kind: 'unfit' }
+  if (unplaced.some(({ form, thing }) => form || thing)) return { kind: 'unfit' }
 
-  const newValues = { ...placeBareSize(values, request, sentence), ...placed }
-  if (Object.keys(newValues).length === 0 && unplaced.length === 0 && manner.denied === undefined) return request
-  if (!sources.some((name) => name in newValues) && !unplaced.some(isSourceLabel)) unplaced.push(...pendingSourceLabels)
+  const hasValues = Object.keys(filled.values).length > 0
+  const onlyLabelsSource = request.path === 'vm create' && unplaced.every(isSourceLabel)
+  return hasValues || onlyLabelsSource ? { kind: 'assigned', values, unplaced } : { kind: 'unfit' }
+}
 
-  // Give up in two cases. A name doesn't resolve the 5 in "create 5 vms", and "more memory" for a guest that has
-  // already been created must not create it again.
-  const hasUnresolvedCount =
-    request.unplaced?.some((word) => /^\d$/.test(word)) && !sentence.words.some(({ thing }) => thing)
-  const isAlreadyCreated = !manner.isOpen && / (?:create|clone)$/.test(request.path) && newValues.name === undefined
-  const merged =
-    hasUnresolvedCount || isAlreadyCreated
-      ? undefined
-      : merge(unplaced.some(isSourceLabel) ? withoutSource(request) : request, newValues, manner)
-  return merged && { path: request.path, values: merged, unplaced: unplaced.map(({ text }) => text) }
+/** Returns whether a word only labels or connects values, such as "cores", "and" or "for". */
+function connectsValues(word: Word): boolean {
+  const isLinkingTerm = word.term !== 'value' && !isUnknown(word) && linkingTerms.includes(word.term)
+  return isLinkingTerm || /^(?:for|para|but|pero)\b/i.test(word.text)
+}
+
+/** Returns whether a word only restates the command, or introduces a value like "put" in "put it on pve2". */
+function repeatsRequest(word: Word, { values, isOwnWord }: Filled): boolean {
+  if (isOwnWord(word) && !isModifier(word)) return true
+
+  const isVerbWithGuest = word.form && values.guest
+  return settingTerms.includes(word.term) && !isVerbWithGuest
 }
 
 /**
@@ -139,41 +184,26 @@ function convertCloneToCreate(request: Request, sentence: Sentence, reader: Reso
  * also gain or lose items. Returns `undefined` if that would leave an argument empty.
  */
 function merge({ values: oldValues, unplaced = [] }: Request, newValues: Values, manner: Manner): Values | undefined {
-  const { relations, denied } = manner
+  const { relations, denied, isOpen } = manner
   // For an existing guest, "no, 4 cores" also retracts the other amounts, such as the memory requested before.
   const retractedGroups = relations.has('refusal') && 'guest' in oldValues ? [amounts] : []
   const replaced = [...alternatives, ...retractedGroups]
     .filter((names) => names.some((name) => name in newValues))
     .flat()
-  const values: Values = {}
+  const keptNames = Object.keys(oldValues).filter((name) => !replaced.includes(name))
+
   // Extend lists for "and …", or if one word was unrecognized. After "web1 and web9", a name replaces only the unknown
   // web9.
-  const isAdded = manner.isCorrection && (relations.has('addition') || (unplaced.length === 1 && relations.size === 0))
+  const replacesUnknownWord = unplaced.length === 1 && relations.size === 0
+  const isAddition = manner.isCorrection && (relations.has('addition') || replacesUnknownWord)
+  const rules: MergeRules = { denied, isOpen, isAddition, setsNodes: Boolean(newValues.nodes) }
 
-  for (const name of new Set([
-    ...Object.keys(newValues),
-    ...Object.keys(oldValues).filter((name) => !replaced.includes(name)),
-  ])) {
-    const earlier = (name === 'guest' ? (oldValues.guest ?? oldValues.vmids) : oldValues[name])?.split(',') ?? []
-    const kept = earlier.filter((item) => item.replace(/^[+-]/, '').toLowerCase() !== denied)
-    const items = newValues[name]?.split(',') ?? []
-    const sign = /^[+-]/.exec(earlier.at(-1) ?? '')?.[0] ?? ''
-    // While a complete list of nodes is still awaiting confirmation, "add pve3" edits that list.
-    const isDifference =
-      name === 'nodes' && /^[+-]/.test(newValues.nodes ?? '') && earlier.length > 0 && manner.isOpen && sign === ''
-    const isList = ['guest', 'guests', 'host', 'nodes'].includes(name) && (isAdded || kept.length < earlier.length)
-
-    // Inherit the previous value's sign, so that "25G" after "add 10G" is also an increment.
-    let list = items.map((item) => (/^[+-]/.test(item) || (newValues.nodes && items.length > 1) ? item : sign + item))
-    if (isDifference)
-      list = [
-        ...kept.filter((item) => !items.includes(`-${item}`)),
-        ...items.filter((item) => item[0] === '+').map((item) => item.slice(1)),
-      ]
-    else if (isList || items.length === 0) list = [...kept, ...list]
-
-    if (list.length === 0) return undefined
-    values[name] = [...new Set(list)].join()
+  const values: Values = {}
+  for (const name of new Set([...Object.keys(newValues), ...keptNames])) {
+    const oldValue = name === 'guest' ? (oldValues.guest ?? oldValues.vmids) : oldValues[name]
+    const value = mergeArgument(name, oldValue, newValues[name], rules)
+    if (value === undefined) return undefined
+    values[name] = value
   }
   return values
 }
@@ -196,6 +226,12 @@ function placeBareSize(values: Values, request: Request, { words }: Sentence): V
     .filter((argument) => distanceTo(argument) <= Math.log(maxCorrectionFactor))
     .sort((a, b) => distanceTo(a) - distanceTo(b))
   return name === undefined ? values : { [name]: only.thing.value }
+}
+
+/** Assigns a bare number or name to an argument. Returns `undefined` if it fits none. */
+function placeWord(word: Word, before: Candidate, sentence: Sentence, manner: Manner): Values | undefined {
+  if (word.thing?.kind === 'number') return placeNumber(word, before, sentence)
+  return placeName(word, before, sentence, manner)
 }
 
 const withoutNumber = (name = ''): string => name.replace(/\d/g, '')
@@ -282,5 +318,7 @@ function findRelatedCommand(
   const usedValues = listItems(candidate?.request.values ?? {})
   const usesAllNames = content.filter(isName).every(({ thing }) => usedValues.includes(thing!.value.toLowerCase()))
   if (!candidate || !usesAllNames) return undefined
-  return { ...candidate.request, values: { ...(candidate.entry === entry && others), ...candidate.request.values } }
+
+  const keptValues = candidate.entry === entry ? others : {}
+  return { ...candidate.request, values: { ...keptValues, ...candidate.request.values } }
 }
