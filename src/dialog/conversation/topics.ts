@@ -50,11 +50,13 @@ function listTopics(said: string, reader: Resolver): string[] {
   const templates = topics.includes('template') ? listTemplates(reader.inventory) : []
   const described = findDescribed(words, topics.includes('iso') ? (listed?.iso ?? []) : templates).names
   const names = [...new Set([...named, ...described])]
-  return [...(names.length === 1 ? names : []), ...topics]
+  return names.length === 1 ? [...names, ...topics] : topics
 }
 
 /** Matches verbs that may only mean taking something out of a group or out of HA, unlike "delete" or "destroy". */
 const mildVerbPattern = /\b(?:remove|take|drop|pull|kick|quit|sac|retir|remov|remuev)/
+
+const hasMildVerb = (text: string): boolean => mildVerbPattern.test(normalizeWord(text))
 
 /** Returns whether the message asks for something to be done, as opposed to asking a question or making a remark. */
 function isRequest(text: string, reader: Resolver): boolean {
@@ -69,6 +71,19 @@ function isRequest(text: string, reader: Resolver): boolean {
 }
 
 /**
+ * How a message is understood without a topic. `likeliest` is its best candidate.
+ * - `clear`: it is a complete request for a change.
+ * - `maybe-milder`: it reads as destructive, but may mean something milder, such as removing a guest from HA instead of
+ *   deleting it.
+ * - `unclear`: anything else.
+ */
+type PlainReading = {
+  text: string
+  /** The message with only its subject filled in, or `undefined` if no subject was added. */
+  withoutTopic: FullSentence | undefined
+} & ({ kind: 'clear' | 'maybe-milder'; likeliest: Candidate } | { kind: 'unclear'; likeliest: Candidate | undefined })
+
+/**
  * Returns the message with the conversation's subject filled in, plus its topic where that helps. Returns `undefined`
  * if it needs neither.
  */
@@ -76,38 +91,72 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Reso
   const withoutTopic = fillSubject(text, subject, reader)
   if (!isRequest(text, reader)) return withoutTopic
 
-  const { words } = reader.read(text)
+  const reading = readWithoutTopic(text, withoutTopic, reader)
+  for (const topic of selectTopics(reading, subject, reader)) {
+    const withTopic = tryTopic(topic, reading, subject, reader)
+    if (withTopic) return withTopic
+  }
+  return askWhichGroup(reading, reader) ?? withoutTopic
+}
+
+/** Interprets the message with only its subject filled in, and decides how clear it is. */
+function readWithoutTopic(text: string, withoutTopic: FullSentence | undefined, reader: Resolver): PlainReading {
   const interpretation = reader.interpret(withoutTopic?.sentence ?? text)
   const likeliest = withoutTopic?.asks ? undefined : likeliestOf(interpretation)
-  const isClear = likeliest?.isChange && !likeliest.isIncomplete && interpretation.verdict !== 'partial'
-  const hasMildVerb = mildVerbPattern.test(normalizeWord(text))
-  const namesKind = words.some((word) => hasTerm(word, 'vm', 'container', 'cluster'))
-  // The message reads as destructive, but may mean something milder, such as removing a guest from HA instead of
-  // deleting it.
-  const mayBeMilder =
-    likeliest?.entry.command.risk === 'destroys' && !namesKind && (withoutTopic !== undefined || hasMildVerb)
+  if (!likeliest) return { kind: 'unclear', text, withoutTopic, likeliest }
 
+  const isDestructive = likeliest.entry.command.risk === 'destroys'
+  const namesKind = reader.read(text).words.some((word) => hasTerm(word, 'vm', 'container', 'cluster'))
+  const isVague = withoutTopic !== undefined || hasMildVerb(text)
+  if (isDestructive && !namesKind && isVague) return { kind: 'maybe-milder', text, withoutTopic, likeliest }
+
+  const isClear = likeliest.isChange && !likeliest.isIncomplete && interpretation.verdict !== 'partial'
+  return { kind: isClear ? 'clear' : 'unclear', text, withoutTopic, likeliest }
+}
+
+/** Returns the topics that are worth trying for this message, in order. */
+function selectTopics({ kind, likeliest, text }: PlainReading, subject: Subject, reader: Resolver): string[] {
   const topics = listTopics(subject.said, reader)
-  if (mayBeMilder && hasMildVerb && findGuestNamed(likeliest.values.guest ?? '', reader.inventory)?.haState)
-    topics.push('ha')
+  if (kind === 'unclear') return topics
+  if (kind === 'clear') return topics.filter((topic) => overridesClearRequest(topic, likeliest, text, subject, reader))
 
-  for (const topic of topics) {
-    if (isClear && !mayBeMilder && !overridesClearRequest(topic, likeliest, text, subject, reader)) continue
+  // "Remove" may mean taking a guest out of HA, even if the previous exchange wasn't about HA.
+  const mayLeaveHa = hasMildVerb(text) && findGuestNamed(likeliest.values.guest ?? '', reader.inventory)?.haState
+  return mayLeaveHa ? [...topics, 'ha'] : topics
+}
 
-    const sentence = append(text, topic, reader)
-    // If the message already has a name, as in "put db there", only the topic is missing.
-    const filled = (!words.some(isName) && fillSubject(sentence, subject, reader)) || { sentence }
-    const asksToo = filled.asks?.choices.length && (mayBeMilder || withoutTopic?.asks)
-    if (filled.asks ? asksToo : isBetter(reader.interpret(filled.sentence), likeliest, topic, words)) return filled
+/** Returns the message with the topic and the subject added, or `undefined` if the topic doesn't help. */
+function tryTopic(topic: string, reading: PlainReading, subject: Subject, reader: Resolver): FullSentence | undefined {
+  const { words } = reader.read(reading.text)
+  const sentence = append(reading.text, topic, reader)
+  // If the message already has a name, as in "put db there", only the topic is missing.
+  const withSubject = words.some(isName) ? undefined : fillSubject(sentence, subject, reader)
+  const filled = withSubject ?? { sentence }
+
+  if (filled.asks) {
+    // Only ask for a name if the alternative is a destructive command or another question.
+    const mayAsk = reading.kind === 'maybe-milder' || reading.withoutTopic?.asks !== undefined
+    return mayAsk && filled.asks.choices.length > 0 ? filled : undefined
   }
+  return isBetter(reader.interpret(filled.sentence), reading.likeliest, topic, words) ? filled : undefined
+}
 
-  // Taking a node "out of it" may mean one of its HA groups rather than the cluster, so ask which.
-  const leavingNode = mayBeMilder ? likeliest.values.node : undefined
+/**
+ * Asks what a node should leave, because taking it "out of it" may mean one of its HA groups rather than the cluster.
+ * Returns `undefined` if the message isn't such a request, or if the node is in no group.
+ */
+function askWhichGroup(
+  { kind, likeliest, text, withoutTopic }: PlainReading,
+  reader: Resolver,
+): FullSentence | undefined {
+  if (kind !== 'maybe-milder') return undefined
+
+  const leavingNode = likeliest.values.node
   const groups = reader.inventory.groups?.filter(({ nodes }) => nodes.some(({ node }) => node === leavingNode)) ?? []
+  if (groups.length === 0) return undefined
+
   const choices = [...groups.map(({ name }) => name), 'cluster']
-  return groups.length === 0
-    ? withoutTopic
-    : { sentence: append(withoutTopic?.sentence ?? text, blank, reader), asks: { choices } }
+  return { sentence: append(withoutTopic?.sentence ?? text, blank, reader), asks: { choices } }
 }
 
 /** Returns whether the interpretation with the topic should replace `meant`, the best candidate without it. */
