@@ -29,17 +29,39 @@ const grantingTerms: Term[] = ['give', 'add', 'make', 'need', 'put', 'allow', 'd
 /** Matches the name of a built-in Proxmox role, such as `PVEVMUser`. */
 const proxmoxRolePattern = /^PVE[A-Z][A-Za-z]+$/
 
+/** The word that says where a permission applies, and the ACL path that it stands for. */
+interface Scope {
+  word: Word
+  thing: Entity
+}
+
+/** The words that would make up a grant or a revocation, if the sentence is one. */
+interface GrantParts {
+  verb: Word
+  grantee: Word
+  scope: Scope | undefined
+  /** The words that say what the grantee may do, each with its `may:` value. */
+  rights: Map<Word, string>
+  /** Words such as "access" or "role". */
+  nouns: Word[]
+  /** The name of a built-in Proxmox role. */
+  role: Word | undefined
+}
+
 /**
  * Relabels the words in place if the sentence grants or revokes a limited permission. Otherwise leaves them unchanged.
  */
 export function labelGrant(words: readonly Word[], inventory: Inventory): void {
+  const parts = findParts(words, inventory)
+  if (!parts || asksForGuest(words, parts)) return
+  if (isAboutAccess(words, parts) && isLimited(words, parts)) relabelParts(words, parts)
+}
+
+/** Returns the possible parts of a grant, or `undefined` if the sentence has no fitting verb or no grantee. */
+function findParts(words: readonly Word[], inventory: Inventory): GrantParts | undefined {
   const verb = words.find((word) => isWordOf('permitting', word)) ?? words.find(isGrantingVerb)
   const grantee = verb && findGrantee(words, inventory)
-  if (!verb || !grantee) return
-
-  // "Add a vm for ana with console access" is a request for a guest, not a permission.
-  const object = words.find((word) => word === grantee || isAccessNoun(word) || hasTerm(word, 'vm', 'container'))
-  if (hasTerm(verb, 'add', 'make', 'need') && hasTerm(object, 'vm', 'container')) return
+  if (!verb || !grantee) return undefined
 
   // Ignore everything after "except" or "not" when looking for the scope.
   const exception = words.findIndex((word, index) => word.term === 'not' && index > words.indexOf(verb))
@@ -47,20 +69,40 @@ export function labelGrant(words: readonly Word[], inventory: Inventory): void {
   const rights = findRights(words, verb, grantee, scope?.word)
   const nouns = words.filter((word) => isAccessNoun(word) && word !== scope?.word)
   const role = words.find(({ text }) => proxmoxRolePattern.test(text))
+  return { verb, grantee, scope, rights, nouns, role }
+}
+
+/** Returns whether the sentence asks for a guest, not a permission, like "add a vm for ana with console access". */
+function asksForGuest(words: readonly Word[], { verb, grantee }: GrantParts): boolean {
+  const object = words.find((word) => word === grantee || isAccessNoun(word) || hasTerm(word, 'vm', 'container'))
+  return hasTerm(verb, 'add', 'make', 'need') && hasTerm(object, 'vm', 'container')
+}
+
+/** Returns whether the sentence mentions access or a role, gives someone the console, or permits an action. */
+function isAboutAccess(words: readonly Word[], { verb, grantee, rights, nouns, role }: GrantParts): boolean {
+  if (nouns.length > 0 || role !== undefined) return true
+  if (verb.term === 'give' && [...rights.values()].includes('console')) return true
+
+  const isPermitting = isWordOf('permitting', verb) || verb.term === 'allow'
+  if (!isPermitting) return false
 
   // "Let ana know that web is back" isn't a grant, so require the permitted action to follow the user directly.
   const next = words.slice(words.indexOf(grantee) + 1).find((word) => !isLink(word) || isWordOf('using', word))
-  const isPermitting = isWordOf('permitting', verb) || verb.term === 'allow'
-  const permits = isPermitting && next !== undefined && (rights.has(next) || isWordOf('using', next))
-  const givesConsole = verb.term === 'give' && [...rights.values()].includes('console')
-  const isAboutAccess = permits || givesConsole || nouns.length > 0 || role !== undefined
+  return next !== undefined && (rights.has(next) || isWordOf('using', next))
+}
 
-  // Leave "give ana read-only access" to `team add`, since a team role can express that.
+/**
+ * Returns whether the access is limited to a scope or to certain actions. We leave "give ana read-only access" to
+ * `team add`, since a team role can express that.
+ */
+function isLimited(words: readonly Word[], { grantee, scope, rights }: GrantParts): boolean {
   const hasLimitedRight = [...rights.values()].some((right) => right !== 'see')
-  const isLimited = scope !== undefined || hasLimitedRight || namesUnknownScope(words, grantee)
-  if (!isAboutAccess || !isLimited) return
+  return scope !== undefined || hasLimitedRight || namesUnknownScope(words, grantee)
+}
 
-  // This is a grant. Strip a leading `@` or a possessive from the grantee, and relabel the parts.
+/** Relabels the words of a grant in place, so that they match the phrases of `access grant` or `access revoke`. */
+function relabelParts(words: readonly Word[], { verb, grantee, scope, rights, nouns, role }: GrantParts): void {
+  // Strip a leading `@` or a possessive from the grantee.
   relabel(grantee, { kind: 'grantee', value: grantee.text.replace(/^@|['’]s$/g, '') })
   if (scope) relabel(scope.word, scope.thing)
   if (role) relabel(role, { kind: 'role', value: role.text })
@@ -132,11 +174,7 @@ function findPool(word: Word, words: readonly Word[], { listed }: Inventory): st
 /**
  * Returns the narrowest scope in the sentence (a guest, then a pool, then a node or storage), as a Proxmox ACL path.
  */
-function findScope(
-  words: readonly Word[],
-  grantee: Word,
-  inventory: Inventory,
-): { word: Word; thing: Entity } | undefined {
+function findScope(words: readonly Word[], grantee: Word, inventory: Inventory): Scope | undefined {
   const others = words.filter((word) => word !== grantee)
   const named = others.find(({ thing, term }) => thing?.guest && term === 'value') ?? others.find(isGuest)
   const guest = named?.thing?.guest
