@@ -14,19 +14,16 @@
 
 import type { OfferTerms } from '../../core/cards/outbox.ts'
 import type { Answer } from '../../core/command.ts'
-import type { Inventory } from '../../core/conversation.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { type Order, settlePlacement } from '../../core/order.ts'
-import { redact } from '../../core/redact.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder, followPlan } from '../../orders/flow/execute.ts'
 import { withForm } from '../../orders/form.ts'
 import { planOrder, withProgress } from '../../orders/planning.ts'
 import { locateOrder } from '../../orders/rights.ts'
-import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { writeLine } from '../../syntax/write-line.ts'
 import {
@@ -40,6 +37,7 @@ import {
   withExactLine,
   withUnused,
 } from './cards.ts'
+import { chooseReply, findUnreadList, type InterpretedLine, selectCandidates } from './choose-reply.ts'
 import { type Interpretation, interpret } from './interpret.ts'
 import { hasTerm } from './lexicon.ts'
 import { hasLimit } from './limits.ts'
@@ -77,16 +75,13 @@ const misreadPattern = /^(?:unknown-(?:command|guest|node)|left-over|bad-(?:argu
 export const mayBeSentence = (error: unknown): error is UserError =>
   error instanceof UserError && misreadPattern.test(error.code)
 
+/** Matches the codes of errors that are about one invalid value, such as `unknown-node`. */
+const invalidValuePattern = /^(?:(?:unknown|bad|no|ha-no)-|access-who$)/
+
 /** Matches `--explain` or `explain:true`, also in Spanish or with a typographic dash. */
 const explainPattern = /(?:^|\s)(?:(?:--|—|–)expl(?:ain|icar)|expl(?:ain|icar)[:=](?:true|yes|s[ií]))[.,]?(?=\s|$)/i
 /** Matches `cluster:NAME` (group 1) or `--cluster NAME` (group 2). */
 const clusterPattern = /(?:^|\s)(?:--|—|–)?cl[uú]ster[:=](\w[\w.+-]*)|(?:^|\s)(?:--|—|–)cl[uú]ster\s+(\w[\w.+-]*)/i
-
-/**
- * The score needed to reinterpret an invalid command without its arguments. This keeps `vm list prod` from running
- * `vm list`.
- */
-const minScoreForTypedCommand = 0.8
 
 /**
  * Extracts the options `--explain` and `cluster:NAME`, which any message may have, and returns the remaining sentence.
@@ -98,111 +93,79 @@ export function splitOptions(line: string): { sentence: string; cluster: string 
   return { sentence, cluster: pairedCluster ?? optionCluster, isExplained: explainPattern.test(typed) }
 }
 
-interface InterpretedLine {
-  interpretation: Interpretation
-  inventory: Inventory | undefined
-  /** The exact command that the message starts with, if any. */
-  typedCommand: Entry | undefined
-  /** The error with which the message was rejected as an exact command. */
-  refusal: UserError
-  isExplained: boolean
-  /** Whether the message says something like "I'm on it" under an alert, which needs no confirmation. */
-  isAcknowledgement: boolean
-}
-
 /** Answers, offers or asks about the best candidate for a message, as described at the top of this file. */
 export async function resolveLine(line: InterpretedLine, inexactLine: InexactLine): Promise<Resolution> {
   const { interpretation, typedCommand } = line
   const candidates = selectCandidates(interpretation, typedCommand, line.refusal)
-
   const [first] = candidates
-  const texts = resolverTexts[inexactLine.locale.language]
-  // If the message may refer to a list that we couldn't fetch, ask the user to try again rather than guess.
-  const unread = typedCommand ? undefined : findUnreadList(line, first)
-  const title = unread && interpolate(texts.unread, { list: texts[unread] })
-  if (title) return { kind: 'card', message: questionCard(title, texts.unchanged, texts.askAgain) }
   if (!first) return typedCommand ? { kind: 'unresolved' } : explainUnresolved(interpretation, inexactLine)
 
+  // If the message may refer to a list that we couldn't fetch, ask the user to try again rather than guess.
+  const unread = typedCommand ? undefined : findUnreadList(line, first)
+  if (unread) {
+    const texts = resolverTexts[inexactLine.locale.language]
+    const title = interpolate(texts.unread, { list: texts[unread] })
+    return { kind: 'card', message: questionCard(title, texts.unchanged, texts.askAgain) }
+  }
+
   try {
-    if (interpretation.verdict === 'partial') return await askAboutWords(first, line, inexactLine)
-    if (interpretation.verdict === 'ambiguous') {
-      const orders = await Promise.all(candidates.map((candidate) => orderOf(candidate.line, inexactLine)))
-      const offers = orders.map(
-        (order, index): Offer => ({ candidate: candidates[index]!, kind: 'ready', order, title: '' }),
-      )
-      return await offer(offers, interpretation, inexactLine)
-    }
-
-    const isSure = interpretation.verdict === 'sure'
-    // `--explain` is safe to run immediately, except for commands that do their work while planning.
-    const isExplained = line.isExplained && !first.entry.command.phrases?.isChange
-    if (isSure && first.isChange && isExplained)
-      return await execute({ ...first, line: `${first.line} --explain` }, inexactLine)
-    if (isSure && line.isAcknowledgement && first.entry.path === 'incident ack')
-      return await execute(first, inexactLine)
-    const isAnswered = isSure || (interpretation.verdict === 'nearest' && !first.isIncomplete)
-    if (isAnswered && !first.isChange) return await answerRead(first, candidates.slice(1), inexactLine)
-
-    // "I'm on it. Note: …" makes two requests. Offer the acknowledgement too, since the alerts continue without it.
-    if (line.isAcknowledgement && first.isChange) first.next = [...first.next, 'incident ack']
-    const previews = await Promise.all(candidates.map((candidate) => preview(candidate, inexactLine)))
-    return await offer(previews, interpretation, inexactLine)
+    return await reply(candidates, line, inexactLine)
   } catch (error) {
     // If the user typed this very command, its original error best explains what is wrong with the arguments.
     if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
-    // If one value was invalid, add an Edit button that opens the form with the other values filled in.
-    const isAboutValue =
-      first.isChange && error instanceof UserError && /^(?:(?:unknown|bad|no|ha-no)-|access-who$)/.test(error.code)
-    const validValues = Object.entries(first.values).filter(([, value]) => isAboutValue && value !== error.values.given)
-    const validLine = writeLine(first.entry, Object.fromEntries(validValues))
-    const editLine = first.line.replace(writeLine(first.entry, first.values), () => validLine)
-    const buttons = isAboutValue ? editButtons({ ...first, line: editLine }, inexactLine.locale.language) : []
+
+    const buttons = buildCorrectionButtons(first, error, inexactLine)
     return { kind: 'failed', line: first.line + inexactLine.clusterArgument, error, buttons }
   }
 }
 
-/**
- * Returns the candidates that may be shown instead of the parser's error. An empty list means that the error applies.
- */
-function selectCandidates(
-  { verdict, candidates, blocked, unaccounted, hasUnknownWords }: Interpretation,
-  typedCommand: Entry | undefined,
-  refusal: UserError,
-): Candidate[] {
-  // A button stores its command line, so never offer one that contains a secret.
-  const withoutSecrets = (blocked ? [blocked] : candidates).filter(({ line }) => redact(line) === line)
-  const [first] = withoutSecrets
-  if (verdict === 'refrain' || !first) return []
-  // "Drain and reboot pve2" is two requests, even though it starts like the exact command `drain NODE`.
-  const hasSecondRequest = refusal.code === 'left-over' && unaccounted?.some(({ form }) => form === 'imperative')
-  if (!typedCommand || hasLimit(unaccounted) || hasSecondRequest) return withoutSecrets
-
-  // Keep the error for a mistyped name (`vm start wbe`), since it suggests similar names. `vm start pve1` may be
-  // reinterpreted.
-  const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
-  if (isAboutName && hasUnknownWords) return []
-
-  // Likewise, don't drop an invalid value from a change that was typed as an exact command.
-  if (refusal.code.startsWith('bad-') && first.isChange && first.entry.file === typedCommand.file) return []
-
-  const dropsWords = first.line === typedCommand.path && first.line !== 'hello' && first.score < minScoreForTypedCommand
-  return verdict === 'sure' && !dropsWords ? withoutSecrets : []
+/** Carries out the reply that `chooseReply` picks. There must be at least one candidate. */
+async function reply(
+  candidates: readonly Candidate[],
+  line: InterpretedLine,
+  inexactLine: InexactLine,
+): Promise<Resolution> {
+  const first = candidates[0]!
+  switch (chooseReply(line, first)) {
+    case 'ask-about-words':
+      return askAboutWords(first, line, inexactLine)
+    case 'offer-unplanned':
+      return offer(await buildUnplannedOffers(candidates, inexactLine), line.interpretation, inexactLine)
+    case 'explain':
+      return execute({ ...first, line: `${first.line} --explain` }, inexactLine)
+    case 'acknowledge':
+      return execute(first, inexactLine)
+    case 'answer-read':
+      return answerRead(first, candidates.slice(1), inexactLine)
+    case 'offer-previews': {
+      // "I'm on it. Note: …" makes two requests. Offer the acknowledgement too, since the alerts continue without it.
+      if (line.isAcknowledgement && first.isChange) first.next = [...first.next, 'incident ack']
+      const previews = await Promise.all(candidates.map((candidate) => preview(candidate, inexactLine)))
+      return offer(previews, line.interpretation, inexactLine)
+    }
+  }
 }
 
-/** Returns which list (HA groups or ISO images) couldn't be fetched, if the sentence may refer to something on it. */
-function findUnreadList(
-  { inventory, interpretation }: InterpretedLine,
-  first: Candidate | undefined,
-): 'group' | 'iso' | undefined {
-  if (!first?.isChange) return undefined
-  const isInDoubt = interpretation.verdict === 'partial'
-  const mayName = {
-    group:
-      /^(?:ha|cluster) /.test(first.line) &&
-      (isInDoubt || first.isIncomplete || first.entry.command.risk === 'destroys'),
-    iso: 'iso' in first.entry.command.args.shape && (isInDoubt || 'image' in first.values),
-  }
-  return inventory?.unread?.find((list) => mayName[list])
+/** Returns an offer for each candidate without doing a dry run. Throws if the user may not run one of them. */
+async function buildUnplannedOffers(candidates: readonly Candidate[], inexactLine: InexactLine): Promise<Offer[]> {
+  const orders = await Promise.all(candidates.map((candidate) => orderOf(candidate.line, inexactLine)))
+  return orders.map((order, index) => ({ candidate: candidates[index]!, kind: 'ready', order, title: '' }))
+}
+
+/**
+ * Returns an Edit button if a change failed because one value was invalid. It opens the form with the other values
+ * filled in.
+ */
+function buildCorrectionButtons(candidate: Candidate, error: unknown, { locale }: InexactLine): Action[] {
+  const isAboutValue = error instanceof UserError && invalidValuePattern.test(error.code)
+  if (!candidate.isChange || !isAboutValue) return []
+
+  const { entry, values } = candidate
+  const validValues = Object.entries(values).filter(([, value]) => value !== error.values.given)
+  const validLine = writeLine(entry, Object.fromEntries(validValues))
+  // Replace only the command and its values, so that an `at:` after them is kept.
+  const line = candidate.line.replace(writeLine(entry, values), () => validLine)
+  return editButtons({ ...candidate, line }, locale.language)
 }
 
 /**
