@@ -40,6 +40,11 @@ export type HaCase = 'unused' | 'armed' | 'ignoring' | 'frozen' | 'stops-guests'
  */
 export type HaRoute = 'direct' | 'through-ha' | 'with-node'
 
+interface ReleasedHa {
+  route: HaRoute
+  warnings: string[]
+}
+
 /** Disarming can be slow: it waits for every node's HA service, and for guests being fenced, recovered or moved. */
 const disarmTimeoutMs = { mains: 300_000, battery: 60_000 }
 const intervalMs = 500
@@ -86,45 +91,70 @@ export function refuseHarmfulDisarm(haCase: HaCase): asserts haCase is Exclude<H
  * @throws UserError if HA can't be prepared. On battery, a harmful state is corrected and a failure to disarm is a
  *   warning.
  */
-export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute; warnings: string[] }> {
-  const { proxmox, runStep, applyOnce, translate } = shutdown.context
-  const readCase = async () => {
-    const [entries, { shutdownPolicy }] = await Promise.all([proxmox.haStatus(), proxmox.clusterOptions()])
-    const haCase = classifyHaForShutdown(entries, shutdownPolicy)
-    const lacksQuorum = entries.some(({ quorate }) => quorate === false)
-    return haCase !== 'unused' && lacksQuorum ? 'no-quorum' : haCase
-  }
-
-  const haCase = await runStep('ha', readCase, iterations.readCase)
+export async function releaseHa(shutdown: ShutdownJob): Promise<ReleasedHa> {
+  const { proxmox, runStep, translate } = shutdown.context
+  const haCase = await runStep('ha', () => readHaCase(shutdown), iterations.readCase)
   if (haCase === 'unused') return { route: 'direct', warnings: [] }
   if (haCase === 'no-quorum') return { route: 'with-node', warnings: [translate('haWithoutQuorum')] }
   if (!shutdown.battery) refuseHarmfulDisarm(haCase)
 
-  // Don't set guests to `ignored` if HA stays disarmed, because it then wouldn't drop them. But do so if we disarmed it
-  // in an earlier shutdown, since an interrupted start may be about to arm it.
-  const staysDisarmed = haCase === 'frozen' || (haCase === 'ignoring' && shutdown.record.haChange !== 'disarmed')
-  if (!staysDisarmed) await runStep('ha', () => ignoreGuests(shutdown), iterations.ignoreGuests)
+  if (shouldIgnoreGuests(shutdown, haCase)) await runStep('ha', () => ignoreGuests(shutdown), iterations.ignoreGuests)
 
   try {
-    // Arm HA first. While disarmed, it would ignore a request to disarm with the other mode.
-    if (haCase === 'frozen' || haCase === 'must-be-armed') await applyOnce('ha', armEffect(proxmox), iterations.arm)
-    if (haCase === 'stops-guests' || haCase === 'must-be-armed') {
-      // Wait until HA has dropped the ignored guests, or it would restart them after they shut down.
-      await waitForHa(shutdown, ({ requestState, crmState }) => requestState === 'ignored' && crmState !== undefined)
-      return { route: 'through-ha', warnings: haCase === 'must-be-armed' ? [translate('haArmed')] : [] }
-    }
-
-    // No need to wait first: HA drops the ignored guests before it reads this request, so the watchdogs close
-    // immediately.
-    if (haCase !== 'ignoring') await disarm(shutdown)
-    await waitUntilDisarmed(shutdown)
-    return { route: 'direct', warnings: haCase === 'frozen' ? [translate('haUnfrozen')] : [] }
+    return await settleArming(shutdown, haCase)
   } catch (error) {
     if (!shutdown.battery || !isFailedCall(error)) throw error
 
     const entries = await observe(proxmox.haStatus())
     const isIgnoring = entries.isKnown && findArming(entries.value).mode === 'ignore'
     return { route: isIgnoring ? 'direct' : 'with-node', warnings: [translate('haNotDisarmed')] }
+  }
+}
+
+async function readHaCase({ context: { proxmox } }: ShutdownJob): Promise<HaCase | 'no-quorum'> {
+  const [entries, { shutdownPolicy }] = await Promise.all([proxmox.haStatus(), proxmox.clusterOptions()])
+  const haCase = classifyHaForShutdown(entries, shutdownPolicy)
+  const lacksQuorum = entries.some(({ quorate }) => quorate === false)
+  return haCase !== 'unused' && lacksQuorum ? 'no-quorum' : haCase
+}
+
+/** Returns whether to set the guests to `ignored`. We don't if HA stays disarmed, as it then wouldn't drop them. */
+function shouldIgnoreGuests({ record }: ShutdownJob, haCase: HaCase): boolean {
+  // If we disarmed HA in an earlier shutdown, an interrupted start may be about to arm it.
+  if (haCase === 'ignoring') return record.haChange === 'disarmed'
+  return haCase !== 'frozen'
+}
+
+/** Brings HA into the arming state that the shutdown needs, and waits for it to catch up. */
+async function settleArming(shutdown: ShutdownJob, haCase: Exclude<HaCase, 'unused'>): Promise<ReleasedHa> {
+  const { translate } = shutdown.context
+  switch (haCase) {
+    case 'armed':
+      // No need to wait first: HA drops the ignored guests before it reads this request, so the watchdogs close
+      // immediately.
+      await disarm(shutdown)
+      await waitUntilDisarmed(shutdown)
+      return { route: 'direct', warnings: [] }
+
+    case 'ignoring':
+      await waitUntilDisarmed(shutdown)
+      return { route: 'direct', warnings: [] }
+
+    case 'frozen':
+      // Arm HA first. While disarmed, it would ignore a request to disarm with the other mode.
+      await arm(shutdown)
+      await disarm(shutdown)
+      await waitUntilDisarmed(shutdown)
+      return { route: 'direct', warnings: [translate('haUnfrozen')] }
+
+    case 'stops-guests':
+      await waitUntilGuestsDropped(shutdown)
+      return { route: 'through-ha', warnings: [] }
+
+    case 'must-be-armed':
+      await arm(shutdown)
+      await waitUntilGuestsDropped(shutdown)
+      return { route: 'through-ha', warnings: [translate('haArmed')] }
   }
 }
 
@@ -171,6 +201,11 @@ async function findSparedVmid({ context, record }: ShutdownJob): Promise<number 
   return config?.onboot === '1' ? undefined : guest.vmid
 }
 
+async function arm(shutdown: ShutdownJob): Promise<void> {
+  const { proxmox, applyOnce } = shutdown.context
+  await applyOnce('ha', armEffect(proxmox), iterations.arm)
+}
+
 /** Asks HA to disarm. HA processes requests in order, so this can directly follow a request to arm it. */
 async function disarm(shutdown: ShutdownJob): Promise<void> {
   const { proxmox, applyOnce } = shutdown.context
@@ -192,6 +227,11 @@ async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
   }
   const result = await pollUntil(check, { intervalMs, timeoutMs: disarmTimeoutMs.mains })
   if (result !== 'disarmed') throw shutdownError('ha-not-disarmed')
+}
+
+/** Waits until HA has dropped the ignored guests, or it would restart them after they shut down. */
+function waitUntilGuestsDropped(shutdown: ShutdownJob): Promise<void> {
+  return waitForHa(shutdown, ({ requestState, crmState }) => requestState === 'ignored' && crmState !== undefined)
 }
 
 /**
