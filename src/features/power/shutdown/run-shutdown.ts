@@ -15,6 +15,7 @@
  * An automatic shutdown also ends early if mains power returns before the first node is told to shut down.
  */
 import { joinGuestNames } from '../../../cluster/guests/selection.ts'
+import type { OwnPlace } from '../../../cluster/hosts/own-place.ts'
 import { UserError } from '../../../core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -214,39 +215,61 @@ async function remember(
 async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: HaRoute): Promise<StoppedGuests> {
   const { context, record } = shutdown
   const place = context.power.findOwnPlace(context.job.cluster)
-  const nodeNames = beginning.nodes.map(({ name }) => name)
-  const result: StoppedGuests = { leftVmids: [], waitedForPersonMs: 0, warnings: [] }
+  const passResults: StoppedGuests[] = []
 
-  for (let pass = 1; ; pass++) {
-    const survey = await surveyGuests(context, nodeNames, record.guests)
-    addLateGuests(record, survey, beginning.runningVmids)
-    await shutdown.save()
-
-    const running = survey.running.filter(({ vmid }) => place.kind !== 'guest' || vmid !== place.vmid)
-    const givenUpVmids = new Set(result.leftVmids)
-    const requestedVmids = new Set(
-      record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds).map(({ vmid }) => vmid),
-    )
-    // Retry a guest that we gave up on if it never got a request and can take one now, such as after a lock is gone.
-    const hasBecomeStoppable = ({ vmid, sighting }: RunningGuest): boolean =>
-      !requestedVmids.has(vmid) && takesRequests({ sighting })
-    const due = running.filter(
-      (guest) => (!givenUpVmids.has(guest.vmid) || hasBecomeStoppable(guest)) && canBeAsked(guest, route),
-    )
-    if (due.length === 0 || pass > maxPasses) {
-      if (running.length > 0)
-        result.warnings.push(context.translate('leftToNodes', { guests: joinGuestNames(running, context.strings) }))
-      if (context.job.mayHaveActed) await closeEarlierQuestion(context)
-      return { ...result, leftVmids: running.map(({ vmid }) => vmid) }
-    }
+  let running = await recordRunningGuests(shutdown, beginning, place)
+  for (let pass = 1; pass <= maxPasses; pass++) {
+    const due = listGuestsToTry(running, record, passResults).filter((guest) => canBeAsked(guest, route))
+    if (due.length === 0) break
 
     await shutdown.requireStillNeeded()
     const stopPass = () => new GuestStopper(shutdown, due, { route, pass, nodes: beginning.nodes }).run()
-    const { leftVmids, waitedForPersonMs, warnings } = await context.runStep('guests', stopPass, pass + 1)
-    result.leftVmids = [...result.leftVmids, ...leftVmids]
-    result.waitedForPersonMs += waitedForPersonMs
-    result.warnings.push(...warnings)
+    passResults.push(await context.runStep('guests', stopPass, pass + 1))
+    running = await recordRunningGuests(shutdown, beginning, place)
   }
+
+  const warnings = passResults.flatMap((result) => result.warnings)
+  if (running.length > 0) {
+    warnings.push(context.translate('leftToNodes', { guests: joinGuestNames(running, context.strings) }))
+  }
+  if (context.job.mayHaveActed) await closeEarlierQuestion(context)
+
+  const waitedForPersonMs = passResults.reduce((totalMs, result) => totalMs + result.waitedForPersonMs, 0)
+  return { leftVmids: running.map(({ vmid }) => vmid), waitedForPersonMs, warnings }
+}
+
+/** Reads which guests are running now and saves new ones in the shutdown record. Returns all except Quorum's own. */
+async function recordRunningGuests(
+  shutdown: ShutdownJob,
+  beginning: Beginning,
+  place: OwnPlace,
+): Promise<RunningGuest[]> {
+  const { context, record } = shutdown
+  const nodeNames = beginning.nodes.map(({ name }) => name)
+  const survey = await surveyGuests(context, nodeNames, record.guests)
+  addLateGuests(record, survey, beginning.runningVmids)
+  await shutdown.save()
+
+  return survey.running.filter(({ vmid }) => place.kind !== 'guest' || vmid !== place.vmid)
+}
+
+/**
+ * Returns the running guests without those that an earlier pass gave up on. Such a guest is retried only if it never
+ * got a request and can take one now, such as after a lock is gone.
+ */
+function listGuestsToTry(
+  running: readonly RunningGuest[],
+  record: ShutdownRecord,
+  earlierPasses: readonly StoppedGuests[],
+): RunningGuest[] {
+  const givenUpVmids = new Set(earlierPasses.flatMap(({ leftVmids }) => leftVmids))
+  const requestedGuests = record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds)
+  const requestedVmids = new Set(requestedGuests.map(({ vmid }) => vmid))
+
+  return running.filter((guest) => {
+    if (!givenUpVmids.has(guest.vmid)) return true
+    return !requestedVmids.has(guest.vmid) && takesRequests(guest)
+  })
 }
 
 /**
