@@ -24,44 +24,79 @@ const announceAfterMs = 10_000
 const maxStartAttempts = 2
 const retryAfterMs = 60_000
 
+/**
+ * How long mains power has been back without a break. It is `recent` until that reaches `stableFor`, and `unconfirmed`
+ * if this poll got no fresh reading, which is the only proof that the power is still there.
+ */
+type Mains = { state: 'unconfirmed' } | { state: 'recent' | 'stable'; backForMs: number }
+
 /** Returns the outage's next stage. Mutates `outage`, which must be the caller's own copy. */
 export function decideOnMains(outage: Outage, poll: UpsPoll, flag: ForcedFlag | undefined): OutageStage {
   const { rule, record, nowMs } = poll
   const { order } = outage
+  const mains = judgeMains(outage, poll)
   pauseCountdown(outage, nowMs)
-
-  // Only a fresh reading proves that mains power is still there. Without one, -1 fails every check below.
-  const stableMs = poll.reading.state === 'read' ? nowMs - (outage.stableSinceMs ?? nowMs) : -1
-  const isStable = stableMs >= (rule?.stableForMs ?? defaultStableForMs)
-  const shouldAnnounce = !outage.isOrderedOnMains && (isStable || stableMs >= announceAfterMs)
-  if (shouldAnnounce) outage.notices['mains-back'] ??= { atMs: outage.mainsBackAtMs ?? nowMs }
-  if (isStable && outage.notices['mains-lost-again']) outage.notices['mains-stable'] ??= { atMs: nowMs }
+  addMainsNotices(outage, mains, nowMs)
 
   // A job that we ordered is still pending or running.
   if (order && !order.end) return order.kind === 'start' ? 'starting' : 'awaits-job'
 
   const isWorkLeft = record !== undefined && record.phase !== 'started'
-  const startEnd = order?.kind === 'start' ? order.end : undefined
-  if (startEnd && !isWorkLeft) return 'started'
+  if (order?.kind === 'start' && !isWorkLeft) return 'started'
 
   const isStartOwed = isWorkLeft && outage.owesStart && record.orderedBy === 'ups'
-  // If we don't have to start the cluster, the outage simply ends once the power is stable.
-  if (!isStartOwed || !rule) {
-    if (!isStable && !outage.isOrderedOnMains) return 'mains-back'
-    return record?.phase === 'down' && poll.clusterSeenAtMs === undefined ? 'left-to-person' : 'over'
-  }
+  if (!isStartOwed || !rule) return decideWithoutStart(outage, poll, mains)
+  return decideOwedStart(outage, { ...poll, rule }, mains, flag)
+}
 
-  // We have to start the cluster. Wait for other jobs, the retry delay, stable power and the battery, in that order.
-  if (poll.runningJob) return 'awaits-job'
+function judgeMains({ stableSinceMs }: Outage, { reading, rule, nowMs }: UpsPoll): Mains {
+  if (reading.state !== 'read') return { state: 'unconfirmed' }
 
+  const backForMs = nowMs - (stableSinceMs ?? nowMs)
+  const isStable = backForMs >= (rule?.stableForMs ?? defaultStableForMs)
+  return { state: isStable ? 'stable' : 'recent', backForMs }
+}
+
+/** Adds the notices that mains power is back and, if it had failed again, that it is stable now. */
+function addMainsNotices(outage: Outage, mains: Mains, nowMs: number): void {
+  if (mains.state === 'unconfirmed') return
+
+  const { notices } = outage
+  const isStable = mains.state === 'stable'
+  const hasLasted = isStable || mains.backForMs >= announceAfterMs
+  if (hasLasted && !outage.isOrderedOnMains) notices['mains-back'] ??= { atMs: outage.mainsBackAtMs ?? nowMs }
+  if (isStable && notices['mains-lost-again']) notices['mains-stable'] ??= { atMs: nowMs }
+}
+
+/** Returns the next stage if we don't have to start the cluster. The outage simply ends once the power is stable. */
+function decideWithoutStart(outage: Outage, { record, clusterSeenAtMs }: UpsPoll, mains: Mains): OutageStage {
+  if (mains.state !== 'stable' && !outage.isOrderedOnMains) return 'mains-back'
+
+  const isClusterStillDown = record?.phase === 'down' && clusterSeenAtMs === undefined
+  return isClusterStillDown ? 'left-to-person' : 'over'
+}
+
+/**
+ * Returns the next stage if we have to start the cluster. Waits for other jobs, the retry delay, stable power and the
+ * battery, in that order, and then orders the start.
+ */
+function decideOwedStart(
+  outage: Outage,
+  { rule, runningJob, nowMs }: UpsPoll & { rule: UpsRule },
+  mains: Mains,
+  flag: ForcedFlag | undefined,
+): OutageStage {
+  if (runningJob) return 'awaits-job'
+
+  const startEnd = outage.order?.kind === 'start' ? outage.order.end : undefined
   if (startEnd) {
     const mayRepeat = startEnd.state === 'failed' && outage.tryCount < maxStartAttempts
     if (!mayRepeat) return giveUpStart(outage, nowMs)
     if (Math.abs(nowMs - startEnd.atMs) < retryAfterMs) return 'start-retry'
   }
 
-  if (!isStable) return 'awaits-stable'
-  if (mustWaitForUps(outage, rule, stableMs, flag)) return 'awaits-charge'
+  if (mains.state !== 'stable') return 'awaits-stable'
+  if (mustWaitForUps(outage, rule, mains.backForMs, flag)) return 'awaits-charge'
 
   placeOrder(outage, 'start', nowMs)
   return 'starting'
