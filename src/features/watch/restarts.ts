@@ -91,14 +91,7 @@ function isStartAfterNodeLoss(guest: GuestRun, startedAt: number, { lostAt, sinc
   return lostAt !== undefined && isFirstStart && startedAt - since < 2 * haStartTimeoutMs
 }
 
-/**
- * Compares the listed start time with the recorded one and returns the new record. The cases, in order:
- *
- * 1. The guest is new, or HA has changed its state or node: take the start time as the new baseline.
- * 2. The start time is unchanged: mark it as confirmed.
- * 3. It is earlier, or the baseline was never confirmed: replace the baseline.
- * 4. It is later: wait until it is stable, and then report a restart unless something explains it.
- */
+/** Compares the listed start time with the recorded one, reports any crash and returns the new record. */
 function compareStart(
   sid: string,
   guest: GuestRun | undefined,
@@ -107,29 +100,71 @@ function compareStart(
   snapshot: ClusterSnapshot,
   collector: EventCollector,
 ): GuestRun {
-  if (!guest) return { serviceSince: service.since, startedAt, isConfirmed: false }
+  const baseline = { serviceSince: service.since, startedAt, isConfirmed: false }
+  if (!guest) return baseline
 
   const { laterStart, ...recorded } = guest
-  if (guest.serviceSince !== service.since) {
-    return { ...recorded, serviceSince: service.since, startedAt, isConfirmed: false }
+  switch (classifyStart(guest, startedAt, service, snapshot.watchedMs)) {
+    case 'new-baseline':
+      return { ...recorded, ...baseline }
+    case 'unchanged':
+      return { ...recorded, isConfirmed: true }
+    case 'newly-later':
+      return { ...recorded, laterStart: { startedAt, since: snapshot.watchedMs } }
+    case 'still-later':
+      return guest
+    case 'restarted': {
+      const restartedAt = collector.now - (snapshot.watchedMs - startedAt)
+      if (isCrash(sid, guest, { startedAt, restartedAt })) {
+        collector.report('guest.restarted', sid, { guest: sid, node, cause: 'died' }, restartedAt)
+      }
+      return { ...recorded, startedAt, isConfirmed: true }
+    }
   }
-  if (isSameStartTime(startedAt, guest.startedAt)) return { ...recorded, isConfirmed: true }
-  if (startedAt < guest.startedAt || !guest.isConfirmed) return { ...recorded, startedAt, isConfirmed: false }
+}
+
+/**
+ * How a listed start time relates to the recorded one:
+ *
+ * - `new-baseline`: it replaces the recorded one, which is outdated, too late or was never confirmed.
+ * - `unchanged`: it confirms the recorded one.
+ * - `newly-later`: it is later, and isn't the `laterStart` that we already know.
+ * - `still-later`: it matches `laterStart`, but hasn't been stable for long enough.
+ * - `restarted`: the later time is stable, so the guest has a new process.
+ */
+type StartCase = 'new-baseline' | 'unchanged' | 'newly-later' | 'still-later' | 'restarted'
+
+function classifyStart(guest: GuestRun, startedAt: number, service: ServiceState, watchedMs: number): StartCase {
+  const hasHaChangedStateOrNode = guest.serviceSince !== service.since
+  if (hasHaChangedStateOrNode) return 'new-baseline'
+  if (isSameStartTime(startedAt, guest.startedAt)) return 'unchanged'
+  if (startedAt < guest.startedAt || !guest.isConfirmed) return 'new-baseline'
 
   // If Proxmox has stopped updating the uptime, the computed start time keeps moving and is never confirmed.
-  if (laterStart === undefined || !isSameStartTime(startedAt, laterStart.startedAt)) {
-    return { ...recorded, laterStart: { startedAt, since: snapshot.watchedMs } }
-  }
-  if (snapshot.watchedMs - laterStart.since < confirmAfterMs) return { ...recorded, laterStart }
+  const { laterStart } = guest
+  if (laterStart === undefined || !isSameStartTime(startedAt, laterStart.startedAt)) return 'newly-later'
+  return watchedMs - laterStart.since < confirmAfterMs ? 'still-later' : 'restarted'
+}
 
-  const restartedAt = collector.now - (snapshot.watchedMs - startedAt)
-  const isStartByHa = startedAt - service.since < haStartTimeoutMs
+/**
+ * Returns whether the guest's new process follows a crash. An unasked start always does, and any other start does
+ * unless something explains it. Both times are when the process began: `startedAt` as a `watchedMs` value, and
+ * `restartedAt` on Proxmox's clock.
+ */
+function isCrash(
+  sid: string,
+  guest: GuestRun,
+  { startedAt, restartedAt }: { startedAt: number; restartedAt: number },
+): boolean {
+  if (isUnaskedStart(guest, restartedAt)) return true
+
+  const followsHaChange = startedAt - guest.serviceSince < haStartTimeoutMs
+  if (followsHaChange) return false
+
   const isRebootFromInside = sid.startsWith('ct:') && !isStartedByHaTask(guest, restartedAt)
-  const mayBeExplained = isStartByHa || isRebootFromInside || isExplainedByTask(guest, restartedAt)
-  if (!mayBeExplained || isUnaskedStart(guest, restartedAt)) {
-    collector.report('guest.restarted', sid, { guest: sid, node, cause: 'died' }, restartedAt)
-  }
-  return { ...recorded, startedAt, isConfirmed: true }
+  if (isRebootFromInside) return false
+
+  return !isExplainedByTask(guest, restartedAt)
 }
 
 function isExplainedByTask({ restartTask }: GuestRun, restartedAt: number): boolean {
