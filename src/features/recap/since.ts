@@ -50,37 +50,72 @@ export function parseSince(input: string, nowMs: number, locale: Locale): number
   return localMs === undefined ? undefined : fromWallClock(localMs, locale.tz)
 }
 
-/** Parses a day, a time of day or both. This function and `parseDate` take and return wall clock milliseconds. */
+/** Parses a day, a time of day or both. This function and those below take and return wall clock milliseconds. */
 function parseLocalTime(text: string, nowMs: number, locale: Locale): number | undefined {
-  // Drop the `t` of an ISO timestamp, and read a lone `mar` as Tuesday (martes) rather than March.
-  const normalized = normalizeTimes(text.replace(/^(\d{4}-\d\d-\d\d)t/, '$1 ').replace(/^mar$/, 'tue'))
-  // Split text such as `mon at 09:00` into the day and the time. Without a time, the whole text is the day.
-  const [, day = normalized, hours, minutes] = /^(.*?),? ?(?:\bat |\ba las? )?(\d\d):([0-5]\d)$/.exec(normalized) ?? []
-  if (Number(hours) > 23) return undefined
+  const { day, timeMs } = splitDayAndTime(normalizeDayAndTime(text))
+  // Reject hours above 23.
+  if (timeMs !== undefined && timeMs >= dayMs) return undefined
 
-  const timeMs = hours === undefined ? undefined : (Number(hours) * 60 + Number(minutes)) * 60_000
-  const todayMs = Math.floor(nowMs / dayMs) * dayMs
-  const stepBackIfFuture = (atMs: number, stepMs: number): number => (atMs > nowMs ? atMs - stepMs : atMs)
-  const findWeekday = (name: string, timeOfDayMs: number): number => {
-    const daysAgo = (new Date(todayMs).getUTCDay() - weekdays.indexOf(name) + 7) % 7
-    return stepBackIfFuture(todayMs - daysAgo * dayMs + timeOfDayMs, 7 * dayMs)
-  }
-
-  if (day === '') return timeMs === undefined ? undefined : stepBackIfFuture(todayMs + timeMs, dayMs)
-  if (weekdays.includes(day)) return findWeekday(day, timeMs ?? 0)
-  if (/^(?:tomorrow|manana)$/.test(day)) return todayMs + dayMs + (timeMs ?? 0)
+  if (day === '') return timeMs === undefined ? undefined : findLatestTimeOfDay(timeMs, nowMs)
+  if (weekdays.includes(day)) return findLatestWeekday(day, timeMs ?? 0, nowMs)
 
   const word = findPeriodWord(day)
-  if (word === 'last-night') {
-    // A time before noon, as in `last night 02:00`, means after midnight. Other times mean yesterday evening.
-    const isAfterMidnight = timeMs !== undefined && timeMs < dayMs / 2
-    return isAfterMidnight ? stepBackIfFuture(todayMs + timeMs, dayMs) : todayMs - dayMs + (timeMs ?? eveningMs)
-  }
-  if (word === 'weekend') return findWeekday('fri', timeMs ?? eveningMs)
+  if (word === 'last-night') return findTimeLastNight(timeMs ?? eveningMs, nowMs)
+  if (word === 'weekend') return findLatestWeekday('fri', timeMs ?? eveningMs, nowMs)
 
+  const midnightMs = parseDay(day, floorToDay(nowMs), locale)
+  return midnightMs === undefined ? undefined : midnightMs + (timeMs ?? 0)
+}
+
+function normalizeDayAndTime(text: string): string {
+  // Read a lone `mar` as Tuesday (martes) rather than March.
+  if (text === 'mar') return 'tue'
+
+  // Drop the `t` of an ISO timestamp, as in `2026-12-24t22:00`.
+  return normalizeTimes(text.replace(/^(\d{4}-\d\d-\d\d)t/, '$1 '))
+}
+
+/** Matches a time such as `09:00` at the end of the text, along with a comma, `at` or `a las` that leads up to it. */
+const trailingTime = /,? ?(?:\bat |\ba las? )?(\d\d):([0-5]\d)$/
+
+/** Splits text such as `mon at 09:00` into the day and the time of day. Either can be missing. */
+function splitDayAndTime(text: string): { day: string; timeMs?: number } {
+  const match = trailingTime.exec(text)
+  if (!match) return { day: text }
+
+  const [, hours, minutes] = match
+  return { day: text.slice(0, match.index), timeMs: Number(hours) * hourMs + Number(minutes) * 60_000 }
+}
+
+const floorToDay = (atMs: number): number => Math.floor(atMs / dayMs) * dayMs
+
+/** Returns that time today, or yesterday if it is still to come. */
+function findLatestTimeOfDay(timeMs: number, nowMs: number): number {
+  const atMs = floorToDay(nowMs) + timeMs
+  return atMs > nowMs ? atMs - dayMs : atMs
+}
+
+/** Returns the most recent occurrence of that time on that weekday. */
+function findLatestWeekday(weekday: string, timeMs: number, nowMs: number): number {
+  const todayMs = floorToDay(nowMs)
+  const daysAgo = (new Date(todayMs).getUTCDay() - weekdays.indexOf(weekday) + 7) % 7
+  const atMs = todayMs - daysAgo * dayMs + timeMs
+  return atMs > nowMs ? atMs - 7 * dayMs : atMs
+}
+
+function findTimeLastNight(timeMs: number, nowMs: number): number {
+  // A time before noon, as in `last night 02:00`, means after midnight. Other times mean yesterday evening.
+  const isAfterMidnight = timeMs < dayMs / 2
+  return isAfterMidnight ? findLatestTimeOfDay(timeMs, nowMs) : floorToDay(nowMs) - dayMs + timeMs
+}
+
+/** Parses a word such as `yesterday` or a date such as `24 dec`, and returns the start of that day. */
+function parseDay(text: string, todayMs: number, locale: Locale): number | undefined {
+  if (text === 'tomorrow' || text === 'manana') return todayMs + dayMs
+
+  const word = findPeriodWord(text)
   const daysAgo = word && daysAgoByWord[word]
-  const dateMs = daysAgo === undefined ? parseDate(day, todayMs, locale) : todayMs - daysAgo * dayMs
-  return dateMs === undefined ? undefined : dateMs + (timeMs ?? 0)
+  return daysAgo === undefined ? parseDate(text, todayMs, locale) : todayMs - daysAgo * dayMs
 }
 
 /** A date without a year means this year, unless that is further in the future than this. Then it means last year. */
