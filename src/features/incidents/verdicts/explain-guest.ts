@@ -24,7 +24,7 @@ import type { Answer } from '../../../core/command.ts'
 import { isSilence, isSwitchedOff, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { findGuest } from '../../../core/guests/find.ts'
-import { commandButton } from '../../../core/message.ts'
+import { commandButton, type Field } from '../../../core/message.ts'
 import { observe } from '../../../core/observed.ts'
 import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { Guest } from '../../../proxmox/port.ts'
@@ -35,7 +35,8 @@ import { listScreenCommands } from '../cards/screen-buttons.ts'
 import { explainFault, explainSilence } from '../faults/explain-fault.ts'
 import { readMuteFields } from '../mutes.ts'
 import { describeAct, isUnderWay, readOwnActs } from '../own-acts.ts'
-import { type ClusterSituation, describeGuest, type ExplainedGuest, severeReasons } from './guest-card.ts'
+import { type ClusterSituation, describeGuest, type ExplainedGuest } from './guest-card.ts'
+import { severeReasons } from './guest-headline.ts'
 import { deferToJob, namePeople, readLastJobFields } from './guest-jobs.ts'
 
 const maxIncidents = 50
@@ -79,7 +80,7 @@ export async function explainGuest(
     explainSubject(context, { ...clusterFacts, cutOffNodes }, subject),
     readMuteFields(context, subject.sid),
   ])
-  return muteFields.length === 0 ? card : { ...card, fields: [...(card.fields ?? []), ...muteFields] }
+  return muteFields.length === 0 ? card : appendFields(card, muteFields)
 }
 
 async function explainSubject(
@@ -88,52 +89,78 @@ async function explainSubject(
   subject: ExplainedGuest,
 ): Promise<Answer> {
   const { proxmox, services, caller, signal } = context
+  const { storages, incidents } = clusterFacts
   const renderContext = createRenderContext(services.strings, services.access, caller)
 
   const explainError = (error: string) => findErrorText(renderContext.strings.errors, services.explainLine(error)?.code)
   const facts = await readWhyFacts(proxmox, clusterFacts, subject, { signal, explainError })
+  const { status, isInBackup } = judgeStatus(facts)
 
-  const isInBackup = facts.guest !== undefined && judgeGuest(facts.guest) === 'in-backup'
-  const status = facts.guest && isSwitchedOff(facts.guest) ? 'stopped' : facts.guest?.status
-  const guestFacts = {
-    guest: subject.guest,
-    status,
-    isInBackup,
-    storages: clusterFacts.storages,
-    incidents: clusterFacts.incidents,
-  }
+  const guestFacts = { guest: subject.guest, status, isInBackup, storages, incidents }
   const fault = await explainFault(proxmox, guestFacts, renderContext, { signal })
   // Prefer a failed start to the fault. It may be newer than the incident, and its explanation includes the fix.
   if (fault && !facts.hasFailedStart) return fault
 
-  // Add who requested the guest's last task, and whether Quorum itself runs in this guest.
-  await namePeople(facts, context)
-  facts.isOwn = isOwnGuest(context.services.power.findOwnPlace(context.cluster), subject.vmid)
-  const card = await describeWithJob(context, clusterFacts, subject, facts)
-  if (!subject.guest || status === undefined || ['no-answer', 'unknown'].includes(status)) return card
+  const fullFacts = await withQuorumFacts(context, facts, subject.vmid)
+  const card = await describeWithJob(context, clusterFacts, subject, fullFacts)
+  if (!subject.guest || status === 'unknown') return card
 
-  const guest = { ...subject.guest, status: status as Guest['status'] }
-  const state = describePower(guest, renderContext.strings)
-  const currentStateFields = facts.guest?.isSilent
-    ? []
-    : [describeFormerState({ state, node: guest.node }, caller.language)]
-  if (status === 'stopped') return { ...card, fields: [...(card.fields ?? []), ...currentStateFields] }
+  const guest = { ...subject.guest, status }
+  const stateFields = listStateFields(guest, facts, renderContext)
+  if (status === 'stopped') return appendFields(card, stateFields)
 
   // The guest is on, so check whether it responds to our probes ("signals").
   const signals = await services.signals?.read(context.cluster)
   const verdict = findVerdict(signals, subject.sid, guest.uptime)
+  const isSilent = verdict !== undefined && isSilence(judgeGuest({ ...guest, signal: verdict.signal }))
   // If Proxmox shows a failure, such as a lost disk or network, report that rather than the silence it causes.
-  const hasKnownCause =
-    card.state === 'failed' || facts.unpluggedNics !== undefined || facts.nicsWithoutBridge !== undefined
-  if (verdict && !hasKnownCause && isSilence(judgeGuest({ ...guest, signal: verdict.signal }))) {
-    return explainSilence(guest, verdict, clusterFacts.incidents, renderContext)
-  }
+  if (isSilent && !showsFailure(card, facts)) return explainSilence(guest, verdict, incidents, renderContext)
 
-  const maySeeScreen = isRoleAtLeast(caller.role, 'operator')
-  const screens = maySeeScreen ? listScreenCommands([{ guest: subject.sid }], caller.language) : []
-  const actions = [...(card.actions ?? []), ...screens.map(({ line, label }) => commandButton(line, label))]
-  const fields = [...(card.fields ?? []), ...describeAnswers(signals, guest, caller), ...currentStateFields]
-  return actions.length === 0 ? { ...card, fields } : { ...card, fields, actions }
+  const fullCard = appendFields(card, [...describeAnswers(signals, guest, caller), ...stateFields])
+  return appendScreenButtons(fullCard, subject.sid, context)
+}
+
+/** Returns the status that the guest's node reports, which is `unknown` if the guest is gone or the node is silent. */
+function judgeStatus({ guest }: WhyFacts): { status: Guest['status']; isInBackup: boolean } {
+  if (!guest) return { status: 'unknown', isInBackup: false }
+
+  const isInBackup = judgeGuest(guest) === 'in-backup'
+  if (isSwitchedOff(guest)) return { status: 'stopped', isInBackup }
+  if (guest.status === 'no-answer') return { status: 'unknown', isInBackup }
+  return { status: guest.status as Guest['status'], isInBackup }
+}
+
+/** Returns a copy of the facts that adds who requested the guest's last task, and whether Quorum runs in this guest. */
+async function withQuorumFacts(context: Context, facts: WhyFacts, vmid: number): Promise<WhyFacts> {
+  // `namePeople` changes its argument, including `lastFailed`.
+  const named = { ...facts }
+  if (facts.lastFailed) named.lastFailed = { ...facts.lastFailed }
+  await namePeople(named, context)
+
+  return { ...named, isOwn: isOwnGuest(context.services.power.findOwnPlace(context.cluster), vmid) }
+}
+
+/** Returns a field with the guest's power state and node, unless the request for its status got no response. */
+function listStateFields(guest: Guest, facts: WhyFacts, { strings, language }: RenderContext): Field[] {
+  if (facts.guest?.isSilent) return []
+  return [describeFormerState({ state: describePower(guest, strings), node: guest.node }, language)]
+}
+
+const showsFailure = (card: Answer, { unpluggedNics, nicsWithoutBridge }: WhyFacts): boolean =>
+  card.state === 'failed' || unpluggedNics !== undefined || nicsWithoutBridge !== undefined
+
+const appendFields = (card: Answer, fields: readonly Field[]): Answer => ({
+  ...card,
+  fields: [...(card.fields ?? []), ...fields],
+})
+
+/** Adds the buttons that show the guest's screen, if the user may see it. */
+function appendScreenButtons(card: Answer, sid: string, { caller }: Context): Answer {
+  if (!isRoleAtLeast(caller.role, 'operator')) return card
+
+  const screens = listScreenCommands([{ guest: sid }], caller.language)
+  const buttons = screens.map(({ line, label }) => commandButton(line, label))
+  return buttons.length === 0 ? card : { ...card, actions: [...(card.actions ?? []), ...buttons] }
 }
 
 /**
@@ -163,7 +190,7 @@ async function describeWithJob(
   // Ignore the job during a backup, because `describeGuest` explains backups itself.
   if (!job || guest?.backup) {
     const card = describeGuest(clusterFacts, subject, facts, renderContext)
-    return { ...card, fields: [...(card.fields ?? []), ...(await readLastJobFields(context, subject.vmid))] }
+    return appendFields(card, await readLastJobFields(context, subject.vmid))
   }
 
   const ownAct = describeAct(job, caller.language)

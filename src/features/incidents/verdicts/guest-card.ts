@@ -11,22 +11,22 @@
  * 4. The Ceph cluster that holds its disks has failed.
  */
 
-import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
+import { describeOutage, findCephOutage, type StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { type findManaged, type HaSnapshot, judgeHaSnapshot } from '../../../cluster/guests/ha-state.ts'
 import { describePrediction, describeUnread } from '../../../cluster/guests/prediction.ts'
 import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
-import { describeOutlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
+import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
 import { groupReasonTexts } from '../../../cluster/ha/why/texts.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
-import type { WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
+import type { WhyFacts, WhyGuest } from '../../../cluster/ha/why/why-facts.ts'
 import { describeBoot } from '../../../cluster/nodes/boot.ts'
 import { type BootingNodes, listBootOutlook } from '../../../cluster/nodes/booting-nodes.ts'
 import type { Answer } from '../../../core/command.ts'
-import { type GuestCondition, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
+import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { defineTexts, interpolate, interpolateUnchecked } from '../../../core/language.ts'
-import { commandButton, type Field, type State } from '../../../core/message.ts'
+import { commandButton, type Field } from '../../../core/message.ts'
 import type { Reason } from '../../../core/observed.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { isLeftOffByDrill } from '../affected.ts'
@@ -34,9 +34,7 @@ import type { RenderContext } from '../cards/incident-lines.ts'
 import type { Incident } from '../incidents.ts'
 import { outlookCluster, outlookGuest, outlookNode, predictFailedNode } from '../outlook-facts.ts'
 import { leadWithFault, listAdviceFields, normalReasons, respectLock } from './guest-advice.ts'
-
-/** Reasons that count as a failure even if Proxmox lists the guest as running. */
-export const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
+import { chooseTitleKey, rateGuestCard, severeReasons } from './guest-headline.ts'
 
 /** Reasons whose text already says what to do, so we leave out the separate advice. */
 const reasonsWithNextStep: readonly ReasonCode[] = ['disk-lost', 'disarmed', 'template', 'is-template', 'clearing']
@@ -100,176 +98,232 @@ export interface ClusterSituation extends HaSnapshot {
 
 export type ExplainedGuest = Omit<ReturnType<typeof findManaged>, 'resource'>
 
+interface FormattedReason {
+  code: ReasonCode
+  /** The command that fixes this problem. */
+  repair: string | undefined
+  text: string
+}
+
+/** Everything that the cards for an existing guest are built from. */
+interface GuestReport {
+  vmid: number
+  guest: Guest
+  /** The status that the guest's own node reports, or `no-answer` if the node doesn't respond. */
+  status: string
+  node: OutlookNode
+  /** The reasons, with the main one first. */
+  reasons: readonly FormattedReason[]
+  /** The values for the placeholders in `texts`. */
+  values: { guest: string; node: string; state: string }
+  /** Why some of the guest's or the cluster's facts couldn't be read. */
+  unread: Reason | undefined
+  facts: WhyFacts
+  clusterFacts: ClusterSituation
+}
+
 export function describeGuest(
   clusterFacts: ClusterSituation,
   { vmid, title, guest: listed }: ExplainedGuest,
   facts: WhyFacts,
   context: RenderContext,
 ): Answer {
-  const { strings, language } = context
-  const guestTexts = texts[language]
+  const reasons = formatReasons(clusterFacts, facts, vmid, context)
+  if (!listed || !facts.guest) {
+    const fields = listAlsoFields(reasons.slice(1), context)
+    return { title, state: 'failed', text: describeMainReason(reasons, vmid, context), fields }
+  }
+
+  const { status, isLate } = facts.guest
+  const guest = withReportedState(listed, facts.guest)
+  const node = outlookNode(clusterFacts, guest.node)
+  const values = { guest: title, node: node.name, state: describeCondition(guest, context.strings) }
+  const unread = facts.unread ?? clusterFacts.unread
+  const report: GuestReport = { vmid, guest, status, node, reasons, values, unread, facts, clusterFacts }
+
+  const bootCard = describeBootingNode(report, context)
+  if (bootCard) return bootCard
+  if (isLate) return describeLateNode(report, context)
+  if (status === 'no-answer') return describeSilentNode(report, context)
+
+  const outage = facts.ceph && !guest.template ? findCephOutage(facts.ceph, context.language) : undefined
+  if (outage?.state === 'failed') return describeCephFailure(report, outage, context)
+  return describeByReasons(report, outage, context)
+}
+
+/** Finds the reasons for the guest's state and puts them into words, with the main one first. */
+function formatReasons(
+  { groups }: ClusterSituation,
+  facts: WhyFacts,
+  vmid: number,
+  { strings, language }: RenderContext,
+): FormattedReason[] {
   // Clusters that use HA groups instead of HA rules need different wording for some reasons.
-  const groupReasons: Partial<Record<ReasonCode, string>> = clusterFacts.groups ? groupReasonTexts[language] : {}
-  const reasons = leadWithFault(findReasons(facts), facts).map(({ code, values, prediction, raw, repair }) => {
+  const groupReasons: Partial<Record<ReasonCode, string>> = groups ? groupReasonTexts[language] : {}
+  return leadWithFault(findReasons(facts), facts).map(({ code, values, prediction, raw, repair }) => {
     const statement = interpolateUnchecked(groupReasons[code] ?? strings.ha.reasons[code], { ...values, vmid }).trim()
     const sentence = prediction ? `${statement} ${describePrediction(prediction, strings)[1]}` : statement
     return { code, repair, text: raw ? `${sentence}\n${raw}` : sentence }
   })
-  const [mainReason, ...otherReasons] = reasons
-  const text = mainReason?.text ?? interpolate(guestTexts.unknown, { vmid })
-  const toField = (reason: { text: string }): Field => ({ name: guestTexts.also, value: reason.text })
-  const otherFields = otherReasons.map(toField)
-  if (!listed || !facts.guest) return { title, state: 'failed', text, fields: otherFields }
+}
 
-  const { status, isSilent, lock, backup } = facts.guest
-  const isUnclear = status === 'no-answer' || (isSilent && isWorking(listed))
+const describeMainReason = (reasons: readonly FormattedReason[], vmid: number, { language }: RenderContext): string =>
+  reasons[0]?.text ?? interpolate(texts[language].unknown, { vmid })
+
+const listAlsoFields = (reasons: readonly FormattedReason[], { language }: RenderContext): Field[] =>
+  reasons.map(({ text }) => ({ name: texts[language].also, value: text }))
+
+/** Returns a field for the Quorum job that explains the guest's state, if there is one. */
+function listJobFields({ reasons }: GuestReport, context: RenderContext): Field[] {
+  const jobReasons = reasons.filter(({ code }) => code === 'own-act')
+  return listAlsoFields(jobReasons, context)
+}
+
+/** Updates the guest from the cluster-wide list with what its own node reports. */
+function withReportedState(listed: Guest, { status, isSilent, lock, backup }: WhyGuest): Guest {
+  const mayHang = isSilent && isWorking(listed)
+  const isUnclear = status === 'no-answer' || mayHang
   const guest: Guest = { ...listed, backup, status: isUnclear ? 'unknown' : (status as Guest['status']) }
   if (lock !== undefined) guest.lock = lock
-  const node = outlookNode(clusterFacts, guest.node)
-  const values = { guest: title, node: node.name, state: describeCondition(guest, strings) }
-  const unread = facts.unread ?? clusterFacts.unread
-  // Predicts what will happen next and what the user should do, assuming that the node is in the given state.
-  const predictOutlook = (assumedNode: OutlookNode) => {
-    const recoveries =
-      assumedNode.state === 'online' ? undefined : predictFailedNode(clusterFacts, node.name, clusterFacts.incidents)
-    const recovery = recoveries?.get(facts.sid)
-    const guests = [{ ...outlookGuest(clusterFacts, guest, judgeHaSnapshot(clusterFacts)), recovery }]
-    const { manualPowerNodes } = clusterFacts
-    return describeOutlook(
-      { node: assumedNode, guests, ...outlookCluster(clusterFacts), manualPowerNodes, unread },
-      context,
-    )
-  }
+  return guest
+}
 
-  const jobFields = reasons.filter(({ code }) => code === 'own-act').map(toField)
+/** Predicts what will happen next and what the user should do, assuming that the node is in the given state. */
+function predictOutlook(report: GuestReport, node: OutlookNode, context: RenderContext): Outlook {
+  const { guest, unread, facts, clusterFacts } = report
+  const { incidents, manualPowerNodes } = clusterFacts
+  const recoveries = node.state === 'online' ? undefined : predictFailedNode(clusterFacts, node.name, incidents)
+  const recovery = recoveries?.get(facts.sid)
+  const guests = [{ ...outlookGuest(clusterFacts, guest, judgeHaSnapshot(clusterFacts)), recovery }]
+  return describeOutlook({ node, guests, ...outlookCluster(clusterFacts), manualPowerNodes, unread }, context)
+}
+
+/** Builds the card for a booting node. Returns `undefined` unless a boot explains the guest's state. */
+function describeBootingNode(report: GuestReport, context: RenderContext): Answer | undefined {
+  const { guest, status, node, reasons, values, clusterFacts } = report
   const boot = clusterFacts.boots.get(node.name)
-  const mayStartAtBoot =
-    status === 'stopped' && !guest.template && !reasons.some(({ code }) => severeReasons.includes(code))
-  if (boot && (mayStartAtBoot || status === 'no-answer')) {
-    return {
-      title: interpolate(mayStartAtBoot ? guestTexts.notRunning : guestTexts.unclear, values),
-      state: 'warning',
-      text: describeBoot(node.name, boot, language),
-      fields: [...listBootOutlook(node.name, context), ...jobFields],
-    }
-  }
+  if (!boot) return undefined
 
-  if (facts.guest.isLate) {
-    return {
-      title: interpolate(guestTexts.unclear, values),
-      state: 'warning',
-      text: interpolate(guestTexts.late, values),
-      fields: [
-        { name: strings.ha.outlook.labels.action, value: `${guestTexts.askAgain}\n\`/pve why ${vmid}\`` },
-        ...jobFields,
-      ],
-    }
+  const hasSevereReason = reasons.some(({ code }) => severeReasons.includes(code))
+  const mayStartAtBoot = status === 'stopped' && !guest.template && !hasSevereReason
+  if (!mayStartAtBoot && status !== 'no-answer') return undefined
+
+  const guestTexts = texts[context.language]
+  return {
+    title: interpolate(mayStartAtBoot ? guestTexts.notRunning : guestTexts.unclear, values),
+    state: 'warning',
+    text: describeBoot(node.name, boot, context.language),
+    fields: [...listBootOutlook(node.name, context), ...listJobFields(report, context)],
   }
+}
+
+/** Builds the card for a node whose request timed out. */
+function describeLateNode(report: GuestReport, context: RenderContext): Answer {
+  const { vmid, values } = report
+  const guestTexts = texts[context.language]
+  const advice = {
+    name: context.strings.ha.outlook.labels.action,
+    value: `${guestTexts.askAgain}\n\`/pve why ${vmid}\``,
+  }
+  return {
+    title: interpolate(guestTexts.unclear, values),
+    state: 'warning',
+    text: interpolate(guestTexts.late, values),
+    fields: [advice, ...listJobFields(report, context)],
+  }
+}
+
+/** Builds the card for a node that doesn't respond. */
+function describeSilentNode(report: GuestReport, context: RenderContext): Answer {
+  const { vmid, node, values } = report
+  const guestTexts = texts[context.language]
 
   // The node is still listed as online but may have just failed, so say what would happen in that case.
-  if (status === 'no-answer') {
-    const next = interpolate(guestTexts.ifFailed, {
-      node: node.name,
-      next: predictOutlook({ ...node, state: 'offline' }).next,
-    })
-    const fields = outlookFields({ broken: '', next, action: guestTexts.askAgain, commands: [`why ${vmid}`] }, strings)
-    return {
-      title: interpolate(guestTexts.unclear, values),
-      state: 'warning',
-      text: interpolate(guestTexts.noAnswer, values),
-      fields: [...fields, ...jobFields],
-    }
+  const ifFailed = predictOutlook(report, { ...node, state: 'offline' }, context)
+  const next = interpolate(guestTexts.ifFailed, { node: node.name, next: ifFailed.next })
+  const outlook = { broken: '', next, action: guestTexts.askAgain, commands: [`why ${vmid}`] }
+  return {
+    title: interpolate(guestTexts.unclear, values),
+    state: 'warning',
+    text: interpolate(guestTexts.noAnswer, values),
+    fields: [...outlookFields(outlook, context.strings), ...listJobFields(report, context)],
   }
+}
 
-  const outlook = respectLock(predictOutlook(node), facts, context)
+/** Builds the card for a failed Ceph. It only gives that advice, because nothing else will help until Ceph is back. */
+function describeCephFailure({ reasons, values }: GuestReport, outage: StorageOutage, context: RenderContext): Answer {
+  const advice = { name: context.strings.ha.outlook.labels.action, value: outage.action }
+  const guestFaults = reasons.filter(({ code }) => code !== 'disk-lost' && !normalReasons.includes(code))
+  return {
+    title: interpolate(texts[context.language].notWorking, { ...values, state: outage.summary }),
+    state: 'failed',
+    text: outage.cause,
+    fields: [advice, ...listAlsoFields(guestFaults, context)],
+  }
+}
+
+/** Builds the normal card, whose text is the main reason. `cephWarning` is set if the state of Ceph is unknown. */
+function describeByReasons(
+  report: GuestReport,
+  cephWarning: StorageOutage | undefined,
+  context: RenderContext,
+): Answer {
+  const { vmid, guest, node, reasons, values, facts } = report
+  const guestTexts = texts[context.language]
+  const mainCode = reasons[0]?.code
+  const outlook = respectLock(predictOutlook(report, node, context), facts, context)
   const isDown = outlook.broken !== ''
-  const titleKey = chooseTitle(guest, node, { isDown, hasLostDisk: mainReason?.code === 'disk-lost' })
 
-  // If Ceph has failed, give only that advice, because nothing else will help until it is back.
-  const outage = facts.ceph && !guest.template ? findCephOutage(facts.ceph, language) : undefined
-  if (outage?.state === 'failed') {
-    const guestFaultFields = reasons
-      .filter(({ code }) => code !== 'disk-lost' && !normalReasons.includes(code))
-      .map(toField)
-    return {
-      title: interpolate(guestTexts.notWorking, { ...values, state: outage.summary }),
-      state: 'failed',
-      text: outage.cause,
-      fields: [{ name: strings.ha.outlook.labels.action, value: outage.action }, ...guestFaultFields],
-    }
-  }
+  const titleKey = chooseTitleKey(guest, node, { isDown, hasLostDisk: mainCode === 'disk-lost' })
+  const title = interpolate(guestTexts[titleKey], values)
+  const remarks = listRemarks(report, outlook, cephWarning, context)
 
-  const hasAdvice = outlook.action !== strings.ha.outlook.nothingToDo
-  if (outage) otherFields.push({ name: 'Ceph', value: describeOutage(outage), tone: 'unknown' })
-  if (unread && outlook.next !== '')
-    otherFields.push(toField({ text: `${guestTexts.unread} ${describeUnread(unread, strings)}` }))
+  const hasAdvice = outlook.action !== context.strings.ha.outlook.nothingToDo
+  const reasonHasNextStep = mainCode !== undefined && reasonsWithNextStep.includes(mainCode)
+  const cephHasNextStep = cephWarning !== undefined && !hasAdvice
+  const advice = reasonHasNextStep || cephHasNextStep ? [] : listAdviceFields(outlook, reasons, context)
+  const fields = [...advice, ...remarks]
+  if (isOffBecauseOfDrill(report)) return { title, state: 'failed', text: guestTexts.leftOff, fields }
 
-  const hasNextStep =
-    (mainReason !== undefined && reasonsWithNextStep.includes(mainReason.code)) || (outage && !hasAdvice)
-  const card: Answer = {
-    title: interpolate(guestTexts[titleKey], values),
-    state: rateReason(mainReason?.code, { isDown }),
-    text,
-    fields: hasNextStep ? otherFields : [...listAdviceFields(outlook, reasons, context), ...otherFields],
-  }
-  if (node.isCutOff) {
-    const cutOff = interpolate(strings.ha.outlook.cutOff, values)
-    card.text = mainReason?.code === 'node-offline' ? cutOff : `${cutOff} ${text}`
-  }
-  if (status === 'stopped' && clusterFacts.incidents.some((incident) => isLeftOffByDrill(incident, facts.sid))) {
-    // A drill shut down the guest's node and didn't restart the guest. Proxmox shows that as a stop requested by root,
-    // which would look intentional.
-    const looksIntended = mainReason === undefined || normalReasons.includes(mainReason.code)
-    if (looksIntended) return { ...card, state: 'failed', text: guestTexts.leftOff }
-  }
-  if (card.state === 'info' && !isDown && (hasAdvice || outage)) card.state = 'warning'
-  if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, guestTexts.isSlow)]
-  return card
+  const state = rateGuestCard(mainCode, { isDown, needsAttention: hasAdvice || cephWarning !== undefined })
+  const card: Answer = { title, state, text: describeCause(report, context), fields }
+  const runsNormally = state === 'info' && titleKey === 'running'
+  return runsNormally ? { ...card, actions: [commandButton(`top ${vmid}`, guestTexts.isSlow)] } : card
 }
 
-type TitleKey =
-  | 'running'
-  | 'notRunning'
-  | 'notWorking'
-  | 'diskLost'
-  | 'paused'
-  | 'busy'
-  | 'inBackup'
-  | 'isTemplate'
-  | 'unclear'
+/** Returns the main reason, and says first if the guest's node is cut off from the cluster. */
+function describeCause({ vmid, node, reasons, values }: GuestReport, context: RenderContext): string {
+  const text = describeMainReason(reasons, vmid, context)
+  if (!node.isCutOff) return text
 
-function chooseTitle(
-  guest: Guest,
-  node: OutlookNode,
-  { isDown, hasLostDisk }: { isDown: boolean; hasLostDisk: boolean },
-): TitleKey {
-  if (guest.template) return 'isTemplate'
-  // The state is unclear unless the node is known to be off, since a node without network may still run its guests.
-  if (node.state !== 'online') return isDown && !node.isOff ? 'unclear' : 'notRunning'
-
-  const condition = judgeGuest({ ...guest, isStorageUnavailable: hasLostDisk })
-  return titleByCondition[condition]
+  const cutOff = interpolate(context.strings.ha.outlook.cutOff, values)
+  return reasons[0]?.code === 'node-offline' ? cutOff : `${cutOff} ${text}`
 }
 
-const titleByCondition: Record<GuestCondition, TitleKey> = {
-  works: 'running',
-  stopped: 'notRunning',
-  paused: 'paused',
-  frozen: 'notWorking',
-  halted: 'notWorking',
-  'start-failed': 'notWorking',
-  'storage-unavailable': 'diskLost',
-  starting: 'busy',
-  busy: 'busy',
-  'in-backup': 'inBackup',
-  unfamiliar: 'unclear',
-  unknown: 'unclear',
+/** Returns the fields that follow the advice: the other reasons, a warning about Ceph, and what couldn't be read. */
+function listRemarks(
+  { reasons, unread }: GuestReport,
+  outlook: Outlook,
+  cephWarning: StorageOutage | undefined,
+  context: RenderContext,
+): Field[] {
+  const guestTexts = texts[context.language]
+  const fields = listAlsoFields(reasons.slice(1), context)
+  if (cephWarning) fields.push({ name: 'Ceph', value: describeOutage(cephWarning), tone: 'unknown' })
+  if (unread && outlook.next !== '') {
+    fields.push({ name: guestTexts.also, value: `${guestTexts.unread} ${describeUnread(unread, context.strings)}` })
+  }
+  return fields
 }
 
-/** Returns the severity of the reply, based on its main reason and whether the guest is down. */
-function rateReason(reason: ReasonCode | undefined, { isDown }: { isDown: boolean }): State {
-  if (reason === undefined) return isDown ? 'failed' : 'info'
-  if (normalReasons.includes(reason)) return 'info'
-  if (reason === 'paused' || reason === 'paused-by') return 'warning'
-  return isDown || severeReasons.includes(reason) ? 'failed' : 'warning'
+/**
+ * Returns whether the guest is only stopped because a drill shut down its node and didn't restart it. Proxmox shows
+ * that as a stop requested by root, which would look intentional.
+ */
+function isOffBecauseOfDrill({ status, reasons, facts, clusterFacts }: GuestReport): boolean {
+  if (status !== 'stopped') return false
+
+  const [mainReason] = reasons
+  const looksIntended = mainReason === undefined || normalReasons.includes(mainReason.code)
+  return looksIntended && clusterFacts.incidents.some((incident) => isLeftOffByDrill(incident, facts.sid))
 }
