@@ -52,7 +52,7 @@ export function followGuests(incident: Incident, reading: Partial<ClusterReading
     // Guests can't move without quorum, so a node that lists the guest elsewhere has missed its last move.
     const isOutdated = isQuorate === false && observed.node !== guest.node && !observed.running
     if (isOutdated) return guest.state === 'off' ? guest : markDown(guest, at)
-    return followGuest(guest, observed, incident, reading, at)
+    return followGuest(guest, observed, { incident, reading, at })
   })
 }
 
@@ -88,46 +88,91 @@ function mapGuests(incident: Incident, update: (guest: AffectedGuest) => Affecte
   return JSON.stringify(affected) === JSON.stringify(incident.affected) ? incident : { ...incident, affected }
 }
 
-/**
- * Updates one guest's record. The cases are, in order: it has been replaced by another guest with the same VMID, it is
- * running normally, it was stopped on purpose, its node is unreachable, its state is still changing or unknown, it has
- * a process that doesn't work, or it is stopped.
- */
-function followGuest(
-  recorded: AffectedGuest,
-  observed: ObservedGuest,
-  incident: Incident,
-  reading: Partial<ClusterReading>,
-  at: string,
-): AffectedGuest {
-  if (recorded.isDeleted || (recorded.state !== 'down' && !followsGuests(incident))) return recorded
+/** An incident and the reading from which we update it. */
+interface Update {
+  incident: Incident
+  reading: Partial<ClusterReading>
+  /** When the cluster was read. */
+  at: string
+}
 
-  const sinceMs = Date.parse(recorded.downSince ?? incident.openedAt)
-  // Compare with `createdAtMs` too. If our clock is behind the cluster's, the guest's own creation can appear to be
-  // later than the failure.
-  if ((observed.replacedAt ?? 0) > Math.max(sinceMs, recorded.createdAtMs ?? 0)) return markDeleted(recorded)
+/** What a reading shows about a guest. */
+type Finding =
+  /** Another guest has taken its VMID. */
+  | 'replaced'
+  | 'running'
+  | 'stopped-on-purpose'
+  /** We can't see the guest on its node. */
+  | 'unreachable'
+  /** It is running, but HA is about to do something with it. */
+  | 'unsettled'
+  /** The reading doesn't say whether it works. */
+  | 'unknown'
+  /** It is stopped, or has a process that doesn't work. */
+  | 'not-working'
+
+/** Updates one guest's record. */
+function followGuest(recorded: AffectedGuest, observed: ObservedGuest, update: Update): AffectedGuest {
+  const { incident, at } = update
+  const isFollowed = recorded.state === 'down' || followsGuests(incident)
+  if (recorded.isDeleted || !isFollowed) return recorded
 
   // Keep the last prediction if this reading has none, so that one failed request doesn't change the chat message.
   const failover = observed.failover?.recovery ? observed.failover : recorded.failover
   const guest = { ...recorded, node: observed.node, haState: observed.haState, failover }
+
+  switch (judgeObservation(recorded, observed, update)) {
+    case 'replaced':
+      return markDeleted(recorded)
+    case 'running':
+      return { ...followRunning(guest, observed, incident, at), signal: observed.signal }
+    case 'stopped-on-purpose':
+      return markOff(guest)
+    case 'unreachable':
+      return markLost(guest, observed, estimateStopTime(guest, incident, at))
+    case 'unsettled':
+      return { ...guest, isSeenStopped: undefined, stopped: undefined, trouble: undefined }
+    case 'unknown':
+      return guest
+    case 'not-working':
+      return followNotWorking(guest, observed, update)
+  }
+}
+
+/** Returns the first finding that applies to the guest. */
+function judgeObservation(recorded: AffectedGuest, observed: ObservedGuest, update: Update): Finding {
+  const sinceMs = Date.parse(recorded.downSince ?? update.incident.openedAt)
+  // Compare with `createdAtMs` too. If our clock is behind the cluster's, the guest's own creation can appear to be
+  // later than the failure.
+  if ((observed.replacedAt ?? 0) > Math.max(sinceMs, recorded.createdAtMs ?? 0)) return 'replaced'
+
   const runsWhileFrozen = observed.running === true && observed.haState === 'freeze'
-  if (isSettled(observed) || runsWhileFrozen)
-    return { ...followRunning(guest, observed, incident, at), signal: observed.signal }
+  if (isSettled(observed) || runsWhileFrozen) return 'running'
 
   const isStoppedByPerson = observed.haState === undefined && (observed.stopRequestedAt ?? 0) > sinceMs
-  if (guest.state === 'off' || isStoppedByHa(observed) || isStoppedByPerson) return markOff(guest)
+  if (recorded.state === 'off' || isStoppedByHa(observed) || isStoppedByPerson) return 'stopped-on-purpose'
 
-  const down = markLost(guest, observed, estimateStopTime(guest, incident, at))
-  // A node that has reset itself can rejoin the cluster before any reading has shown it missing. Its API comes up
-  // later, so treat it as unreachable until then.
-  const wasThereAtBoot = reading.awaitedBoots?.includes(observed.node) && !hasMigratedIn(observed, incident)
-  const mayHaveReset = reading.isQuorate === false || wasThereAtBoot
-  const isBootingWithoutApi = mayHaveReset && reading.nodesWithoutApi?.includes(observed.node)
-  if (observed.isUnreachable || isBootingWithoutApi) return down
-  if (observed.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined, trouble: undefined }
+  if (observed.isUnreachable || isBootingWithoutApi(observed, update)) return 'unreachable'
   // A single unanswered request changes nothing, unless we last saw the guest on another node.
-  if (observed.running === undefined) return recorded.node === observed.node ? guest : down
+  if (observed.running === undefined) return recorded.node === observed.node ? 'unknown' : 'unreachable'
+  return observed.running ? 'unsettled' : 'not-working'
+}
 
+/**
+ * Returns whether the guest's node seems to have reset itself and has no API yet. Such a node can rejoin the cluster
+ * before any reading has shown it missing. Its API comes up later, so we treat it as unreachable until then.
+ */
+function isBootingWithoutApi(observed: ObservedGuest, { incident, reading }: Update): boolean {
+  const { isQuorate, awaitedBoots = [], nodesWithoutApi = [] } = reading
+  const wasThereAtBoot = awaitedBoots.includes(observed.node) && !hasMigratedIn(observed, incident)
+  const mayHaveReset = isQuorate === false || wasThereAtBoot
+  return mayHaveReset && nodesWithoutApi.includes(observed.node)
+}
+
+/** Marks a guest as down, and records whether it has a process that doesn't work or is stopped. */
+function followNotWorking(guest: AffectedGuest, observed: ObservedGuest, update: Update): AffectedGuest {
+  const { incident, reading, at } = update
+  const down = markLost(guest, observed, estimateStopTime(guest, incident, at))
   const trouble = findTrouble(observed)
   if (trouble) return { ...down, trouble }
 
@@ -137,7 +182,8 @@ function followGuest(
   // Proxmox doesn't start guests at boot until the node has quorum.
   const lacksQuorum = hasProblem(incident, 'quorum') || reading.isQuorate === false
   const mayStartByHa = observed.haState !== undefined && msBetween(incident.lastAt, at) < haStartTimeoutMs
-  if ((lacksQuorum || mayStartByHa) && !recorded.stopped) return { ...down, isSeenStopped: true }
+  const mayStillStart = lacksQuorum || mayStartByHa
+  if (mayStillStart && !guest.stopped) return { ...down, isSeenStopped: true }
   return { ...down, isSeenStopped: true, stopped: true }
 }
 
