@@ -5,9 +5,7 @@
  * for a while, and can show a guest as running on its new node before HA has started it there. So we query each node
  * for its own guests, and use the task list to see which starts hang and which stops were requested.
  *
- * Without quorum, the nodes may be split into partitions that can't see each other, such as pve1 and pve2 on one side
- * and pve3 and pve4 on the other. We then find and query each partition separately. With quorum, we also query the
- * nodes that have left, because a node that is merely cut off keeps running its guests.
+ * `read-partitions.ts` finds and queries the nodes. This file combines what they report with the cluster-wide list.
  */
 
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
@@ -22,18 +20,24 @@ import {
   markOpenStarts,
 } from '../../core/evidence/guest-condition.ts'
 import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
-import { hasQuorum, listAbsentNodes, listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { hasQuorum, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
-import { bestEffort, isTimeout, type Observed, observe, type Reason } from '../../core/observed.ts'
-import { PveError } from '../../proxmox/errors/errors.ts'
+import { bestEffort, type Observed, type Reason } from '../../core/observed.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
-import type { RequestOptions } from '../../proxmox/http/engine.ts'
 import type { Wait } from '../../proxmox/http/time-limits.ts'
 import type { ClusterStatus, Guest, HaEntry, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
 import { findDeletedGuests } from '../watch/stop-reasons.ts'
 import type { ObservedGuest } from './affected.ts'
 import type { NodeReach } from './incidents.ts'
+import {
+  findPartitions,
+  listPartitionNodes,
+  type NodeGuest,
+  type NodeReports,
+  readNodeReports,
+  routeToPartition,
+} from './read-partitions.ts'
 
 /** The nodes and guests of a cluster at one moment, with or without quorum. */
 export interface ClusterReading {
@@ -70,9 +74,9 @@ export interface ReadingOptions {
    */
   isWanted(guest: string): boolean
   /** Whether to also check that our token may see all guests. */
-  checksVisibility?: boolean
+  checksVisibility?: boolean | undefined
   /** Whether to also read HA's state and rules, if a node is offline and the others have quorum. */
-  readsHa?: boolean
+  readsHa?: boolean | undefined
   /** HA's status, if the caller has just read it. We then don't request it again. */
   haEntries?: HaEntry[] | undefined
   /**
@@ -83,7 +87,7 @@ export interface ReadingOptions {
    * A resource list that the caller has already requested, with a client that checks for quorum. We reuse it if any
    * node has quorum.
    */
-  listing?: ReturnType<Proxmox['resources']>
+  listing?: ReturnType<Proxmox['resources']> | undefined
   /** Determines the timeout of each request. */
   wait: Wait
   signal: AbortSignal
@@ -97,93 +101,54 @@ export async function readCluster(
   proxmox: Proxmox,
   { isWanted, checksVisibility, readsHa, haEntries, signals, listing, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
-  // First find the partitions, and get the cluster-wide list from the one that has quorum or is the largest.
   const partitions = await findPartitions(proxmox, options)
   const mainPartition = partitions[0]!
+  const listOptions = { checksVisibility, readsHa, haEntries, listing }
+  const { resources, ha } = await readClusterWideLists(proxmox, mainPartition, listOptions, options)
+
+  const listedGuests = resources.guests.filter(({ template }) => !template)
+  const wantedGuests = listedGuests.filter((guest) => isWanted(sidOf(guest)))
+  const reports = await readNodeReports(proxmox, partitions, { listedGuests, wantedGuests }, options)
+
+  const { nodeLists, cutOffLists, taskList } = reports
+  const tasks = taskList.isKnown ? taskList.value : []
+  const reachable = new Set(partitions.flatMap(listPartitionNodes))
+  const evidence = { ...indexRows(reports, listedGuests), ...indexTasks(tasks), reachable, signals }
+
+  const names = mainPartition.members.map(({ name }) => name).sort()
+  const isSplit = partitions.length > 1
+  return {
+    isQuorate: hasQuorum(mainPartition),
+    isSplit,
+    nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
+    guests: listedGuests.map((guest) => toObservedGuest(guest, evidence)),
+    nodesWithoutApi: nodeLists.filter(({ lacksApi }) => lacksApi).map(({ node }) => node),
+    cutOffNodes: isSplit ? [...reachable].sort() : cutOffLists.map(({ node }) => node),
+    lateNodes: nodeLists.filter(({ isLate }) => isLate).map(({ node }) => node),
+    deletedGuests: findDeletedGuests(tasks),
+    hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
+    ha,
+  }
+}
+
+/** Gets the resource list, and HA's state if it is needed, from the partition that has quorum or is the largest. */
+async function readClusterWideLists(
+  proxmox: Proxmox,
+  mainPartition: ClusterStatus,
+  listOptions: Pick<ReadingOptions, 'checksVisibility' | 'readsHa' | 'haEntries' | 'listing'>,
+  options: CallOptions,
+): Promise<{ resources: Resources; ha: HaSnapshot | undefined }> {
+  const { checksVisibility, readsHa, haEntries, listing } = listOptions
   const resourceClient = checksVisibility ? withHiddenLists(proxmox, () => {}) : proxmox
   const isListedWithQuorum = hasQuorum(mainPartition) && proxmox.nodeReadWithoutQuorum?.(0) === undefined
-  const mainOptions = routeToPartition(mainPartition, options)
   const needsHa = readsHa && hasQuorum(mainPartition) && listAbsentNodes(mainPartition.members).length > 0
+
+  const mainOptions = routeToPartition(mainPartition, options)
   const [resources, haConfig] = await Promise.all([
     listing && isListedWithQuorum ? listing : resourceClient.resources(mainOptions),
     needsHa ? bestEffort(readHaConfig(proxmox, haEntries, mainOptions), 'what HA does is then unknown') : undefined,
   ])
-
-  const listedGuests = resources.guests.filter(({ template }) => !template)
-  const wantedGuests = listedGuests.filter((guest) => isWanted(sidOf(guest)))
-  // Then query each node for its own guests. Without quorum, a node may not know that a guest has moved, so we look for
-  // every guest on every node.
-  const wantedOn = (node: string): Guest[] =>
-    wantedGuests.filter((guest) => guest.node === node || !hasQuorum(mainPartition))
-  const nodeRequests = partitions.flatMap((partition) =>
-    listOnlineNodes(partition).map((node) =>
-      readNodeGuests(proxmox, node, wantedOn(node), routeToPartition(partition, options)),
-    ),
-  )
-  // Request the tasks no earlier than the guests, so that they include the start of every process that we see.
-  const [taskList, cutOffLists, ...nodeLists] = await Promise.all([
-    observe(proxmox.clusterTasks(mainOptions)),
-    readCutOffNodes(proxmox, mainPartition, listedGuests, options),
-    ...nodeRequests,
-  ])
-  // Finally, combine the nodes' rows with the cluster-wide list and the tasks.
-  const rows = nodeLists.flatMap((list) => list.rows)
-  const nodesWithoutApi = nodeLists.filter(({ lacksApi }) => lacksApi).map(({ node }) => node)
-  const tasks = taskList.isKnown ? taskList.value : []
-  const conditions = judgeRows(rows, listedGuests, taskList)
-  const migrations = tasks.filter(({ type, endtime }) => type === 'qmigrate' && endtime === undefined)
-  const migrating = new Set(migrations.map(({ id }) => Number(id)))
-
-  const runningByVmid = new Map(rows.filter(({ status }) => status !== 'stopped').map((row) => [row.vmid, row]))
-  const rowsByNodeAndVmid = new Map(rows.map((row) => [`${row.node} ${row.vmid}`, row]))
-  const cutOffRows = new Map(cutOffLists.flatMap((list) => list.rows).map((row) => [`${row.node} ${row.vmid}`, row]))
-  const reachable = new Set(partitions.flatMap(listOnlineNodes))
-  const stops = findRequestedStops(tasks)
-  const replacements = findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type)))
-
-  const toObservedGuest = (guest: Guest): ObservedGuest => {
-    // Prefer the node on which the guest has a process over the node on which it is listed.
-    const row = runningByVmid.get(guest.vmid) ?? rowsByNodeAndVmid.get(`${guest.node} ${guest.vmid}`)
-    const { node } = row ?? guest
-    const processCondition = (row && conditions.get(row)) ?? 'unknown'
-    const signal = processCondition === 'works' ? findVerdict(signals, sidOf(guest), row?.uptime)?.signal : undefined
-    const condition = signal ?? processCondition
-    const cutOffRow = cutOffRows.get(`${node} ${guest.vmid}`)
-    return {
-      guest: sidOf(guest),
-      name: (row ?? cutOffRow)?.name || guest.name,
-      node,
-      haState: guest.haState,
-      condition,
-      signal,
-      // Only a failing probe (`silent`) makes a guest count as down, because the guest agent can stop on its own.
-      running: undecidedConditions.has(processCondition)
-        ? undefined
-        : processCondition === 'works' && condition !== 'silent',
-      isTestCopy: isTestCopy(guest),
-      isMigrating: migrating.has(guest.vmid),
-      uptime: row?.uptime,
-      listedStatus: guest.status,
-      isUnreachable: !reachable.has(node),
-      cutOff: cutOffRow && { state: isWorking(cutOffRow) ? 'running' : 'stopped', uptime: cutOffRow.uptime },
-      stopRequestedAt: stops.get(guest.vmid),
-      replacedAt: replacements.get(guest.vmid),
-    }
-  }
-
-  const names = mainPartition.members.map(({ name }) => name).sort()
-  return {
-    isQuorate: hasQuorum(mainPartition),
-    isSplit: partitions.length > 1,
-    nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
-    guests: listedGuests.map(toObservedGuest),
-    nodesWithoutApi,
-    cutOffNodes: partitions.length > 1 ? [...reachable].sort() : cutOffLists.map(({ node }) => node),
-    lateNodes: nodeLists.filter(({ isLate }) => isLate).map(({ node }) => node),
-    deletedGuests: findDeletedGuests(tasks),
-    hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
-    ha: haConfig && { ...resources, ...haConfig },
-  }
+  return { resources, ha: haConfig && { ...resources, ...haConfig } }
 }
 
 /**
@@ -200,6 +165,86 @@ async function readHaConfig(
     proxmox.haAffinities(options),
   ])
   return { entries, managed: extractResources(entries), ...affinities }
+}
+
+/** The rows of the nodes' own guest lists. */
+interface RowIndex {
+  /** The rows of the guests that have a process. */
+  runningByVmid: Map<number, NodeGuest>
+  rowsByPlace: Map<string, NodeGuest>
+  cutOffRowsByPlace: Map<string, NodeGuest>
+  conditions: Map<NodeGuest, GuestCondition>
+}
+
+/** Returns the key of a guest on a certain node. */
+const placeKey = ({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): string => `${node} ${vmid}`
+
+function indexRows({ nodeLists, cutOffLists, taskList }: NodeReports, listedGuests: readonly Guest[]): RowIndex {
+  const rows = nodeLists.flatMap((list) => list.rows)
+  const cutOffRows = cutOffLists.flatMap((list) => list.rows)
+  return {
+    runningByVmid: new Map(rows.filter(({ status }) => status !== 'stopped').map((row) => [row.vmid, row])),
+    rowsByPlace: new Map(rows.map((row) => [placeKey(row), row])),
+    cutOffRowsByPlace: new Map(cutOffRows.map((row) => [placeKey(row), row])),
+    conditions: judgeRows(rows, listedGuests, taskList),
+  }
+}
+
+/** What the recent tasks show, by VMID. The times are in milliseconds. */
+interface TaskIndex {
+  migrating: Set<number>
+  stopTimes: Map<number, number>
+  /** When a guest with the VMID was last deleted or created. */
+  replacementTimes: Map<number, number>
+}
+
+function indexTasks(tasks: readonly Task[]): TaskIndex {
+  const migrations = tasks.filter(({ type, endtime }) => type === 'qmigrate' && endtime === undefined)
+  return {
+    migrating: new Set(migrations.map(({ id }) => Number(id))),
+    stopTimes: findRequestedStops(tasks),
+    replacementTimes: findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type))),
+  }
+}
+
+/** Everything that we know about the guests apart from the cluster-wide list. */
+interface GuestEvidence extends RowIndex, TaskIndex {
+  /** The nodes that are online in any partition. */
+  reachable: ReadonlySet<string>
+  signals: ClusterSignals | undefined
+}
+
+/** Combines a guest from the cluster-wide list with its node's row and its tasks. */
+function toObservedGuest(guest: Guest, evidence: GuestEvidence): ObservedGuest {
+  const { vmid } = guest
+  // Prefer the node on which the guest has a process over the node on which it is listed.
+  const row = evidence.runningByVmid.get(vmid) ?? evidence.rowsByPlace.get(placeKey(guest))
+  const { node } = row ?? guest
+  const cutOffRow = evidence.cutOffRowsByPlace.get(placeKey({ node, vmid }))
+
+  const processCondition = (row && evidence.conditions.get(row)) ?? 'unknown'
+  const processWorks = processCondition === 'works'
+  const signal = processWorks ? findVerdict(evidence.signals, sidOf(guest), row?.uptime)?.signal : undefined
+  // Only a failing probe (`silent`) makes a guest count as down, because the guest agent can stop on its own.
+  const isRunning = processWorks && signal !== 'silent'
+
+  return {
+    guest: sidOf(guest),
+    name: (row ?? cutOffRow)?.name || guest.name,
+    node,
+    haState: guest.haState,
+    condition: signal ?? processCondition,
+    signal,
+    running: undecidedConditions.has(processCondition) ? undefined : isRunning,
+    isTestCopy: isTestCopy(guest),
+    isMigrating: evidence.migrating.has(vmid),
+    uptime: row?.uptime,
+    listedStatus: guest.status,
+    isUnreachable: !evidence.reachable.has(node),
+    cutOff: cutOffRow && { state: isWorking(cutOffRow) ? 'running' : 'stopped', uptime: cutOffRow.uptime },
+    stopRequestedAt: evidence.stopTimes.get(vmid),
+    replacedAt: evidence.replacementTimes.get(vmid),
+  }
 }
 
 /** The conditions in which we can't say whether a guest is working. */
@@ -241,82 +286,6 @@ function judgeRows(
 function isSameProcess(listed: Guest, row: NodeGuest): boolean {
   const hasProcess = listed.status !== 'stopped' && listed.status !== 'unknown'
   return hasProcess && listed.node === row.node && listed.uptime <= row.uptime + uptimeToleranceSeconds
-}
-
-const listOnlineNodes = ({ members }: ClusterStatus): string[] => listUpNodes(members)
-
-/** Returns options that send a request to the node from which we got this partition's status. */
-function routeToPartition({ members }: ClusterStatus, options: CallOptions): CallOptions {
-  const local = members.find((member) => member.local)
-  return local ? { ...options, prefer: local.name } : options
-}
-
-/**
- * Returns the status of the nodes that have quorum. If none has, returns the status of each group of nodes that can see
- * each other, largest first. We find the groups by repeatedly querying a node that we haven't seen yet.
- */
-async function findPartitions(proxmox: Proxmox, options: CallOptions): Promise<ClusterStatus[]> {
-  const partitions = [await proxmox.clusterStatus(options)]
-  while (!partitions.some(hasQuorum)) {
-    const avoid = partitions.flatMap(listOnlineNodes)
-    const next = await bestEffort(proxmox.clusterStatus({ ...options, avoid }), 'the other nodes count as unreachable')
-    const isNew = next?.cluster !== undefined && listOnlineNodes(next).some((node) => !avoid.includes(node))
-    if (!isNew) return partitions.sort((a, b) => listOnlineNodes(b).length - listOnlineNodes(a).length)
-    partitions.push(next)
-  }
-  return partitions.filter(hasQuorum)
-}
-
-/** Reads the guests of the nodes that have left a cluster with quorum, but that still respond to us directly. */
-async function readCutOffNodes(
-  proxmox: Proxmox,
-  status: ClusterStatus,
-  guests: readonly Guest[],
-  options: CallOptions,
-): Promise<{ node: string; rows: NodeGuest[] }[]> {
-  const absentNodes = listAbsentNodes(status.members).sort()
-  if (!hasQuorum(status) || absentNodes.length === 0) return []
-
-  const lists = (await proxmox.cutOffNodes(absentNodes, options)).map((node) => {
-    const request: RequestOptions = { ...options, onlyNode: node }
-    const hosted = guests.filter((guest) => guest.node === node)
-    return readNodeGuests(proxmox, node, hosted, request)
-  })
-  return Promise.all(lists)
-}
-
-type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'> & Pick<ConditionFacts, 'lock'>
-
-/** The HTTP status that pveproxy returns when it can't connect to the node that a request is for. */
-const connectionFailedStatus = 595
-
-/** Queries a node for its guests, leaving out those whose status is unknown. Doesn't throw if a request fails. */
-async function readNodeGuests(
-  proxmox: Proxmox,
-  node: string,
-  wanted: readonly Guest[],
-  options: CallOptions,
-): Promise<{ node: string; rows: NodeGuest[]; lacksApi: boolean; isLate: boolean }> {
-  let lacksApi = false
-  let isLate = false
-  const kinds = new Set(wanted.map(({ kind }) => kind))
-  const readList = async (kind: Guest['kind']): Promise<Omit<NodeGuest, 'node'>[]> => {
-    try {
-      return await proxmox.nodeGuests(node, kind, options)
-    } catch (error) {
-      isLate ||= isTimeout(error)
-      lacksApi ||= error instanceof PveError && error.status === connectionFailedStatus
-
-      // If a gateway doesn't pass this call through, fall back to the cluster-wide list. Otherwise no incident would
-      // ever end.
-      const isUnsupported = error instanceof PveError && [404, 501].includes(error.status)
-      return isUnsupported ? wanted.filter((guest) => guest.node === node && guest.kind === kind) : []
-    }
-  }
-
-  const lists = await Promise.all([...kinds].map(readList))
-  const rows = lists.flat().filter(({ status }) => status !== 'unknown')
-  return { node, rows: rows.map((row) => ({ ...row, node })), lacksApi, isLate }
 }
 
 /** Returns whether a guest's stop task began while its node was stopping all guests, as it does when shutting down. */
