@@ -8,7 +8,6 @@
  * nothing, and the nodes that run HA guests reset themselves.
  */
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
-import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
 import { joinInSentence } from '../../../core/cards/name-list.ts'
@@ -21,15 +20,9 @@ import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
 import { type AffectedGuest, type Incident, mainEvent } from '../incidents.ts'
 import { findResetNodes, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { readPowerCutCard } from '../power-cut.ts'
+import { adviseOnDownGuests, groupDownGuests, lastKnownNode } from './down-guests.ts'
 import { failedBackupsOf } from './failed-backups.ts'
-import {
-  describeGuests,
-  findSighting,
-  formatGuestSentence,
-  getGuestName,
-  isKnownStopped,
-  joinSentences,
-} from './guest-sentences.ts'
+import { describeGuests, findSighting, formatGuestSentence, getGuestName, joinSentences } from './guest-sentences.ts'
 import { getEventTemplateValues, plural, type RenderContext } from './incident-lines.ts'
 import { listScreenCommands } from './screen-buttons.ts'
 import { describeStorageLoss } from './storage-loss.ts'
@@ -130,11 +123,6 @@ function describeNodeFailure(incident: Incident, context: RenderContext): Incide
 
 /**
  * Builds the outlook for a cluster that has quorum, covering each offline node and each node with guests that are down.
- * The guests that are down fall into these groups:
- *
- * - `troubled`: not stopped, but not working either.
- * - `starting`: not managed by HA and on an online node, so they may still start as it boots.
- * - `waiting`: stopped or on an offline node. `describeNodes` predicts what happens to them.
  */
 function describeGuestsWithQuorum(
   incident: Incident,
@@ -142,43 +130,25 @@ function describeGuestsWithQuorum(
   context: RenderContext,
 ): IncidentOutlook {
   const { incidents, ha } = context.strings
-  const isOnOfflineNode = (guest: AffectedGuest) => offline.some(({ name }) => name === lastKnownNode(guest))
-  const mayStartAtBoot = (guest: AffectedGuest) => !isOnOfflineNode(guest) && !guest.haState && !guest.stopped
+  const offlineNames = offline.map(({ name }) => name)
+  const cutOffNodes = offline.filter(({ isCutOff }) => isCutOff)
+  const bootingNames = (incident.awaitedBoots ?? []).filter((node) => !offlineNames.includes(node))
 
-  const troubled = guestsStillDown(incident).filter(({ trouble }) => trouble)
-  const down = guestsStillDown(incident).filter(({ trouble }) => !trouble)
-  const starting = down.filter(mayStartAtBoot)
-  // Leave out a guest that moved to a node that has failed too. That node's incident says what happens next.
-  const waiting = down.filter((guest) => !mayStartAtBoot(guest) && (isOnOfflineNode(guest) || isKnownStopped(guest)))
-  const booting = (incident.awaitedBoots ?? []).filter((node) => !offline.some(({ name }) => name === node))
-  const outlooks = describeNodes(offline, waiting, incident, context)
-
-  const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
-  if (incident.hiddenGuests && actions.length === 0) actions.push(incidents.checkToken)
-  if (troubled[0]) actions.unshift(adviseOn(troubled[0], context))
-
-  const unexplained = down.find((guest) => !waiting.includes(guest))
-  let defaultAction = unexplained ? adviseOn(unexplained, context) : ha.outlook.nothingToDo
-  if (starting.length > 0) defaultAction = incidents.waitForBoot
+  const downGuests = groupDownGuests(incident, offlineNames)
+  const outlooks = describeNodes(offline, downGuests.waiting, incident, context)
   return {
     broken: joinSentences([
-      ...offline.map(({ name, isCutOff }) => isCutOff && interpolate(ha.outlook.cutOff, { node: name })),
+      ...cutOffNodes.map(({ name }) => interpolate(ha.outlook.cutOff, { node: name })),
       describeGuests(incident, context),
     ]),
     next: joinSentences([
-      ...booting.map((node) => interpolate(incidents.stillBooting, { node })),
+      ...bootingNames.map((node) => interpolate(incidents.stillBooting, { node })),
       ...outlooks.map(({ next }) => next),
-      formatGuestSentence(incidents.startsAtBoot, starting, context),
+      formatGuestSentence(incidents.startsAtBoot, downGuests.starting, context),
     ]),
-    action: joinSentences(actions) || defaultAction,
+    action: adviseOnDownGuests(downGuests, outlooks, incident, context),
     commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => createButton(line, incident, context)),
   }
-}
-
-function adviseOn(guest: AffectedGuest, { strings }: RenderContext): string {
-  const { checkToken, askWhy } = strings.incidents
-  if (guest.trouble?.kind === 'unlisted') return checkToken
-  return interpolate(askWhy, { guest: getGuestName(guest), vmid: vmidOfSid(guest.guest) })
 }
 
 /** Returns an outlook for each offline node, and for each other node that has waiting guests. */
@@ -214,8 +184,6 @@ function describeNodes(
     )
   })
 }
-
-const lastKnownNode = ({ node, from }: AffectedGuest): string => node ?? from ?? ''
 
 function describeOutage(incident: Incident, context: RenderContext): IncidentOutlook {
   if (hasProblem(incident, 'unseen')) return describeUnreachableCluster(incident, context)
