@@ -9,26 +9,21 @@
 
 import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
-import { readCeph } from '../src/cluster/ceph/read.ts'
 import { findStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { sidOf } from '../src/cluster/guests/ha-state.ts'
-import { findArming } from '../src/cluster/ha/arming.ts'
-import { listSpareFields, readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
-import { readVotersOf } from '../src/cluster/hosts/voters.ts'
+import { listSpareFields, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { describeBoot } from '../src/cluster/nodes/boot.ts'
-import { readBootingNodes, withoutAwaitedLrms } from '../src/cluster/nodes/booting-nodes.ts'
+import { withoutAwaitedLrms } from '../src/cluster/nodes/booting-nodes.ts'
 import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
-import { isCephType } from '../src/cluster/storage/storage-types.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { judgeGuest } from '../src/core/evidence/guest-condition.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
-import { readResources } from '../src/core/guests/find.ts'
 import { interpolate } from '../src/core/language.ts'
-import type { Field, Message, State } from '../src/core/message.ts'
-import { mapObserved, observe } from '../src/core/observed.ts'
+import type { Field, Message } from '../src/core/message.ts'
+import { mapObserved } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
+import { readStatusFacts, type StatusFacts } from '../src/features/health/status-facts.ts'
 import { abridgeFailure } from '../src/features/health/status-failure.ts'
 import {
   countGuests,
@@ -37,7 +32,6 @@ import {
   jobsLine,
   type Line,
   listTitleProblems,
-  maxTasks,
   owedStartLines,
   quorumLine,
   storageLine,
@@ -47,15 +41,12 @@ import {
   troubleLines,
 } from '../src/features/health/status-lines.ts'
 import { statusTexts } from '../src/features/health/status-texts.ts'
-import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
-import { listCutOffNodes } from '../src/features/incidents/cut-off.ts'
-import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
-import { isUnderWay, listNodeActFields, readOwnActs } from '../src/features/incidents/own-acts.ts'
+import { createRenderContext, type RenderContext } from '../src/features/incidents/cards/incident-lines.ts'
+import { isUnderWay, listNodeActFields } from '../src/features/incidents/own-acts.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
-import { isPowerJob, isShuttingDown, leavesGuestOff } from '../src/features/power/planned-outage.ts'
+import { isShuttingDown, leavesGuestOff } from '../src/features/power/planned-outage.ts'
 
 const maxProblemsInTitle = 2
-const maxIncidents = 50
 
 export default defineCommand({
   aliases: { es: ['estado'] },
@@ -84,163 +75,148 @@ export default defineCommand({
   },
   lead: leadWithUps,
   examples: [{ input: 'status', answers: true }],
-  async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
-    const { labels } = strings
-    const texts: Texts = { translate, strings, language: caller.language }
+  async plan(context) {
+    const { cluster, translate, services, caller } = context
+    const texts: Texts = { translate, strings: services.strings[caller.language], language: caller.language }
     const renderContext = createRenderContext(services.strings, services.access, caller)
 
-    const readVotes = async () => {
-      const status = await proxmox.clusterStatus({ signal })
-      return status.cluster ? readVotersOf(status, proxmox, { signal }) : ('lone' as const)
-    }
-    // Read everything in parallel. `spares` are nodes that are off on purpose, and `hidden` tells which lists our API
-    // token can only partly see.
-    const listing = readResources(proxmox, signal)
-    const [
-      { nodes, guests, storages, hidden = [] },
-      cephReading,
-      boots,
-      voters,
-      ha,
-      tasks,
-      jobs,
-      incidents,
-      drains,
-      spares,
-    ] = await Promise.all([
-      listing,
-      listing.then((listed) => (listed.storages.some(isCephType) ? readCeph(proxmox, { signal }) : undefined)),
-      listing.then((listed) => readBootingNodes(proxmox, listed.nodes)),
-      observe(readVotes()),
-      observe(proxmox.haStatus({ signal })),
-      observe(proxmox.clusterTasks({ signal })),
-      // This list is only for display. Unlike `services.work`, it includes commands that haven't become jobs yet.
-      observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
-      observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
-      services.drains.list(cluster),
-      readSpareNodes({ proxmox, services, cluster, signal }),
-    ])
-    const shutdown = await services.power.readShutdown(cluster)
-    const ceph = cephReading ? summarizeCeph(cephReading, caller.language) : []
+    const facts = await readStatusFacts(context)
+    const quorum = quorumLine(facts.voters, texts)
+    const health = await readHealthLine(services, cluster, caller, quorum.state)
 
-    const bootLines = [...boots].map(([node, boot]): Line => {
-      const value = describeBoot(node, boot, caller.language)
-      return { name: labels.node, value, state: 'warning', problem: translate('booting', { node }) }
-    })
-
-    // Leave out the storages of down nodes, and the unavailable ones of booting nodes. Those nodes are already
-    // reported.
-    const downNodes = new Set(nodes.filter((node) => !isUp(node)).map(({ name }) => name))
-    const reachableStorages = storages.filter(
-      ({ node, status }) => !downNodes.has(node) && (status === 'available' || !boots.has(node)),
-    )
-    const counts = countGuests(guests, downNodes)
-
-    const quorum = quorumLine(voters, texts)
-    // Ignore the HA services of booting nodes, which Proxmox reports as dead until they have started.
-    const haWithoutBootingNodes = mapObserved(ha, (entries) => withoutAwaitedLrms(entries, boots))
-    const haSummary = haLine(haWithoutBootingNodes, nodes, quorum, texts)
-    // Without quorum, a node only reports the last HA state that it saw, which may be out of date.
-    if (quorum.state === 'failed') haSummary.tone = 'unknown'
-
-    const isHidden = (kind: string) => hidden.some(({ list }) => list === kind)
-    let storage = storageLine(reachableStorages, texts)
-    if (storage.state === 'ok' && isHidden('storages'))
-      storage = { ...storage, value: strings.common.unknown, state: 'info' }
-
-    const otherIncidents = mapObserved(incidents, (open) =>
-      open.filter((incident) => !isOnlyAboutNodes(incident, spares)),
-    )
-    const namedJobs = mapObserved(jobs, (all) =>
-      all.map((job) => ({ ...job, requesterName: services.access.nameOf(job.requester) })),
-    )
-    const powerJobs = shutdown ? await services.work.listUnfinished(cluster, isPowerJob) : []
-    // While HA is ignoring all guests, a guest that gets stopped keeps the HA state `started`.
-    const isHaIgnoring = ha.isKnown && findArming(ha.value).mode === 'ignore'
-    // Find the Quorum jobs that explain why a node or guest is off, so that we don't report those guests as failed.
-    const explainingJobs = await readOwnActs(
-      { proxmox, services, cluster, signal },
-      {
-        offlineNodes: [...downNodes].filter((node) => !spares.includes(node)),
-        sids: guests.filter((guest) => guest.haState !== undefined && judgeGuest(guest) === 'stopped').map(sidOf),
-        incidents: incidents.isKnown ? incidents.value : [],
-        tasks: isHaIgnoring && tasks.isKnown ? tasks.value : [],
-      },
-    )
-    const guestsWithoutJob = guests.filter((guest) => {
-      const job = explainingJobs.bySid.get(sidOf(guest))
-      return !isUnderWay(job) && !leavesGuestOff(job)
-    })
-    const otherLines: Line[] = [
-      ...owedStartLines(shutdown, powerJobs, caller, texts),
-      ...bootLines,
-      ...troubleLines(guestsWithoutJob, downNodes, texts, await services.signals?.read(cluster)),
-      haSummary,
-      storage,
-      ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
-      tasksLine(tasks, guests, texts),
-      jobsLine(namedJobs, texts),
-      incidentsLine(otherIncidents, renderContext, texts),
-      await readHealthLine(services, cluster, caller, quorum.state),
-    ]
-    const lines = [quorum, ...otherLines]
-
-    const neededNodes = withoutSpares(nodes, spares)
-    const cutOffNodes = listCutOffNodes(incidents.isKnown ? incidents.value : [])
-    const problems = listTitleProblems(
-      { nodes: neededNodes, cutOffNodes, quorum, otherLines, unknownGuestCount: counts.unknownCount },
-      texts,
-    )
-    let state: State = lines.some((line) => line.state === 'failed') ? 'failed' : 'warning'
-    let title = translate('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') })
-    if (isShuttingDown(shutdown, powerJobs)) {
-      title = translate('shuttingDown', { cluster })
-    } else if (problems.length === 0) {
-      state = 'ok'
-      title = translate('healthy', { cluster, nodes: neededNodes.length, running: counts.running })
-    }
-
-    const guestCounts = translate(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
-    const guestsField: Field = { name: labels.guests, value: guestCounts }
-    if (isHidden('guests') && counts.count === 0) guestsField.value = strings.common.unknown
-    // During a storage outage, only say that the guests are listed as running, since they may not be working.
-    if (counts.running > 0 && findStorageOutage({ nodes, guests, storages }, cephReading, caller.language)) {
-      guestsField.short = translate('guestsListed', counts)
-    }
-
-    const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
-    const card: Message = {
-      title,
-      state,
-      fields: [
-        ...lines.map(toField),
-        guestsField,
-        ...listNodeActFields(explainingJobs, caller.language),
-        ...listSpareFields(spares, strings),
-        ...drained.map(({ node }) => ({
-          name: translate('drained'),
-          value: interpolate(strings.hosts.drained, { node }),
-        })),
-      ],
-      table: tableOf(
-        [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
-        nodes.map((node) => nodeRow(node, { drains, spares, cutOffNodes }, strings)),
-      ),
-    }
-    if (quorum.state === 'info') card.isPartlyUnknown = true
+    const otherLines = [...buildTopicLines(facts, quorum, texts, renderContext), health]
+    const card = buildCard(facts, quorum, otherLines, texts)
 
     // If a node is down or there is a critical incident, `abridgeFailure` shortens the reply to focus on that. Skip
     // this for users who are limited to pools, because an incident mentions guests from all pools.
-    if (caller.pools || isShuttingDown(shutdown, powerJobs)) return answer(card)
+    if (caller.pools || isShuttingDown(facts.shutdown, facts.powerJobs)) return answer(card)
 
+    const { nodes, spares, boots, cutOffNodes, guests, shownIncidents } = facts
     const situation = {
-      downNodes: neededNodes.filter((node) => !isUp(node) && !boots.has(node.name)),
+      downNodes: withoutSpares(nodes, spares).filter((node) => !isUp(node) && !boots.has(node.name)),
       cutOffNodes,
       guests,
-      incidents: otherIncidents.isKnown ? otherIncidents.value : [],
+      incidents: shownIncidents.isKnown ? shownIncidents.value : [],
       quorum,
     }
     return answer(abridgeFailure(card, situation, texts, renderContext))
   },
 })
+
+/** Builds the lines that come between the one about quorum and the one about the health report. */
+function buildTopicLines(facts: StatusFacts, quorum: Line, texts: Texts, context: RenderContext): Line[] {
+  const { guests, cephReading, explainingJobs } = facts
+  const guestsWithoutJob = guests.filter((guest) => {
+    const job = explainingJobs.bySid.get(sidOf(guest))
+    return !isUnderWay(job) && !leavesGuestOff(job)
+  })
+  const cephLines = cephReading ? summarizeCeph(cephReading, texts.language) : []
+  const namedJobs = mapObserved(facts.jobs, (all) =>
+    all.map((job) => ({ ...job, requesterName: context.nameOf(job.requester) })),
+  )
+
+  return [
+    ...owedStartLines(facts.shutdown, facts.powerJobs, context, texts),
+    ...buildBootLines(facts, texts),
+    ...troubleLines(guestsWithoutJob, facts.downNodes, texts, facts.signals),
+    buildHaLine(facts, quorum, texts),
+    buildStorageLine(facts, texts),
+    ...cephLines.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
+    tasksLine(facts.tasks, guests, texts),
+    jobsLine(namedJobs, texts),
+    incidentsLine(facts.shownIncidents, context, texts),
+  ]
+}
+
+function buildBootLines({ boots }: StatusFacts, { translate, strings, language }: Texts): Line[] {
+  return [...boots].map(([node, boot]) => {
+    const value = describeBoot(node, boot, language)
+    return { name: strings.labels.node, value, state: 'warning', problem: translate('booting', { node }) }
+  })
+}
+
+function buildHaLine({ ha, boots, nodes }: StatusFacts, quorum: Line, texts: Texts): Line {
+  // Ignore the HA services of booting nodes, which Proxmox reports as dead until they have started.
+  const haWithoutBootingNodes = mapObserved(ha, (entries) => withoutAwaitedLrms(entries, boots))
+  const line = haLine(haWithoutBootingNodes, nodes, quorum, texts)
+
+  // Without quorum, a node only reports the last HA state that it saw, which may be out of date.
+  return quorum.state === 'failed' ? { ...line, tone: 'unknown' } : line
+}
+
+function buildStorageLine({ storages, downNodes, boots, hidden }: StatusFacts, texts: Texts): Line {
+  // Leave out the storages of down nodes, and the unavailable ones of booting nodes. Those nodes are already reported.
+  const reachableStorages = storages
+    .filter(({ node }) => !downNodes.has(node))
+    .filter(({ node, status }) => status === 'available' || !boots.has(node))
+  const line = storageLine(reachableStorages, texts)
+
+  const mayBeIncomplete = hidden.some(({ list }) => list === 'storages')
+  if (line.state === 'ok' && mayBeIncomplete) return { ...line, value: texts.strings.common.unknown, state: 'info' }
+  return line
+}
+
+function buildCard(facts: StatusFacts, quorum: Line, otherLines: readonly Line[], texts: Texts): Message {
+  const { nodes, drains, spares, cutOffNodes } = facts
+  const { translate, strings, language } = texts
+  const { labels } = strings
+  const { title, state } = chooseHeadline(facts, quorum, otherLines, texts)
+  const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
+
+  const card: Message = {
+    title,
+    state,
+    fields: [
+      ...[quorum, ...otherLines].map(toField),
+      buildGuestsField(facts, texts),
+      ...listNodeActFields(facts.explainingJobs, language),
+      ...listSpareFields(spares, strings),
+      ...drained.map(({ node }) => ({
+        name: translate('drained'),
+        value: interpolate(strings.hosts.drained, { node }),
+      })),
+    ],
+    table: tableOf(
+      [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
+      nodes.map((node) => nodeRow(node, { drains, spares, cutOffNodes }, strings)),
+    ),
+  }
+  if (quorum.state === 'info') card.isPartlyUnknown = true
+  return card
+}
+
+/** Returns the card's title and state. A shutdown in progress takes the place of the problems in the title. */
+function chooseHeadline(
+  facts: StatusFacts,
+  quorum: Line,
+  otherLines: readonly Line[],
+  texts: Texts,
+): Pick<Message, 'title' | 'state'> {
+  const { cluster, cutOffNodes } = facts
+  const { translate } = texts
+  const hasFailure = [quorum, ...otherLines].some((line) => line.state === 'failed')
+  const state = hasFailure ? 'failed' : 'warning'
+  if (isShuttingDown(facts.shutdown, facts.powerJobs)) return { title: translate('shuttingDown', { cluster }), state }
+
+  const nodes = withoutSpares(facts.nodes, facts.spares)
+  const { running, unknownCount } = countGuests(facts.guests, facts.downNodes)
+  const problems = listTitleProblems({ nodes, cutOffNodes, quorum, otherLines, unknownGuestCount: unknownCount }, texts)
+  if (problems.length === 0)
+    return { title: translate('healthy', { cluster, nodes: nodes.length, running }), state: 'ok' }
+
+  return { title: translate('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') }), state }
+}
+
+function buildGuestsField(facts: StatusFacts, { translate, strings, language }: Texts): Field {
+  const { nodes, guests, storages, hidden } = facts
+  const name = strings.labels.guests
+  const counts = countGuests(guests, facts.downNodes)
+  const mayBeIncomplete = hidden.some(({ list }) => list === 'guests')
+  if (mayBeIncomplete && counts.count === 0) return { name, value: strings.common.unknown }
+
+  const value = translate(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
+  // During a storage outage, only say that the guests are listed as running, since they may not be working.
+  if (counts.running > 0 && findStorageOutage({ nodes, guests, storages }, facts.cephReading, language))
+    return { name, value, short: translate('guestsListed', counts) }
+  return { name, value }
+}
