@@ -18,18 +18,17 @@ import { interpolate, type Language, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import type { Services } from '../../core/services.ts'
-import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
-import { describeSignalCoverage, describeSignalGaps, isCurrent } from '../watch/signals/describe.ts'
+import { timestampMarkup } from '../../core/time.ts'
+import { describeSignalCoverage, isCurrent } from '../watch/signals/describe.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
-import { type CardScope, listCauses, showCauses } from './cause-lines.ts'
-import { maxNamesPerCause } from './causes.ts'
+import { buildAbridgedVersion, buildFindingsFile, buildFullVersion, type CardNotes } from './card-versions.ts'
+import { type CardScope, listCauses } from './cause-lines.ts'
 import { type Check, type FindingKind, findingId } from './check.ts'
 import { fileSystems } from './checks/file-systems.ts'
 import { findSilentGuests, silentGuests } from './checks/silent-guests.ts'
 import { toTokenFinding } from './checks/tokens.ts'
 import { checks } from './checks.ts'
-import { describeFileSystemCoverage, formatGuestName, isUnread, listGaps } from './file-systems/coverage.ts'
-import { describeFinding, showFindings } from './finding-lines.ts'
+import { formatGuestName, isUnread, listGaps } from './file-systems/coverage.ts'
 import type { HealthStore } from './health-store.ts'
 import { withoutOutdatedFindings } from './outdated-findings.ts'
 import {
@@ -68,7 +67,6 @@ export interface Summary {
 const maxButtons = 10
 const maxUnknownLines = 4
 const maxNamedSubjects = 6
-const maxLinesInFile = 1000
 const maxSubjectListLength = 1500
 
 export async function summarize(
@@ -173,29 +171,20 @@ export async function readHealthLine(
 
 /** Builds the card for a summary. `checkCard` also uses this, with the scope `one-check`. */
 export function healthCard(summary: Summary, locale: Locale, scope: CardScope = 'all-checks'): Message {
-  const { cluster, checkedAtMs, active } = summary
-  const strings = texts[locale.language]
-  const context = { ...locale, checkedAtMs }
-  // Lay out the findings twice: in full for API clients, and grouped by cause for users.
-  const { fields, actions, omitted } = showFindings(active, context)
-  const causes = showCauses(active, scope, context)
   const unknownLines = describeUnknowns(summary, locale)
-  const otherFields = [
-    ...unknownLines.slice(0, maxUnknownLines).map((value) => ({ name: `❔ ${strings.unknown}`, value })),
-    ...optionalField(strings.snoozed, describeSnoozed(summary, locale)).map(asDetail),
-  ]
-  if (scope === 'one-check') otherFields.push(...buildGapFields(summary, locale))
-  const unchecked = optionalField(
-    `❔ ${strings.unchecked}`,
-    scope === 'all-checks' && describeUnchecked(summary, locale),
-  )
+  const notes = buildNotes(summary, unknownLines, locale, scope)
+  const full = buildFullVersion(summary, notes, locale)
+  const abridged = buildAbridgedVersion(summary, notes, locale, scope)
 
   const card: Message = {
-    title: interpolate(strings.title, { cluster, count: describeCount(summary, locale) }),
+    title: interpolate(texts[locale.language].title, {
+      cluster: summary.cluster,
+      count: describeCount(summary, locale),
+    }),
     state: chooseState(summary),
-    fields: [...fields, ...otherFields],
-    actions: mergeButtons(actions.slice(0, maxButtons), causes.actions),
-    abridged: { fields: [...causes.fields, ...otherFields, ...unchecked], actions: causes.actions },
+    fields: full.fields,
+    actions: mergeButtons(full.actions.slice(0, maxButtons), abridged.actions),
+    abridged: { fields: abridged.fields, actions: abridged.actions },
   }
 
   // A node only shows its QDevice vote at its own address, so with a single address we can never read all votes. Keep
@@ -206,33 +195,20 @@ export function healthCard(summary: Summary, locale: Locale, scope: CardScope = 
     card.isPartlyUnknown = true
   }
 
-  const sentences = [
-    ...describeCoverage(summary, locale),
-    ...describeFileSystemCoverage(summary.fileSystemReadings, checkedAtMs, locale),
-    ...(summary.signals ? describeSignalCoverage(summary.signals, locale) : []),
-  ]
-  const shownSentences = scope === 'one-check' ? [...sentences] : []
-
-  // Attach the full list as a file if some of it doesn't fit on the card.
-  const omittedUnknownCount = unknownLines.slice(maxUnknownLines).length
-  if (omitted.length + causes.omittedCount + omittedUnknownCount > 0 || causes.longestCount > maxNamesPerCause) {
-    const findingLines = active.slice(0, maxLinesInFile).map((finding) => describeFinding(finding, context))
-    card.files = [{ name: 'health.txt', text: timestampsAsText([...findingLines, ...unknownLines].join('\n')) }]
-    sentences.push(...describeOmitted(omitted.length + omittedUnknownCount, summary, locale))
-    shownSentences.push(...describeOmitted(causes.omittedCount + omittedUnknownCount, summary, locale))
-  }
-
-  if (sentences.length > 0) card.text = sentences.join(' ')
-  if (shownSentences.length > 0) card.abridged!.text = shownSentences.join(' ')
+  if (full.needsFile || abridged.needsFile) card.files = [buildFindingsFile(summary, unknownLines, locale)]
+  if (full.sentences.length > 0) card.text = full.sentences.join(' ')
+  if (abridged.sentences.length > 0) card.abridged!.text = abridged.sentences.join(' ')
   return card
 }
 
-function describeOmitted(count: number, { active }: Summary, { language }: Locale): string[] {
-  if (count === 0) return []
-
-  const sentences = [interpolate(texts[language].omitted, { count })]
-  if (active.length > maxLinesInFile) sentences.push(interpolate(texts[language].fileLimit, { count: maxLinesInFile }))
-  return sentences
+function buildNotes(summary: Summary, unknownLines: readonly string[], locale: Locale, scope: CardScope): CardNotes {
+  const strings = texts[locale.language]
+  const fields = [
+    ...unknownLines.slice(0, maxUnknownLines).map((value) => ({ name: `❔ ${strings.unknown}`, value })),
+    ...optionalField(strings.snoozed, describeSnoozed(summary, locale)).map(asDetail),
+  ]
+  if (scope === 'one-check') fields.push(...buildGapFields(summary, locale))
+  return { fields, omittedCount: unknownLines.slice(maxUnknownLines).length }
 }
 
 /** Adds the buttons that users see to those for API clients, because a click is looked up in the latter list. */
@@ -240,15 +216,6 @@ const mergeButtons = (forPrograms: readonly Action[], shown: readonly Action[]):
   ...forPrograms,
   ...shown.filter(({ id }) => !forPrograms.some((action) => action.id === id)),
 ]
-
-function describeUnchecked(summary: Summary, locale: Locale): string {
-  const sentences = describeCoverage(summary, locale)
-  const reasons = listGaps(summary.fileSystemReadings, locale).map(({ guests, brief }) => `${guests.length} ${brief}`)
-  if (reasons.length > 0)
-    sentences.push(interpolate(texts[locale.language].uncheckedFileSystems, { reasons: reasons.join(', ') }))
-  if (summary.signals) sentences.push(...describeSignalGaps(summary.signals, locale))
-  return sentences.join(' ')
-}
 
 /** Builds the card for one check, which also has buttons to snooze its findings. */
 export function checkCard(fullSummary: Summary, check: Check, locale: Locale): Message {
@@ -364,25 +331,4 @@ function describeSnoozed({ snoozed, snoozes }: Summary, locale: Locale): string 
   return [temporary, snoozed.filter(isPermanent)]
     .flatMap((part) => groupFindings(part, 'check').map(describe))
     .join('; ')
-}
-
-/** Describes how many guests were read and when. Returns nothing if all of them were read in this run. */
-function describeCoverage({ guestReadings, checkedAtMs }: Summary, locale: Locale): string[] {
-  const strings = texts[locale.language]
-  const olderTimes = guestReadings.map(({ readAtMs }) => readAtMs).filter((readAtMs) => readAtMs < checkedAtMs)
-  if (olderTimes.length === 0) return []
-
-  const earlierTimes = olderTimes.filter((readAtMs) => readAtMs > 0)
-  const neverCount = olderTimes.length - earlierTimes.length
-  const nowCount = guestReadings.length - olderTimes.length
-
-  const sentences = [interpolate(strings.coverage, { nowCount, count: guestReadings.length })]
-  if (earlierTimes.length > 0) {
-    const oldestMs = Math.min(...new Set(earlierTimes))
-    sentences.push(
-      interpolate(strings.coverageEarlier, { count: earlierTimes.length, time: timestampMarkup(oldestMs, locale) }),
-    )
-  }
-  if (neverCount > 0) sentences.push(interpolate(strings.coverageNever, { count: neverCount }))
-  return sentences
 }
