@@ -148,35 +148,51 @@ export function adviseOnCeph(problem: CephProblem, acts: CephActs, facts: CephFa
   return [...exceptions, problem.next].join(' ')
 }
 
-/**
- * Returns the running job that explains the problem, if any. Checks, in order, for flags, a setup in progress, a job
- * that affects the whole cluster, and jobs on the monitors, nodes or OSDs that are down.
- */
-function findJob({ code, severity }: CephProblem, acts: CephActs, facts: CephFacts): OwnJob | undefined {
+/** Returns the running job that explains the problem, if any. Checks for flags, a setup and an outage. */
+function findJob(problem: CephProblem, acts: CephActs, facts: CephFacts): OwnJob | undefined {
+  const { code } = problem
   const { reading } = facts
   if (code === 'OSDMAP_FLAGS' && reading.state === 'running') return findFlagJob(reading.status, acts)
   if (code === 'TOO_FEW_OSDS' || code === 'POOL_APP_NOT_ENABLED') return acts.setup
-  if (!followsFromOutage(code) || reading.state === 'unreadable') return undefined
+  return followsFromOutage(code) ? findOutageJob(problem, acts, facts) : undefined
+}
+
+/**
+ * Returns the job that explains a side effect of an outage. Checks first for a job that affects the whole cluster, and
+ * then for jobs on the monitors, OSDs or nodes that are down.
+ */
+function findOutageJob({ code, severity }: CephProblem, acts: CephActs, facts: CephFacts): OwnJob | undefined {
+  const { reading } = facts
+  if (reading.state === 'unreadable') return undefined
 
   const clusterWideJob = acts.power ?? findSetupJob(code, acts, facts)
   if (clusterWideJob) return clusterWideJob
+
   // A job on one node or OSD is never meant to make data unavailable, so users must act on a critical problem.
   if (severity === 'critical' || reading.state !== 'running') return undefined
 
-  const downMonitors = reading.status.monitors.filter(({ isInQuorum }) => !isInQuorum)
-  const monitorJobs = downMonitors.map(({ name }) => findNodeJob(name, acts))
-  if (code === 'MON_DOWN') return findCommonJob(monitorJobs)
-
-  const nodeJobs = facts.offlineNodes.map((node) => findNodeJob(node, acts))
-  const isOsdListMissing = facts.downOsds.length === 0 && reading.status.upOsdCount < reading.status.osdCount
-  const osdJobs = isOsdListMissing ? nodeJobs : facts.downOsds.map((osd) => findOsdJob(osd, acts, facts))
+  if (code === 'MON_DOWN') return findDownMonitorsJob(reading.status, acts)
   const isAboutOsds = /^(?:OSD|PG|OBJECT)_/.test(code)
-  if (!isAboutOsds) return findCommonJob(nodeJobs)
+  return isAboutOsds ? findDownOsdsJob(reading.status, acts, facts) : findOfflineNodesJob(acts, facts)
+}
 
+function findDownMonitorsJob({ monitors }: CephStatus, acts: CephActs): OwnJob | undefined {
+  const downMonitors = monitors.filter(({ isInQuorum }) => !isInQuorum)
+  return findCommonJob(downMonitors.map(({ name }) => findNodeJob(name, acts)))
+}
+
+function findDownOsdsJob({ upOsdCount, osdCount }: CephStatus, acts: CephActs, facts: CephFacts): OwnJob | undefined {
   // Once all OSDs are up again, the job is still waiting for Ceph to restore the copies.
-  const waitingJobs = [...acts.byOsdId.values(), ...acts.byNode.values(), ...acts.byFlag.values()].filter(isUnderWay)
-  const areAllUp = reading.status.upOsdCount === reading.status.osdCount
-  return areAllUp ? waitingJobs[0] : findCommonJob(osdJobs)
+  if (upOsdCount === osdCount)
+    return [...acts.byOsdId.values(), ...acts.byNode.values(), ...acts.byFlag.values()].find(isUnderWay)
+
+  const isOsdListMissing = facts.downOsds.length === 0 && upOsdCount < osdCount
+  if (isOsdListMissing) return findOfflineNodesJob(acts, facts)
+  return findCommonJob(facts.downOsds.map((osd) => findOsdJob(osd, acts, facts)))
+}
+
+function findOfflineNodesJob(acts: CephActs, { offlineNodes }: CephFacts): OwnJob | undefined {
+  return findCommonJob(offlineNodes.map((node) => findNodeJob(node, acts)))
 }
 
 /** Returns the first job if every item has one, and `undefined` if any item is unexplained. */
