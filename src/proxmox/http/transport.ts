@@ -9,7 +9,7 @@
  * A write only fails over if we are sure that it wasn't sent. Once it may have arrived, a failure throws
  * `OutcomeUnknown`, and the caller must check whether the write took effect instead of repeating it.
  */
-import { Agent, type buildConnector, WebSocket } from 'undici'
+import { type Dispatcher, WebSocket } from 'undici'
 import { LostJob } from '../../core/errors.ts'
 import { isTimeout } from '../../core/observed.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -22,12 +22,13 @@ import {
   OutcomeUnknown,
   Unreachable,
 } from '../errors/errors.ts'
-import { type ConnectionOptions, createConnections } from './connections.ts'
+import { Agents, maxConnections } from './agents.ts'
+import type { ConnectionOptions } from './connections.ts'
 import { sendControl } from './control.ts'
 import { type Deadline, type Stretch, startDeadline } from './deadline.ts'
-import type { Preference } from './endpoints.ts'
+import type { Endpoints, Preference } from './endpoints.ts'
 import { ExchangeFailed, exchange, type HttpResponse } from './exchange.ts'
-import { type OpenRequest, showsPace, wholeCluster } from './pace.ts'
+import { type OpenRequest, showsPace } from './pace.ts'
 import { currentSendCheck } from './send-check.ts'
 import { NotConnected } from './tls.ts'
 
@@ -61,250 +62,239 @@ export interface Transport {
   close(): Promise<void>
 }
 
-/**
- * How long we keep idle connections. pveproxy (Proxmox's HTTP server) closes them after 5 s, so we close them earlier
- * to avoid sending a request on a connection that is being closed.
- */
-const keepAliveMs = 3_000
-/**
- * The keep-alive time for heavy reads. On a reused connection, a dead endpoint looks like a slow one, so these reads
- * only reuse a connection that has just delivered a response.
- */
-const heavyKeepAliveMs = 1000
-const maxConnections = 24
 /** Statuses that mean that a reverse proxy stopped waiting. The node may still be working on the request. */
 const gatewayTimeoutStatuses = [504, 524]
-/** WebSocket limits. pveproxy sends at most 128 KiB per message, so we disconnect rather than buffer far more. */
-const webSocket = { maxPayloadSize: 1024 * 1024, maxFragments: 1024 }
 
 interface TransportOptions extends ConnectionOptions {
   cluster: string
 }
 
-/** The state of one `send` call, across all of its attempts. */
-interface OpenCall {
-  outgoing: OutgoingRequest
-  deadline: Deadline
-  /** The node whose response times apply to this call, or `wholeCluster` if any node can handle it. */
-  subject: string
-  /** The attempts of a read that are still in flight, each with the controller that aborts it. */
-  requests: Map<Promise<HttpResponse>, AbortController>
+/** What all calls of one transport share. */
+interface TransportState {
+  settings: TransportOptions
+  agents: Agents
+  /** Aborts when the transport is closed. */
+  closing: AbortController
+  openCalls: number
 }
 
 export function createTransport(settings: TransportOptions): Transport {
-  const { endpoints, connectTimeoutMs } = settings
-  // `pace` tracks the cluster's response times and extends our timeouts while the cluster is slow.
-  const { pace } = endpoints
-  const closing = new AbortController()
-  const connections = createConnections(settings, () =>
-    startDeadline(connectTimeoutMs, undefined, pace.stretch('attempt', wholeCluster)),
-  )
-  const agentOptions = {
-    connect: connections.connect,
-    connections: maxConnections,
-    // Disable undici's timeouts, because a `Deadline` limits the whole request.
-    headersTimeout: 0,
-    bodyTimeout: 0,
+  const agents = new Agents(settings)
+  const state: TransportState = { settings, agents, closing: new AbortController(), openCalls: 0 }
+
+  return {
+    async send(outgoing, deadline, preference) {
+      return await new OpenCall(state, outgoing, deadline, preference).send()
+    },
+    openSocket(url, headers, signal) {
+      const dispatcher = signal ? agents.createAbortableAgent(signal) : agents.writeAgent
+      return new WebSocket(url, { protocols: ['binary'], headers, dispatcher })
+    },
+    close() {
+      state.closing.abort()
+      return agents.destroy()
+    },
   }
-  const keepAliveOptions = (ms: number): Agent.Options => ({ keepAliveTimeout: ms, keepAliveMaxTimeout: ms })
-  const readAgent = new Agent({ ...agentOptions, ...keepAliveOptions(keepAliveMs) })
-  // Use a new connection for each write (`pipelining: 0` disables keep-alive). If the server closed a reused
-  // connection, we couldn't tell whether it had received the write.
-  const writeAgent = new Agent({ ...agentOptions, pipelining: 0, webSocket })
-  // Heavy reads are already limited per node. Give them their own pool so that they don't block quick reads.
-  const heavyAgent = new Agent({ ...agentOptions, ...keepAliveOptions(heavyKeepAliveMs), connections: null })
-  // Used while a slow read occupies one of pveproxy's workers: a new connection always goes to a free worker.
-  const freshAgent = new Agent({ ...agentOptions, pipelining: 0, connections: null })
+}
 
-  let openCalls = 0
+/** One `send` call, across all of its attempts. */
+class OpenCall {
+  readonly #transport: TransportState
+  readonly #outgoing: OutgoingRequest
+  readonly #deadline: Deadline
+  readonly #endpoints: Endpoints
+  /** The node whose response times apply to this call, or `wholeCluster` if any node can handle it. */
+  readonly #subject: string
+  readonly #isEndpointForced: boolean
+  readonly #untriedEndpoints: string[]
+  readonly #failedAttempts: Attempt[] = []
+  /** The attempts of a read that are still in flight, by their pending response. */
+  readonly #openReads = new Map<Promise<HttpResponse>, ReadAttempt>()
+  #hasRetried = false
 
-  function dispatch(
-    outgoing: OutgoingRequest,
-    endpoint: string,
-    signal: AbortSignal,
-    onSent: () => void,
-  ): Promise<HttpResponse> {
-    const options = {
-      origin: endpoint,
-      path: outgoing.url,
-      method: outgoing.method,
-      headers: outgoing.headers,
-      body: outgoing.body ?? null,
+  constructor(transport: TransportState, outgoing: OutgoingRequest, deadline: Deadline, preference?: Preference) {
+    this.#transport = transport
+    this.#outgoing = outgoing
+    this.#deadline = deadline
+    this.#endpoints = transport.settings.endpoints
+    this.#subject = this.#endpoints.subjectOf(outgoing.path, preference)
+    this.#isEndpointForced = preference?.only !== undefined || preference?.onlyNode !== undefined
+    this.#untriedEndpoints = this.#endpoints.order(preference)
+  }
+
+  async send(): Promise<HttpResponse> {
+    this.#transport.openCalls += 1
+    try {
+      return await this.#tryEndpoints()
+    } finally {
+      this.#transport.openCalls -= 1
+      for (const { controller } of this.#openReads.values()) controller.abort()
     }
-    if (!outgoing.repeatable) return exchange(writeAgent, options, signal, currentSendCheck())
+  }
 
-    const usualAgent = outgoing.isHeavy ? heavyAgent : readAgent
-    return exchange(endpoints.hasBusyProxy(endpoint) ? freshAgent : usualAgent, options, signal, onSent)
+  async #tryEndpoints(): Promise<HttpResponse> {
+    while (this.#untriedEndpoints.length > 0) {
+      const endpoint = this.#untriedEndpoints.shift()!
+      const attemptDeadline = this.#chooseAttemptDeadline()
+      try {
+        const response = await this.#attempt(endpoint, attemptDeadline)
+        const next = this.#handleResponse(endpoint, response)
+        if (next === 'accept') return response
+        if (next === 'give-up') break
+      } catch (error) {
+        const next = this.#handleFailure(endpoint, attemptDeadline, error)
+        if (next === 'give-up') break
+      } finally {
+        if (attemptDeadline !== this.#deadline) attemptDeadline.end()
+      }
+    }
+    throw chooseError(this.#outgoing, this.#transport.settings, this.#failedAttempts)
+  }
+
+  #chooseAttemptDeadline(): Deadline {
+    const isQuickRead = this.#outgoing.repeatable && !this.#outgoing.isSlow
+    if (!isQuickRead || this.#untriedEndpoints.length === 0) return this.#deadline
+    // `pace` tracks the cluster's response times and extends our timeouts while the cluster is slow.
+    return shortenDeadline(this.#deadline, this.#endpoints.pace.stretch('attempt', this.#subject))
+  }
+
+  /** Records what the response says about the endpoint, and decides how the call continues. */
+  #handleResponse(endpoint: string, response: HttpResponse): 'accept' | 'try-next' | 'give-up' {
+    if (!isGatewayStatus(response.status)) {
+      // Don't make an endpoint the first choice for other calls just because this caller insisted on it.
+      if (this.#isEndpointForced) this.#endpoints.recordReachable(response.endpoint)
+      else this.#endpoints.recordAnswer(response.endpoint)
+      return 'accept'
+    }
+
+    this.#endpoints.recordFailure(endpoint)
+    // The gateway may have forwarded the write, so don't send it to another endpoint.
+    if (!this.#outgoing.repeatable) return 'accept'
+
+    const cause = new Error(`HTTP ${response.status} from a gateway`)
+    const isLate = gatewayTimeoutStatuses.includes(response.status)
+    const timedOut = this.#outgoing.isHeavy && isLate
+    this.#failedAttempts.push({ endpoint, cause, timedOut, isLate })
+    return timedOut ? 'give-up' : 'try-next'
+  }
+
+  /**
+   * Records an attempt that got no response, and decides how the call continues.
+   * @throws If the request is a write that may have arrived, or the caller has cancelled the call or lost its job.
+   */
+  #handleFailure(endpoint: string, attemptDeadline: Deadline, error: unknown): 'try-next' | 'give-up' {
+    const { sent, cause } = unwrapFailure(error)
+    if (!this.#outgoing.repeatable && sent) throw new OutcomeUnknown(this.#outgoing, endpoint, cause)
+    if (cause instanceof LostJob) throw cause
+    if (this.#deadline.isCancelled) throw this.#deadline.signal.reason
+
+    const timedOut = sent && attemptDeadline.signal.aborted
+    if (!timedOut || !this.#outgoing.isSlow) this.#endpoints.recordFailure(endpoint)
+    const isLate = !sent && isTimeout(cause) && !this.#transport.agents.connections.isIgnoredBy(endpoint)
+    this.#failedAttempts.push({ endpoint, cause, timedOut, isLate })
+    if (this.#deadline.signal.aborted) return 'give-up'
+
+    // The request may have failed only because a reused connection was already dead, so allow one retry per call.
+    const isConnectionLost = sent && !attemptDeadline.signal.aborted
+    if (isConnectionLost && !this.#hasRetried) {
+      this.#hasRetried = true
+      this.#untriedEndpoints.push(endpoint)
+    }
+    return 'try-next'
+  }
+
+  /** Sends the request to one endpoint. */
+  #attempt(endpoint: string, attemptDeadline: Deadline): Promise<HttpResponse> {
+    if (attemptDeadline.signal.aborted) throw new ExchangeFailed(false, attemptDeadline.signal.reason)
+    return this.#outgoing.repeatable ? this.#attemptRead(endpoint, attemptDeadline) : this.#attemptWrite(endpoint)
+  }
+
+  #attemptWrite(endpoint: string): Promise<HttpResponse> {
+    const { writeAgent } = this.#transport.agents
+    const options = buildDispatchOptions(this.#outgoing, endpoint)
+    return this.#measure(endpoint, exchange(writeAgent, options, this.#deadline.signal, currentSendCheck()))
+  }
+
+  /** Settles with this attempt's result, unless an earlier attempt first gets a response that isn't a gateway error. */
+  async #attemptRead(endpoint: string, attemptDeadline: Deadline): Promise<HttpResponse> {
+    const read = new ReadAttempt()
+    const agent = this.#transport.agents.chooseReadAgent(endpoint, this.#outgoing)
+    const options = buildDispatchOptions(this.#outgoing, endpoint)
+    const response = this.#measure(endpoint, exchange(agent, options, read.controller.signal, read.markSent))
+
+    const lateResponses = [...this.#openReads.keys()].map(waitForLateResponse)
+    this.#openReads.set(response, read)
+    const ownResponse = response.finally(() => this.#openReads.delete(response))
+    try {
+      return await attemptDeadline.race(Promise.race([...lateResponses, ownResponse]))
+    } catch (error) {
+      if (!attemptDeadline.signal.aborted) throw error
+      // The attempt timed out. Leave it open for a late response, unless it was never sent or many calls are open:
+      // reads that wait for a hung node must not use up the connections to all endpoints.
+      const hasManyOpenCalls = this.#transport.openCalls > maxConnections / 2
+      if (!read.isSent || hasManyOpenCalls) read.controller.abort(attemptDeadline.signal.reason)
+      throw new ExchangeFailed(read.isSent, attemptDeadline.signal.reason)
+    }
   }
 
   /**
    * Waits for the response and reports its duration to `pace`. Error responses aren't recorded, because Proxmox
    * deliberately delays some of them.
    */
-  async function measure(
-    { outgoing, deadline, subject }: OpenCall,
-    endpoint: string,
-    response: Promise<HttpResponse>,
-  ): Promise<HttpResponse> {
-    const { 'content-type': _, ...headers } = outgoing.headers
+  async #measure(endpoint: string, response: Promise<HttpResponse>): Promise<HttpResponse> {
+    const { settings, closing } = this.#transport
+    const { method, path, isSlow } = this.#outgoing
+    const { 'content-type': _, ...headers } = this.#outgoing.headers
     const isAuthenticated = 'authorization' in headers || 'cookie' in headers
-    const isMeasured = !outgoing.isSlow && deadline.isPaced && isAuthenticated
+    const isMeasured = !isSlow && this.#deadline.isPaced && isAuthenticated
 
-    const earlierMs = deadline.waitedMs()
+    const earlierMs = this.#deadline.waitedMs()
     const request: OpenRequest = {
-      subject,
+      subject: this.#subject,
       isMeasured,
-      endpointCount: endpoints.origins.length,
+      endpointCount: this.#endpoints.origins.length,
       sentAtMs: steadyNow(),
-      waitedMs: () => deadline.waitedMs() - earlierMs,
-      sendControl: (about) => sendControl(settings, { subject: about, endpoint, headers, signal: closing.signal }),
+      waitedMs: () => this.#deadline.waitedMs() - earlierMs,
+      sendControl: (subject) => sendControl(settings, { subject, endpoint, headers, signal: closing.signal }),
     }
-    const answer = await pace.follow(request, response)
-    if (
-      isMeasured &&
-      outgoing.method === 'GET' &&
-      answer.status === 200 &&
-      showsPace(outgoing.path, request.waitedMs())
-    ) {
-      pace.recordAnswer(subject, request.sentAtMs, request.waitedMs())
+    const answer = await this.#endpoints.pace.follow(request, response)
+
+    const isSuccessfulGet = method === 'GET' && answer.status === 200
+    if (isMeasured && isSuccessfulGet && showsPace(path, request.waitedMs())) {
+      this.#endpoints.pace.recordAnswer(this.#subject, request.sentAtMs, request.waitedMs())
     }
     return answer
   }
+}
 
-  /** Sends the request to one endpoint. A read also accepts a late response to an earlier attempt. */
-  async function attempt(call: OpenCall, endpoint: string, attemptDeadline: Deadline): Promise<HttpResponse> {
-    const { outgoing, deadline, requests } = call
-    const controller = new AbortController()
-    let isSent = false
-    const signal = outgoing.repeatable ? controller.signal : deadline.signal
-    if (attemptDeadline.signal.aborted) throw new ExchangeFailed(isSent, attemptDeadline.signal.reason)
+/** A read's attempt at one endpoint. It has its own controller, because it may stay open after it has timed out. */
+class ReadAttempt {
+  readonly controller = new AbortController()
+  isSent = false
 
-    const response = measure(
-      call,
-      endpoint,
-      dispatch(outgoing, endpoint, signal, () => {
-        isSent = true
-      }),
-    )
-    if (!outgoing.repeatable) return response
-
-    // Settle with this attempt's result, unless an earlier attempt first gets a response that isn't a gateway error.
-    const answer = new Promise<HttpResponse>((resolve, reject) => {
-      for (const earlierResponse of requests.keys())
-        earlierResponse.then(
-          (lateResponse) => isGatewayStatus(lateResponse.status) || resolve(lateResponse),
-          () => {},
-        )
-      response.finally(() => requests.delete(response)).then(resolve, reject)
-    })
-    requests.set(response, controller)
-    try {
-      return await attemptDeadline.race(answer)
-    } catch (error) {
-      if (!attemptDeadline.signal.aborted) throw error
-      // The attempt timed out. Leave it open for a late response, unless it was never sent or many calls are open:
-      // reads that wait for a hung node must not use up the connections to all endpoints.
-      if (!isSent || openCalls > maxConnections / 2) controller.abort(attemptDeadline.signal.reason)
-      throw new ExchangeFailed(isSent, attemptDeadline.signal.reason)
-    }
+  /** Called by `exchange` right before it writes the request. */
+  readonly markSent = (): void => {
+    this.isSent = true
   }
+}
 
-  async function send(outgoing: OutgoingRequest, deadline: Deadline, preference?: Preference): Promise<HttpResponse> {
-    const subject = endpoints.subjectOf(outgoing.path, preference)
-    const call: OpenCall = { outgoing, deadline, subject, requests: new Map() }
-    openCalls += 1
-    try {
-      return await tryEndpoints(call, preference)
-    } finally {
-      openCalls -= 1
-      for (const controller of call.requests.values()) controller.abort()
-    }
-  }
+/**
+ * Resolves with the response to an earlier attempt. If that attempt fails or gets a gateway error, the promise never
+ * settles, so that it can't win the race against the current attempt.
+ */
+function waitForLateResponse(earlierResponse: Promise<HttpResponse>): Promise<HttpResponse> {
+  const never = new Promise<never>(() => {})
+  return earlierResponse.then(
+    (response) => (isGatewayStatus(response.status) ? never : response),
+    () => never,
+  )
+}
 
-  async function tryEndpoints(call: OpenCall, preference?: Preference): Promise<HttpResponse> {
-    const { outgoing, deadline, subject } = call
-    const attempts: Attempt[] = []
-    const untried = endpoints.order(preference)
-    let hasRetried = false
-
-    for (let endpoint = untried.shift(); endpoint !== undefined; endpoint = untried.shift()) {
-      const mayShorten = outgoing.repeatable && !outgoing.isSlow && untried.length > 0
-      const attemptDeadline = mayShorten ? shortenDeadline(deadline, pace.stretch('attempt', subject)) : deadline
-      try {
-        const answer = await attempt(call, endpoint, attemptDeadline)
-        if (isGatewayStatus(answer.status)) {
-          endpoints.recordFailure(endpoint)
-          // The gateway may have forwarded the write, so don't send it to another endpoint.
-          if (!outgoing.repeatable) return answer
-
-          const isLate = gatewayTimeoutStatuses.includes(answer.status)
-          const timedOut = outgoing.isHeavy && isLate
-          attempts.push({ endpoint, cause: new Error(`HTTP ${answer.status} from a gateway`), timedOut, isLate })
-          if (timedOut) break
-          continue
-        }
-
-        // Don't make an endpoint the first choice for other calls just because this caller insisted on it.
-        const isForcedEndpoint = preference?.only !== undefined || preference?.onlyNode !== undefined
-        if (isForcedEndpoint) endpoints.recordReachable(answer.endpoint)
-        else endpoints.recordAnswer(answer.endpoint)
-        return answer
-      } catch (error) {
-        const { sent, cause } = unwrapFailure(error)
-        if (!outgoing.repeatable && sent) throw new OutcomeUnknown(outgoing, endpoint, cause)
-        if (cause instanceof LostJob) throw cause
-        if (deadline.isCancelled) throw deadline.signal.reason
-
-        const timedOut = sent && attemptDeadline.signal.aborted
-        if (!timedOut || !outgoing.isSlow) endpoints.recordFailure(endpoint)
-        attempts.push({
-          endpoint,
-          cause,
-          timedOut,
-          isLate: !sent && isTimeout(cause) && !connections.isIgnoredBy(endpoint),
-        })
-        if (deadline.signal.aborted) break
-
-        // The request may have failed only because a reused connection was already dead, so allow one retry per call.
-        if (sent && !attemptDeadline.signal.aborted && !hasRetried) {
-          hasRetried = true
-          untried.push(endpoint)
-        }
-      } finally {
-        if (attemptDeadline !== deadline) attemptDeadline.end()
-      }
-    }
-    throw chooseError(outgoing, settings, attempts)
-  }
-
-  /**
-   * Creates an agent whose sockets are destroyed when `signal` aborts. We need this because `WebSocket.close` waits
-   * indefinitely for the server's reply, and undici doesn't expose the underlying socket.
-   */
-  function createAbortableAgent(signal: AbortSignal): Agent {
-    signal.throwIfAborted()
-    const connect: buildConnector.connector = (options, callback) =>
-      agentOptions.connect(options, (...result) => {
-        signal.addEventListener('abort', () => result[1]?.destroy(), { once: true })
-        callback(...result)
-      })
-
-    const agent = new Agent({ ...agentOptions, connect, pipelining: 0, webSocket })
-    signal.addEventListener('abort', () => void agent.destroy(), { once: true })
-    return agent
-  }
-
-  return {
-    send,
-    openSocket(url, headers, signal) {
-      const dispatcher = signal ? createAbortableAgent(signal) : writeAgent
-      return new WebSocket(url, { protocols: ['binary'], headers, dispatcher })
-    },
-    async close() {
-      closing.abort()
-      await Promise.all([readAgent, writeAgent, heavyAgent, freshAgent].map((agent) => agent.destroy()))
-    },
-  }
+function buildDispatchOptions(
+  { url, method, headers, body }: OutgoingRequest,
+  endpoint: string,
+): Dispatcher.DispatchOptions & { origin: string } {
+  return { origin: endpoint, path: url, method, headers, body: body ?? null }
 }
 
 /** Enough time for Proxmox to reject a token, which it delays by 3 s. With less, we would only see a timeout. */
