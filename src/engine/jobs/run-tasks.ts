@@ -43,15 +43,11 @@ export class RunTasks {
   readonly #options: Options
   /** The warnings of each task. They are only kept in memory, because we follow the tasks again after a crash. */
   readonly #warningsByUpid = new Map<string, { step: string; warnings: string[] }>()
-  readonly #stopFailuresByUpid = new Map<string, string>()
   /** The error that kept us from learning a task's result after a cancel. */
   readonly #errorsByUpid = new Map<string, unknown>()
-  readonly #stopsByUpid = new Map<string, Promise<'accepted' | 'failed'>>()
-  /**
-   * The migrations that a cancel came too late for. `not-stopped` means that the guest had already switched to the
-   * target node, so we sent no stop. `stopped-late` means that the guest moved despite our stop.
-   */
-  readonly #switchesByUpid = new Map<string, 'not-stopped' | 'stopped-late'>()
+  readonly #stoppersByUpid = new Map<string, TaskStopper>()
+  /** The stoppers add their messages here, in the order in which their requests fail. */
+  readonly #stopFailures = new Set<string>()
   #hasStoppedTask = false
 
   constructor(options: Options) {
@@ -65,7 +61,7 @@ export class RunTasks {
 
   /** The user-facing messages about tasks that we failed to stop, without duplicates. */
   get stopFailures(): string[] {
-    return [...new Set(this.#stopFailuresByUpid.values())]
+    return [...this.#stopFailures]
   }
 
   /**
@@ -84,9 +80,10 @@ export class RunTasks {
     const { exit, logTail, starttime, endtime } = end
     if (exit === undefined) throw new UserError('task-vanished', { upid })
 
-    if (this.#wasStopped({ step, upid }, exit)) cancellation.throwIfRequested()
+    const stopper = this.#getStopper(upid)
+    if (stopper.wasStopped(step, exit)) cancellation.throwIfRequested()
     // A migration that moved its guest despite our stop counts as a success, and its error becomes a warning.
-    const isStoppedLate = this.#switchesByUpid.get(upid) === 'stopped-late'
+    const isStoppedLate = stopper.guestSwitch === 'stopped-late'
     if (!hasSucceeded({ exit }) && !isStoppedLate) throw await this.#explainFailure(upid, exit)
 
     const warnings = isStoppedLate
@@ -147,87 +144,131 @@ export class RunTasks {
    * stop the task.
    * @throws Cancelled if the job was cancelled and we gave up following the task.
    */
-  async #follow(task: Task, onChange: (state: TaskState) => void): Promise<TaskState> {
+  async #follow({ step, upid }: Task, onChange: (state: TaskState) => void): Promise<TaskState> {
     const { board, cancellation, proxmox } = this.#options
-    const followController = new AbortController()
-    const signal = AbortSignal.any([this.#options.signal, followController.signal])
-    this.#watchForCancel(task, signal).catch((error: unknown) => followController.abort(error))
+    const stopper = this.#getStopper(upid)
+    const following = new AbortController()
+    const signal = AbortSignal.any([this.#options.signal, following.signal])
+    void this.#watchForCancel({ step, upid }, signal, following)
 
     try {
-      const end = await board.follow(task.upid, signal, onChange)
+      const end = await board.follow(upid, signal, onChange)
       // Wait for any pending stop request, because its response can arrive after the task has finished.
-      await this.#stopsByUpid.get(task.upid)
-      if (end.exit !== undefined) {
-        this.exitsByUpid.set(task.upid, end.exit)
-        const isStoppedLate = this.#wasStopped(task, end.exit) && (await hasMovedGuest(proxmox(), task.upid))
-        if (isStoppedLate) this.#switchesByUpid.set(task.upid, 'stopped-late')
-        this.#hasStoppedTask ||= this.#wasStopped(task, end.exit)
-      }
+      await stopper.stopRequest
+      if (end.exit === undefined) return end
+
+      this.exitsByUpid.set(upid, end.exit)
+      const isStoppedLate = stopper.wasStopped(step, end.exit) && (await hasMovedGuest(proxmox(), upid))
+      if (isStoppedLate) stopper.guestSwitch = 'stopped-late'
+      // Ask again, because a migration that moved its guest no longer counts as stopped.
+      if (stopper.wasStopped(step, end.exit)) this.#hasStoppedTask = true
       return end
     } catch (error) {
       if (cancellation.isRequested && !(error instanceof LostJob)) {
-        this.#errorsByUpid.set(task.upid, error)
+        this.#errorsByUpid.set(upid, error)
         cancellation.throwIfRequested()
       }
       throw error
     } finally {
-      followController.abort()
+      following.abort()
     }
   }
 
   /**
-   * Waits until the job is cancelled, and then stops the task if that is allowed. Keeps polling a task that we can't
-   * stop.
-   * @throws If we should give up following the task, because it can't be queried or keeps running after the stop.
+   * Waits until the job is cancelled, and then tries to stop the task. Gives up on a task that can't be queried or
+   * keeps running after the stop, by aborting `following` with the reason for `#follow` to report. Never rejects.
+   *
+   * When the task finishes, `#follow` aborts `following` itself. That ends every wait here through `signal`, and our
+   * own abort then has no effect.
    */
-  async #watchForCancel(task: Task, signal: AbortSignal): Promise<void> {
-    const { cancellation, ports, proxmox, record } = this.#options
-    if (!cancellation.isRequested) await once(cancellation.signal, 'abort', { signal })
+  async #watchForCancel({ step, upid }: Task, signal: AbortSignal, following: AbortController): Promise<void> {
+    const { cancellation, ports, record } = this.#options
+    try {
+      if (!cancellation.isRequested) await once(cancellation.signal, 'abort', { signal })
 
-    const times = { intervalMs: cancelledPollIntervalMs / (ports.tempo ?? 1), timeoutMs: silenceTimeoutMs }
-    const readTask = () => waitFor(() => proxmox().task(task.upid), times, { signal, now: ports.steadyNow })
+      const result = await this.#getStopper(upid).stopOrWait(step, signal)
+      if (result === 'task-finished') return
 
-    while ((await readTask())?.exit === undefined) {
-      const isTooLate = this.#canStop(task) && (await hasSwitched(proxmox(), task.upid))
-      signal.throwIfAborted()
-      if (isTooLate) this.#switchesByUpid.set(task.upid, 'not-stopped')
-
-      if (this.#canStop(task) && (await this.#stopOnce(task.upid)) === 'accepted') {
-        // When the task finishes, `#follow` aborts `signal` and ignores the error below.
-        await pause(stopTimeoutMs, signal)
-        throw new Error(ports.strings[record.language].common.cancelling.stillRuns)
-      }
-      await pause(times.intervalMs, signal)
+      await pause(stopTimeoutMs, signal)
+      following.abort(new Error(ports.strings[record.language].common.cancelling.stillRuns))
+    } catch (error) {
+      following.abort(error)
     }
   }
 
-  #canStop(task: Task): boolean {
-    const { worker, record } = this.#options
-    if (this.#stopFailuresByUpid.has(task.upid) || this.#switchesByUpid.has(task.upid)) return false
-    return isStoppable({ worker, payload: record.payload }, task)
+  #getStopper(upid: string): TaskStopper {
+    const stopper = this.#stoppersByUpid.get(upid) ?? new TaskStopper(this.#options, upid, this.#stopFailures)
+    this.#stoppersByUpid.set(upid, stopper)
+    return stopper
+  }
+}
+
+/** Stops one task of a cancelled job, and remembers what came of that, however often the run follows the task. */
+class TaskStopper {
+  /** Our request to stop the task, or `undefined` if we haven't sent one. We send at most one. */
+  stopRequest: Promise<'accepted' | 'failed'> | undefined
+  /**
+   * Whether the task is a migration that the cancel came too late for. `not-stopped` means that the guest had already
+   * switched to the target node, so we sent no stop. `stopped-late` means that the guest moved despite our stop.
+   */
+  guestSwitch: 'none' | 'not-stopped' | 'stopped-late' = 'none'
+  readonly #options: Options
+  readonly #upid: string
+  readonly #stopFailures: Set<string>
+  #hasStopFailed = false
+
+  /** `stopFailures` receives the user-facing message if the stop request fails. */
+  constructor(options: Options, upid: string, stopFailures: Set<string>) {
+    this.#options = options
+    this.#upid = upid
+    this.#stopFailures = stopFailures
+  }
+
+  /**
+   * Stops the task if that is allowed. Keeps polling a task that we can't stop, until it finishes.
+   * @throws If the task can't be queried, or `signal` aborts.
+   */
+  async stopOrWait(step: string, signal: AbortSignal): Promise<'stop-accepted' | 'task-finished'> {
+    const { ports, proxmox } = this.#options
+    const times = { intervalMs: cancelledPollIntervalMs / (ports.tempo ?? 1), timeoutMs: silenceTimeoutMs }
+
+    for (;;) {
+      const status = await waitFor(() => proxmox().task(this.#upid), times, { signal, now: ports.steadyNow })
+      if (status?.exit !== undefined) return 'task-finished'
+
+      const isTooLate = this.#canStop(step) && (await hasSwitched(proxmox(), this.#upid))
+      signal.throwIfAborted()
+      if (isTooLate) this.guestSwitch = 'not-stopped'
+
+      if (this.#canStop(step)) {
+        this.stopRequest ??= this.#stop()
+        if ((await this.stopRequest) === 'accepted') return 'stop-accepted'
+      }
+      await pause(times.intervalMs, signal)
+    }
   }
 
   /**
    * Returns whether the task's failure should be attributed to the cancel. We have to infer this, because an earlier
    * run may have sent the stop, and each type of task reports an interruption with a different message.
    */
-  #wasStopped(task: Task, exit: string): boolean {
-    return this.#options.cancellation.isRequested && !hasSucceeded({ exit }) && this.#canStop(task)
+  wasStopped(step: string, exit: string): boolean {
+    return this.#options.cancellation.isRequested && !hasSucceeded({ exit }) && this.#canStop(step)
   }
 
-  #stopOnce(upid: string): Promise<'accepted' | 'failed'> {
-    const stopping = this.#stopsByUpid.get(upid) ?? this.#stop(upid)
-    this.#stopsByUpid.set(upid, stopping)
-    return stopping
+  #canStop(step: string): boolean {
+    const { worker, record } = this.#options
+    if (this.#hasStopFailed || this.guestSwitch !== 'none') return false
+    return isStoppable({ worker, payload: record.payload }, { step, upid: this.#upid })
   }
 
   /** Asks Proxmox to stop the task. If the request fails, shows the reason on the card and returns `failed`. */
-  async #stop(upid: string): Promise<'accepted' | 'failed'> {
+  async #stop(): Promise<'accepted' | 'failed'> {
     const { card, effects, ports, record, token } = this.#options
-    const storeStopState = (stop: TaskStop) => ports.runs.write(record.id, token, `stop:${upid}`, stop)
+    const storeStopState = (stop: TaskStop) => ports.runs.write(record.id, token, `stop:${this.#upid}`, stop)
     try {
       await storeStopState('sent')
-      await effects.stop(upid)
+      await effects.stop(this.#upid)
       return 'accepted'
     } catch (error) {
       if (error instanceof LostJob) throw error
@@ -238,7 +279,8 @@ export class RunTasks {
       // reason.
       const cause = error instanceof PveError ? error.text : error
       const failure = interpolate(stopFailed, { reason: describeCause(cause, record.language) })
-      this.#stopFailuresByUpid.set(upid, failure)
+      this.#hasStopFailed = true
+      this.#stopFailures.add(failure)
       card.note = failure
       return 'failed'
     }
