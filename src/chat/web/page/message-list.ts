@@ -45,7 +45,8 @@ export function MessageList(props: MessageListProps): VNode {
   const { threads, isThread, loaded, firstUnread, starters, summary, sentLineCount } = props
   const { strings } = usePage()
   const [shownCount, setShownCount] = useState(pageSize)
-  const { box, content, pinned, resume, followAnew, followClick, reveal } = useAutoScroll(isThread, useAnswers(threads))
+  const { box, content, pinned, scroller } = useAutoScroll(isThread, useAnswers(threads))
+  const { resume, followAnew, followClick, reveal } = scroller
   useLayoutEffect(resume, [sentLineCount])
   const recordClick = useReplacements(threads, followAnew)
   const visible = threads.slice(-shownCount)
@@ -171,104 +172,140 @@ function scrollToAnswers(box: HTMLElement, answers: readonly ChatMessage[]): voi
 }
 
 /**
- * Implements the auto-scroll rules in the file header. `box` is the scroll container and `content` the list inside it.
- * `pinned` is true while we are following the newest message. `answers` tracks the responses to the last click.
+ * Connects an `AutoScroller` to the list's scroll events and size changes. `box` is the scroll container and `content`
+ * the list inside it. `pinned` is true while we are following the newest message.
  */
 function useAutoScroll(isThread: boolean, answers: Answers) {
   const box = useRef<HTMLDivElement>(null)
   const content = useRef<HTMLOListElement>(null)
   const [pinned, setPinned] = useState(true)
-  const isFollowing = useRef(true)
-  const lastTopPx = useRef(0)
-  const lastRangePx = useRef(0)
-  /** The newest thread, once its end has been visible. From then on we follow its end, however tall it grows. */
-  const fullySeenThread = useRef<Element | null>(null)
-  const rememberPosition = (element: HTMLElement) => {
-    lastTopPx.current = element.scrollTop
-    lastRangePx.current = getScrollRange(element)
-  }
-
-  const scrollToNewest = () => {
-    const element = box.current
-    if (!element) return
-    answers.forget()
-    const last = findNewestItem(element, isThread)
-    const rangePx = getScrollRange(element)
-    const endPx = last === fullySeenThread.current ? rangePx : getFollowPosition(element, isThread)
-    // Never scroll back up, since the user may have read further into a tall message.
-    element.scrollTop = Math.max(element.scrollTop, endPx)
-    rememberPosition(element)
-
-    // A running or queued card, or a form, doesn't count as seen, so that its replacement is shown from the top.
-    const isProvisional = last?.querySelector('.state-running, .state-queued, form')
-    fullySeenThread.current = element.clientHeight > 0 && endPx === rangePx && !isProvisional ? last : null
-  }
-
-  /** Scrolls to the newest message and turns auto-scroll back on, regardless of earlier scrolling or clicks. */
-  const resume = () => {
-    isFollowing.current = true
-    setPinned(true)
-    scrollToNewest()
-  }
-
-  const follow = () => {
-    const clickResponses = answers.list()
-    if (clickResponses && box.current) {
-      scrollToAnswers(box.current, clickResponses)
-      rememberPosition(box.current)
-    } else if (isFollowing.current) scrollToNewest()
-  }
-
-  /** Starts following the response if the user clicked one of a card's buttons. */
-  const followClick = ({ target }: Event) => {
-    const cardId = (target as Element).closest('.actions button')?.closest('article')?.dataset.id
-    if (cardId === undefined) return
-    answers.expect(cardId)
-    rememberPosition(box.current!)
-  }
+  // The first render's arguments stay valid: `answers` reads from refs, and each channel or thread gets a new list.
+  const [scroller] = useState(() => new AutoScroller(box, isThread, answers, setPinned))
 
   useEffect(() => {
     const element = box.current
-    const handleScroll = () => {
-      if (!element || element.clientHeight === 0) return // the list is hidden on a phone, so it has no position
-      // Our own scroll event can fire after the next message has arrived, so require that the position has changed.
-      // Also require an unchanged height, because the browser scrolls up when a card briefly shrinks during an edit.
-      const isMovedByUser = element.scrollTop !== lastTopPx.current && getScrollRange(element) === lastRangePx.current
-      if (isMovedByUser) answers.forget()
-      if (element.scrollTop > getFollowPosition(element, isThread) - nearEndPx) isFollowing.current = true
-      else if (isMovedByUser) isFollowing.current = false
-      rememberPosition(element)
-      setPinned(isFollowing.current)
-    }
-    element?.addEventListener('scroll', handleScroll, { passive: true })
-    return () => element?.removeEventListener('scroll', handleScroll)
+    element?.addEventListener('scroll', scroller.handleScroll, { passive: true })
+    return () => element?.removeEventListener('scroll', scroller.handleScroll)
   }, [])
 
   useLayoutEffect(() => {
-    const resizeObserver = new ResizeObserver(follow)
+    const resizeObserver = new ResizeObserver(scroller.follow)
     if (box.current) resizeObserver.observe(box.current)
     if (content.current) resizeObserver.observe(content.current)
     return () => resizeObserver.disconnect()
   }, [])
 
+  return { box, content, pinned, scroller }
+}
+
+/** Implements the auto-scroll rules in the file header. The public methods are bound, because they are callbacks. */
+class AutoScroller {
+  readonly #box: RefObject<HTMLElement | null>
+  readonly #isThread: boolean
+  /** Tracks the responses to the last click. */
+  readonly #answers: Answers
+  readonly #setPinned: (pinned: boolean) => void
+  #isFollowing = true
+  #lastTopPx = 0
+  #lastRangePx = 0
+  /** The newest thread, once its end has been visible. From then on we follow its end, however tall it grows. */
+  #fullySeenThread: Element | null = null
+
+  constructor(
+    box: RefObject<HTMLElement | null>,
+    isThread: boolean,
+    answers: Answers,
+    setPinned: (pinned: boolean) => void,
+  ) {
+    this.#box = box
+    this.#isThread = isThread
+    this.#answers = answers
+    this.#setPinned = setPinned
+  }
+
+  /** Scrolls to the newest message and turns auto-scroll back on, regardless of earlier scrolling or clicks. */
+  readonly resume = (): void => {
+    this.#isFollowing = true
+    this.#setPinned(true)
+    this.#scrollToNewest()
+  }
+
+  /** Scrolls to the responses to the last click, or else to the newest message if auto-scroll is on. */
+  readonly follow = (): void => {
+    const box = this.#box.current
+    const clickResponses = this.#answers.list()
+    if (clickResponses && box) {
+      scrollToAnswers(box, clickResponses)
+      this.#rememberPosition(box)
+    } else if (this.#isFollowing) this.#scrollToNewest()
+  }
+
   /**
    * Recomputes the position after a card is replaced, which could otherwise push the top of a tall message out of view.
    */
-  const followAnew = () => {
-    if (answers.list()) return follow()
-    if (!isFollowing.current || !box.current) return
-    box.current.scrollTop = 0
-    scrollToNewest()
+  readonly followAnew = (): void => {
+    const box = this.#box.current
+    if (this.#answers.list()) this.follow()
+    else if (this.#isFollowing && box) {
+      box.scrollTop = 0
+      this.#scrollToNewest()
+    }
+  }
+
+  /** Starts following the response if the user clicked one of a card's buttons. */
+  readonly followClick = ({ target }: Event): void => {
+    const cardId = (target as Element).closest('.actions button')?.closest('article')?.dataset.id
+    if (cardId === undefined) return
+    this.#answers.expect(cardId)
+    this.#rememberPosition(this.#box.current!)
   }
 
   /** Scrolls to a card and focuses it, which turns auto-scroll off. */
-  const reveal = (card: HTMLElement) => {
-    isFollowing.current = false
-    answers.forget()
+  readonly reveal = (card: HTMLElement): void => {
+    this.#isFollowing = false
+    this.#answers.forget()
     card.tabIndex = -1
     card.focus({ preventScroll: true })
     card.scrollIntoView({ block: 'start' })
   }
 
-  return { box, content, pinned, resume, followAnew, followClick, reveal }
+  /** Turns auto-scroll on near the newest message, and off if the user has scrolled away from it. */
+  readonly handleScroll = (): void => {
+    const box = this.#box.current
+    if (!box?.clientHeight) return // the list is hidden on a phone, so it has no position
+
+    // Our own scroll event can fire after the next message has arrived, so require that the position has changed.
+    // Also require an unchanged height, because the browser scrolls up when a card briefly shrinks during an edit.
+    const isMovedByUser = box.scrollTop !== this.#lastTopPx && getScrollRange(box) === this.#lastRangePx
+    if (isMovedByUser) this.#answers.forget()
+
+    const isNearEnd = box.scrollTop > getFollowPosition(box, this.#isThread) - nearEndPx
+    if (isNearEnd) this.#isFollowing = true
+    else if (isMovedByUser) this.#isFollowing = false
+    this.#rememberPosition(box)
+    this.#setPinned(this.#isFollowing)
+  }
+
+  #scrollToNewest(): void {
+    const box = this.#box.current
+    if (!box) return
+    this.#answers.forget()
+
+    const last = findNewestItem(box, this.#isThread)
+    const rangePx = getScrollRange(box)
+    const endPx = last === this.#fullySeenThread ? rangePx : getFollowPosition(box, this.#isThread)
+    // Never scroll back up, since the user may have read further into a tall message.
+    box.scrollTop = Math.max(box.scrollTop, endPx)
+    this.#rememberPosition(box)
+
+    // A running or queued card, or a form, doesn't count as seen, so that its replacement is shown from the top.
+    const isProvisional = last?.querySelector('.state-running, .state-queued, form')
+    const isEndVisible = box.clientHeight > 0 && endPx === rangePx
+    this.#fullySeenThread = isEndVisible && !isProvisional ? last : null
+  }
+
+  #rememberPosition(box: HTMLElement): void {
+    this.#lastTopPx = box.scrollTop
+    this.#lastRangePx = getScrollRange(box)
+  }
 }
