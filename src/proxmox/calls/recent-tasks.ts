@@ -116,7 +116,9 @@ export class RecentTasks {
     return combine(listed, recent)
   }
 
-  /** Returns a node's tasks for a command, which only waits for the node's history if consoles have flooded the list. */
+  /**
+   * Returns a node's tasks for a command, which only waits for the node's history if consoles have flooded the list.
+   */
   async #readForCommand(node: string, listed: readonly Task[], options: CallOptions): Promise<RecentTask[]> {
     let record = addList(this.#records.get(node), listed)
     if (isCrowded(listed) && mayRetry(record)) record = await this.#fillGap(node, record, options)

@@ -1,4 +1,6 @@
-/** The checks of backup cover, support, Secure Boot, services, votes and clocks, and what only looks like their faults. */
+/**
+ * The checks of backup cover, support, Secure Boot, services, votes and clocks, and what only looks like their faults.
+ */
 
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { clocks } from '../../../src/features/health/checks/clocks.ts'
