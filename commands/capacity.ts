@@ -64,14 +64,9 @@ const text = defineTexts({
       count: 'Cuántas VM así. Por defecto: 1',
     },
     errors: {
-      'too-much-memory': {
-        says: '{given} supera el límite de {most} para una VM. Revisa la unidad.',
-        hint: 'capacity memory:16G',
-      },
-      'needs-size': {
-        says: 'Tu rol está limitado a pools, así que no puedes ver todo el clúster. Puedes preguntar si cabe una VM.',
-        hint: 'capacity memory:4G',
-      },
+      'too-much-memory': '{given} supera el límite de {most} para una VM. Revisa la unidad.',
+      'needs-size':
+        'Tu rol está limitado a pools, así que no puedes ver todo el clúster. Puedes preguntar si cabe una VM.',
     },
   },
 })

@@ -54,15 +54,9 @@ const text = defineTexts({
       storage: 'El almacenamiento que pierde el nodo (kind:storage)',
     },
     errors: {
-      'already-offline': { says: 'El nodo {node} ya está fuera de línea.', hint: 'why {node}' },
-      'no-such-subject': {
-        says: '{cluster} no tiene un nodo ni un almacenamiento {given}. Tiene: {names}.',
-        hint: 'impact {first}',
-      },
-      'which-storage': {
-        says: '¿Qué almacenamiento pierde {node}? {names}.',
-        hint: 'impact {node} kind:storage storage:{first}',
-      },
+      'already-offline': 'El nodo {node} ya está fuera de línea.',
+      'no-such-subject': '{cluster} no tiene un nodo ni un almacenamiento {given}. Tiene: {names}.',
+      'which-storage': '¿Qué almacenamiento pierde {node}? {names}.',
     },
   },
 })

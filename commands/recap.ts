@@ -49,11 +49,8 @@ const text = defineTexts({
         says: '«{given}» no es un momento. Indica uno como 8h, 2d, ayer, 22:00, lunes o 2026-12-24.',
         hint: 'recap {subject}since:ayer',
       },
-      'since-in-future': { says: '«{given}» está en el futuro.', hint: 'recap {subject}since:24h' },
-      'since-too-early': {
-        says: 'Un recuento abarca {days} días como máximo.',
-        hint: 'recap {subject}since:{days}d',
-      },
+      'since-in-future': '«{given}» está en el futuro.',
+      'since-too-early': 'Un recuento abarca {days} días como máximo.',
     },
   },
 })

@@ -74,8 +74,8 @@ export default defineCommand({
         undo: 'Para mostrar de nuevo los hallazgos de esta comprobación: `/pve snooze {id} end:true`',
       },
       errors: {
-        'no-such-finding': { says: 'La última comprobación no tuvo ese hallazgo.', hint: 'health {check}' },
-        'not-for-good': { says: 'Estos hallazgos solo se pueden ocultar por un tiempo.', hint: 'health {check}' },
+        'no-such-finding': 'La última comprobación no tuvo ese hallazgo.',
+        'not-for-good': 'Estos hallazgos solo se pueden ocultar por un tiempo.',
       },
     },
   },

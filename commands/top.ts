@@ -74,10 +74,7 @@ export default defineCommand({
         period: 'Mostrar un gráfico del guest en este período',
       },
       errors: {
-        'period-needs-guest': {
-          says: 'El gráfico de un período es de una VM o un contenedor. Indica cuál.',
-          hint: 'top GUEST period:{period}',
-        },
+        'period-needs-guest': 'El gráfico de un período es de una VM o un contenedor. Indica cuál.',
       },
     },
   },

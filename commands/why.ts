@@ -46,7 +46,7 @@ export default defineCommand({
     es: {
       summary: 'Qué le pasa a un guest o a un nodo, qué pasará y qué hacer',
       args: { guest: 'VM, contenedor o nodo' },
-      errors: { 'guest-deleted': { says: 'Se eliminó {given}: {job}.', hint: 'vm list' } },
+      errors: { 'guest-deleted': 'Se eliminó {given}: {job}.' },
     },
   },
   phrases: {

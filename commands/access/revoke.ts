@@ -58,10 +58,7 @@ const text = defineTexts({
       clickRemove: 'Clic en «Remove», y confirma',
     },
     errors: {
-      'access-not-there': {
-        says: '{who} no tiene esa entrada en {path}. Entradas de {who}: {there}.',
-        hint: 'access list {who}',
-      },
+      'access-not-there': '{who} no tiene esa entrada en {path}. Entradas de {who}: {there}.',
     },
   },
 })

@@ -35,7 +35,7 @@ export default defineCommand({
         click: 'Datacenter, «Backup»: selecciona el trabajo, luego «Remove»',
         ends: 'Sus guests dejan de recibir estos respaldos. Los existentes se conservan.',
       },
-      errors: { 'unknown-backup-job': { says: 'No hay un trabajo de respaldo «{given}».', hint: 'backup schedule' } },
+      errors: { 'unknown-backup-job': 'No hay un trabajo de respaldo «{given}».' },
     },
   },
   phrases: {

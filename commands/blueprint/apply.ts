@@ -59,7 +59,7 @@ export default defineCommand({
         wipes: 'Proxmox sobrescribirá el primer sector de la LUN {lun}. Se perderán los datos que contenga.',
       },
       errors: {
-        'blueprint-cannot': { says: '{step}: {reason}. No se cambió nada.', hint: 'blueprint plan {file}' },
+        'blueprint-cannot': '{step}: {reason}. No se cambió nada.',
       },
     },
   },

@@ -81,14 +81,9 @@ export default defineCommand({
         click: '{drill}: selecciona el nodo {node}, luego Shutdown; mira Datacenter → HA; enciende el nodo otra vez',
       },
       errors: {
-        'not-as-planned': {
-          says: 'El clúster todavía no coincide con el plano {file}: {todo} pasos por hacer, {impossible} no son posibles.',
-          hint: 'blueprint plan {file}',
-        },
-        'validate-closed': {
-          says: 'El simulacro en {node} no puede empezar:\n{checks}',
-          hint: 'drill plan {node} kind:{kind}',
-        },
+        'not-as-planned':
+          'El clúster todavía no coincide con el plano {file}: {todo} pasos por hacer, {impossible} no son posibles.',
+        'validate-closed': 'El simulacro en {node} no puede empezar:\n{checks}',
       },
     },
   },

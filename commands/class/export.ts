@@ -93,10 +93,7 @@ export default defineCommand({
           says: 'Ningún estudiante tiene un identificador que {system} conozca.',
           hint: 'Inicia quorum class con --roster ARCHIVO y la lista de {system}; el progreso se conserva. Para las notas por nombre: `/pve class export grades`',
         },
-        'unknown-zone': {
-          says: 'Zona horaria desconocida: «{given}»',
-          hint: '/pve class export grades tz:America/Guayaquil',
-        },
+        'unknown-zone': 'Zona horaria desconocida: «{given}»',
       },
     },
   },

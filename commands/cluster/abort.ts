@@ -25,7 +25,7 @@ export default defineCommand({
       summary: 'Abortar la cuenta regresiva del apagado en un corte de energía',
       args: {},
       strings: { title: 'Abortar el apagado de {cluster}', click: 'Pulsa Abortar en la tarjeta del corte de energía' },
-      errors: { 'no-countdown': { says: 'No hay ninguna cuenta regresiva para un apagado.', hint: 'ups' } },
+      errors: { 'no-countdown': 'No hay ninguna cuenta regresiva para un apagado.' },
     },
   },
   phrases: {

@@ -93,14 +93,8 @@ export default defineCommand({
         clickFill: 'Cluster Name: {name}; elige la dirección de cada enlace y luego «Create»',
       },
       errors: {
-        'long-name': {
-          says: 'El nombre de un clúster tiene hasta {most} caracteres; «{name}» tiene {length}.',
-          hint: 'cluster create {shorter} first:{first}',
-        },
-        'other-first': {
-          says: 'Quorum está conectado a {here} y no a {first}, así que no podría ver el clúster nuevo.',
-          hint: 'cluster create {name} first:{here}',
-        },
+        'long-name': 'El nombre de un clúster tiene hasta {most} caracteres; «{name}» tiene {length}.',
+        'other-first': 'Quorum está conectado a {here} y no a {first}, así que no podría ver el clúster nuevo.',
       },
     },
   },

@@ -62,10 +62,7 @@ export default defineCommand({
           'El QDevice no está conectado. Intenta recuperarlo primero: su voto devuelve el quórum sin este riesgo.',
       },
       errors: {
-        'has-quorum': {
-          says: 'El clúster {cluster} tiene quórum, así que no hay que cambiar sus votos.',
-          hint: 'quorum',
-        },
+        'has-quorum': 'El clúster {cluster} tiene quórum, así que no hay que cambiar sus votos.',
       },
     },
   },

@@ -145,10 +145,8 @@ const text = defineTexts({
         '{host} recibe la contraseña de root de {member}, y con ella el control de todo el clúster. Quien lo solicita ingresa esa contraseña y la del equipo fuera del chat.',
     },
     errors: {
-      'fingerprint-of-listed-host': {
-        says: 'El certificado de {host} se define en quorum.yaml. fingerprint: solo funciona con una dirección.',
-        hint: 'cluster join {host}',
-      },
+      'fingerprint-of-listed-host':
+        'El certificado de {host} se define en quorum.yaml. fingerprint: solo funciona con una dirección.',
     },
   },
 })

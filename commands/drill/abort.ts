@@ -36,7 +36,7 @@ export default defineCommand({
         cannot:
           'Un apagado que ya empezó no se puede deshacer: el nodo se apaga y se enciende otra vez enseguida. Los guests que HA movió se quedan ahí hasta que vuelvan (failback). Un almacenamiento se conecta otra vez enseguida.',
       },
-      errors: { 'no-drill': { says: 'En {cluster} no hay ningún simulacro en ejecución.', hint: 'drill history' } },
+      errors: { 'no-drill': 'En {cluster} no hay ningún simulacro en ejecución.' },
     },
   },
   phrases: {

@@ -41,11 +41,9 @@ export default defineCommand({
         text: 'Si el nodo volvió, el simulacro sigue hasta el final. Si no, termina con un informe, y se avisa a la guardia que el nodo está apagado.',
       },
       errors: {
-        'no-drill': { says: 'En {cluster} no hay ningún simulacro en ejecución.', hint: 'drill history' },
-        'not-waiting': {
-          says: 'El simulacro {id} no está esperando a una persona. Restaura el nodo por sí mismo, y pide ayuda si no puede. Para terminarlo antes: drill abort',
-          hint: 'job show {job}',
-        },
+        'no-drill': 'En {cluster} no hay ningún simulacro en ejecución.',
+        'not-waiting':
+          'El simulacro {id} no está esperando a una persona. Restaura el nodo por sí mismo, y pide ayuda si no puede. Para terminarlo antes: drill abort',
       },
     },
   },

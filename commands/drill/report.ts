@@ -28,8 +28,8 @@ export default defineCommand({
       summary: 'El informe de un simulacro: caída prevista y real de cada guest, y la cronología',
       args: { drill: 'Id del simulacro. Por defecto: el último' },
       errors: {
-        'no-report': { says: 'En {cluster} todavía no hay informes de simulacros.', hint: 'drill overdue' },
-        'unknown-drill': { says: 'Simulacro desconocido: {given}', hint: 'drill history' },
+        'no-report': 'En {cluster} todavía no hay informes de simulacros.',
+        'unknown-drill': 'Simulacro desconocido: {given}',
       },
     },
   },

@@ -92,10 +92,7 @@ export default defineCommand({
           'No es posible en la interfaz web. Desconecta el cable de {node} a la red de almacenamiento, mira Datacenter → HA y la consola del guest, y conéctalo otra vez.',
       },
       errors: {
-        'checks-failed': {
-          says: 'El simulacro en {node} todavía no se puede ejecutar:\n{checks}',
-          hint: 'drill plan {node} kind:{options}',
-        },
+        'checks-failed': 'El simulacro en {node} todavía no se puede ejecutar:\n{checks}',
       },
     },
   },

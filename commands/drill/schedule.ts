@@ -111,14 +111,8 @@ const text = defineTexts({
         says: '"{given}" es más de una vez por hora.',
         hint: 'drill schedule {node} cada lunes 10:00',
       },
-      'no-zone': {
-        says: 'Zona horaria desconocida: "{given}"',
-        hint: 'drill schedule {node} when:"{when}" tz:America/Guayaquil',
-      },
-      'checks-failed': {
-        says: 'En {node} todavía no se pueden programar simulacros:\n{checks}',
-        hint: 'drill plan {node} kind:{options}',
-      },
+      'no-zone': 'Zona horaria desconocida: "{given}"',
+      'checks-failed': 'En {node} todavía no se pueden programar simulacros:\n{checks}',
     },
   },
 })

@@ -41,7 +41,7 @@ export default defineCommand({
         never: 'ninguno',
       },
       errors: {
-        'nothing-next': { says: 'El programa {id} no tiene más simulacros.', hint: 'drill schedule' },
+        'nothing-next': 'El programa {id} no tiene más simulacros.',
       },
     },
   },

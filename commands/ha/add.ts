@@ -84,7 +84,7 @@ const text = defineTexts({
       isMember: 'Ya está en este grupo, y no cambia.',
     },
     errors: {
-      'ha-already': { says: '{name} ya tiene HA.', hint: '{next}' },
+      'ha-already': '{name} ya tiene HA.',
       ...failbackErrors.es,
     },
   },

@@ -58,11 +58,8 @@ export default defineCommand({
           'HA vuelve a aislar (fencing) los nodos que fallan y a recuperar sus guests, también los que fallaron mientras estaba desarmada.',
       },
       errors: {
-        'cannot-disarm': {
-          says: 'En esta versión HA siempre está armada. Se puede desarmar desde pve-ha-manager 5.1.3.',
-          hint: 'ha status',
-        },
-        'is-armed': { says: 'HA ya está armada.', hint: 'ha status' },
+        'cannot-disarm': 'En esta versión HA siempre está armada. Se puede desarmar desde pve-ha-manager 5.1.3.',
+        'is-armed': 'HA ya está armada.',
       },
     },
   },

@@ -59,7 +59,7 @@ export default defineCommand({
           says: 'En esta versión HA no se puede desarmar. Se puede desde pve-ha-manager 5.1.3.',
           hint: 'ha set GUEST state:ignored   # para cada guest',
         },
-        'is-disarmed': { says: 'HA ya está desarmada ({mode}).', hint: 'ha arm' },
+        'is-disarmed': 'HA ya está desarmada ({mode}).',
       },
     },
   },

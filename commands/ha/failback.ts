@@ -104,10 +104,7 @@ const text = defineTexts({
       localDisk: 'tiene un disco en almacenamiento local. Para copiarlo también: vm migrate {guest} {node} local:true',
     },
     errors: {
-      'incident-elsewhere': {
-        says: 'El incidente {incident} es del clúster {other}.',
-        hint: 'ha failback {incident} cluster:{other}',
-      },
+      'incident-elsewhere': 'El incidente {incident} es del clúster {other}.',
     },
   },
 })

@@ -99,14 +99,8 @@ export default defineCommand({
         moves: 'HA migra sus guests al nodo en línea con la prioridad más alta, en caliente si es posible.',
       },
       errors: {
-        'failback-of-guest': {
-          says: 'Desde Proxmox VE 9 el failback es un ajuste de cada guest.',
-          hint: 'ha set GUEST failback:{failback}',
-        },
-        'is-a-bond': {
-          says: '{rule} es el nombre de una regla que mantiene guests juntos o separados.',
-          hint: 'ha rules',
-        },
+        'failback-of-guest': 'Desde Proxmox VE 9 el failback es un ajuste de cada guest.',
+        'is-a-bond': '{rule} es el nombre de una regla que mantiene guests juntos o separados.',
       },
     },
   },

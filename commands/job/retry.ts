@@ -41,14 +41,9 @@ export default defineCommand({
         again: 'Se inició otra vez como {id}. Su tarjeta muestra el avance.',
       },
       errors: {
-        'ended-with-warning': {
-          says: 'El trabajo {job} terminó con una advertencia. Léela y, si hace falta, escribe el comando otra vez.',
-          hint: 'job show {job}',
-        },
-        'went-well': {
-          says: 'El trabajo {job} terminó bien, así que no hay nada que reintentar.',
-          hint: 'job show {job}',
-        },
+        'ended-with-warning':
+          'El trabajo {job} terminó con una advertencia. Léela y, si hace falta, escribe el comando otra vez.',
+        'went-well': 'El trabajo {job} terminó bien, así que no hay nada que reintentar.',
       },
     },
   },

@@ -84,10 +84,7 @@ export default defineCommand({
         click: 'Clic derecho en el nodo {node} en el árbol de la izquierda, luego «Bulk Migrate»',
       },
       errors: {
-        'nothing-moves': {
-          says: 'No se puede migrar ningún guest de {node}: {stays}.',
-          hint: '{next}',
-        },
+        'nothing-moves': 'No se puede migrar ningún guest de {node}: {stays}.',
       },
     },
   },

@@ -93,22 +93,11 @@ export default defineCommand({
         denied: 'Quorum no tiene permiso para leer el registro de {node}',
       },
       errors: {
-        'log-too-far': {
-          says: 'Quorum lee como máximo los últimos 7 días de un registro.',
-          hint: 'node log {node} since:7d',
-        },
-        'log-since-and-boot': {
-          says: 'El registro anterior al último arranque se lee desde su final, así que no lleva un periodo.',
-          hint: 'node log {node} boot:previous',
-        },
-        'log-service': {
-          says: '«{given}» no es el nombre de una unidad de systemd.',
-          hint: 'node log {node} service:corosync',
-        },
-        'log-no-answer': {
-          says: 'El nodo {node} no entregó su registro. Un periodo más corto se lee más rápido.',
-          hint: 'node log {node} since:10min',
-        },
+        'log-too-far': 'Quorum lee como máximo los últimos 7 días de un registro.',
+        'log-since-and-boot':
+          'El registro anterior al último arranque se lee desde su final, así que no lleva un periodo.',
+        'log-service': '«{given}» no es el nombre de una unidad de systemd.',
+        'log-no-answer': 'El nodo {node} no entregó su registro. Un periodo más corto se lee más rápido.',
       },
     },
   },

@@ -133,8 +133,8 @@ const text = defineTexts({
         hint: 'En quorum.yaml, bajo `hosts:`, agrega install: y mac: (`docs/es/cluster.md`)',
       },
       'partial-wwn': { says: installEs.why['partial-wwn'], hint: 'help node prepare' },
-      'install-missing': { says: 'Faltan ajustes para {host}: {missing}.', hint: '{line}' },
-      'install-setting': { says: '«{given}» no es válido para {arg}. Ejemplo: {example}.', hint: '{line}' },
+      'install-missing': 'Faltan ajustes para {host}: {missing}.',
+      'install-setting': '«{given}» no es válido para {arg}. Ejemplo: {example}.',
     },
   },
 })

@@ -103,21 +103,14 @@ const text = defineTexts({
       more: 'Después pueden seguir {count} guests más: node rescue {node}',
     },
     errors: {
-      'rescue-online': {
-        says: 'El nodo {node} está en línea, así que sus guests pueden migrar normalmente.',
-        hint: '{next}',
-      },
-      'rescue-no-quorum': { says: 'Sin quórum ningún guest puede cambiar de nodo.', hint: 'node recover {node}' },
-      'rescue-nothing': { says: 'El nodo {node} no tiene guests sin HA.', hint: 'node recover {node}' },
-      'rescue-other-guest': { says: '{name} no está en {node}, o tiene HA.', hint: 'why {guest}' },
-      'rescue-closed-target': {
-        says: 'Todos los nodos en línea están en modo de mantenimiento o no están listos para HA. Para usar uno de todos modos, indícalo.',
-        hint: 'node rescue {node} target:{target}',
-      },
-      'rescue-no-disks': {
-        says: '{target} no ve ningún disco de {guests}. Elige un destino que tenga su almacenamiento, o restáuralos de un respaldo.',
-        hint: 'backup list {first}',
-      },
+      'rescue-online': 'El nodo {node} está en línea, así que sus guests pueden migrar normalmente.',
+      'rescue-no-quorum': 'Sin quórum ningún guest puede cambiar de nodo.',
+      'rescue-nothing': 'El nodo {node} no tiene guests sin HA.',
+      'rescue-other-guest': '{name} no está en {node}, o tiene HA.',
+      'rescue-closed-target':
+        'Todos los nodos en línea están en modo de mantenimiento o no están listos para HA. Para usar uno de todos modos, indícalo.',
+      'rescue-no-disks':
+        '{target} no ve ningún disco de {guests}. Elige un destino que tenga su almacenamiento, o restáuralos de un respaldo.',
     },
   },
 })

@@ -40,7 +40,7 @@ export default defineCommand({
         click: 'Selecciona el nodo {node}, luego «Network» y haz clic en «Revert»',
       },
       errors: {
-        'nothing-pending': { says: 'El nodo {node} no tiene cambios de red pendientes.', hint: 'node network {node}' },
+        'nothing-pending': 'El nodo {node} no tiene cambios de red pendientes.',
       },
     },
   },

@@ -76,9 +76,9 @@ export default defineCommand({
         clickDisable: 'Selecciona {uri} en esa lista y haz clic en «Disable»',
       },
       errors: {
-        'no-setting': { says: 'No indicaste ningún ajuste.', hint: 'help node set' },
-        'shared-mac': { says: 'Cada nodo tiene su propia dirección MAC. Indica un solo nodo.', hint: 'help node set' },
-        'bad-mac': { says: '«{given}» no es una dirección MAC como bc:24:11:00:00:03.', hint: 'help node set' },
+        'no-setting': 'No indicaste ningún ajuste.',
+        'shared-mac': 'Cada nodo tiene su propia dirección MAC. Indica un solo nodo.',
+        'bad-mac': '«{given}» no es una dirección MAC como bc:24:11:00:00:03.',
       },
     },
   },

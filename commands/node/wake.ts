@@ -70,19 +70,11 @@ export default defineCommand({
         click: 'Clic derecho en el nodo {node} en el árbol de la izquierda, luego «Wake-on-LAN»',
       },
       errors: {
-        'host-is-on': { says: 'El nodo {node} ya está en línea.', hint: 'node list' },
-        'host-is-cut-off': {
-          says: 'El nodo {node} está encendido, pero desconectado del clúster.',
-          hint: 'why {node}',
-        },
-        'power-on-by-hand': {
-          says: '{node} no tiene dirección de Wake-on-LAN ni dispositivo de encendido. Usa su botón o su BMC.',
-          hint: 'why {node}',
-        },
-        'nobody-wakes': {
-          says: 'No hay otro nodo en línea que envíe el paquete Wake-on-LAN a {node}.',
-          hint: 'node list',
-        },
+        'host-is-on': 'El nodo {node} ya está en línea.',
+        'host-is-cut-off': 'El nodo {node} está encendido, pero desconectado del clúster.',
+        'power-on-by-hand':
+          '{node} no tiene dirección de Wake-on-LAN ni dispositivo de encendido. Usa su botón o su BMC.',
+        'nobody-wakes': 'No hay otro nodo en línea que envíe el paquete Wake-on-LAN a {node}.',
       },
     },
   },

@@ -139,22 +139,10 @@ const text = defineTexts({
       ended: 'La ventana de mantenimiento {id} terminó',
     },
     errors: {
-      'unknown-window': {
-        says: 'No hay una ventana de mantenimiento abierta para {given}.',
-        hint: 'oncall maintenance',
-      },
-      'no-such-node': {
-        says: '{cluster} no tiene el nodo {given}. Nodos: {nodes}.',
-        hint: 'oncall maintenance {first}',
-      },
-      'until-back-for-guest': {
-        says: 'Solo la ventana de un nodo puede durar hasta que vuelva.',
-        hint: 'oncall maintenance guest:{guest} for:7d',
-      },
-      'node-and-guest': {
-        says: 'Una ventana es para un nodo o para un guest, no para ambos.',
-        hint: 'oncall maintenance guest:{guest}',
-      },
+      'unknown-window': 'No hay una ventana de mantenimiento abierta para {given}.',
+      'no-such-node': '{cluster} no tiene el nodo {given}. Nodos: {nodes}.',
+      'until-back-for-guest': 'Solo la ventana de un nodo puede durar hasta que vuelva.',
+      'node-and-guest': 'Una ventana es para un nodo o para un guest, no para ambos.',
       'bad-window-end': {
         says: 'Una ventana no puede terminar en «{given}». Indica una hora dentro de los próximos {days} días.',
         hint: 'Escríbela como `hasta:08:00`, `hasta:"mañana 08:00"` o `hasta:"en 3d"`.',

@@ -78,7 +78,7 @@ export default defineCommand({
       errors: {
         ...personErrors.es,
         ...rotationErrors.es,
-        'reset-alone': { says: 'reset no admite personas ni relevo.', hint: 'oncall rotation reset:true' },
+        'reset-alone': 'reset no admite personas ni relevo.',
       },
     },
   },

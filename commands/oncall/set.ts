@@ -49,10 +49,8 @@ export default defineCommand({
         none: 'nadie',
       },
       errors: {
-        'not-in-rotation': {
-          says: '{given} no está en la rotación: {people}. Un administrador la cambia con `oncall rotation`.',
-          hint: '{next}',
-        },
+        'not-in-rotation':
+          '{given} no está en la rotación: {people}. Un administrador la cambia con `oncall rotation`.',
       },
     },
   },

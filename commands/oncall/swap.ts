@@ -40,7 +40,7 @@ export default defineCommand({
         done: 'Turnos de {one} y {other} intercambiados',
       },
       errors: {
-        'no-such-pair': { says: 'Indica dos personas distintas de la rotación: {people}.', hint: 'oncall who' },
+        'no-such-pair': 'Indica dos personas distintas de la rotación: {people}.',
       },
     },
   },

@@ -187,20 +187,11 @@ const text = defineTexts({
         says: '«{id}» no es un nombre válido de almacenamiento: usa letras, dígitos, - _ . y empieza con una letra.',
         hint: 'storage add NOMBRE type:{type}',
       },
-      'not-of-type': {
-        says: 'No es válido para el tipo de almacenamiento {type}: {args}.',
-        hint: 'help storage add',
-      },
-      'storage-taken': { says: 'El almacenamiento {id} ya existe ({type}).', hint: 'storage list' },
-      'storage-differs': {
-        says: 'El almacenamiento {id} ({type}) ya existe con otros ajustes: {differs}.',
-        hint: 'storage update {id} {differs}',
-      },
-      'target-taken': {
-        says: 'El almacenamiento {storage} ya usa el destino {target}.',
-        hint: 'storage contents {storage}',
-      },
-      'no-node': { says: 'Ninguno de los nodos para este almacenamiento está en línea.', hint: 'node list' },
+      'not-of-type': 'No es válido para el tipo de almacenamiento {type}: {args}.',
+      'storage-taken': 'El almacenamiento {id} ya existe ({type}).',
+      'storage-differs': 'El almacenamiento {id} ({type}) ya existe con otros ajustes: {differs}.',
+      'target-taken': 'El almacenamiento {storage} ya usa el destino {target}.',
+      'no-node': 'Ninguno de los nodos para este almacenamiento está en línea.',
     },
   },
 })

@@ -63,16 +63,10 @@ const text = defineTexts({
       clickMenu: 'Selecciona el almacenamiento {storage} bajo el nodo {node}, selecciona {name}, clic en «Remove»',
     },
     errors: {
-      'bad-volume': {
-        says: '«{given}» no es un volumen. Empieza con el almacenamiento: NASAccess:iso/viejo.iso.',
-        hint: 'storage contents',
-      },
-      'no-volume': {
-        says: '{volid} no existe en ningún nodo que esté en línea.',
-        hint: 'storage contents {storage}',
-      },
-      'no-volume-near': { says: '{volid} no existe. ¿Quisiste decir {near}?', hint: 'storage contents {storage}' },
-      'which-node': { says: 'Varios nodos tienen {volid}: {nodes}.', hint: 'storage delete {volid} node:{first}' },
+      'bad-volume': '«{given}» no es un volumen. Empieza con el almacenamiento: NASAccess:iso/viejo.iso.',
+      'no-volume': '{volid} no existe en ningún nodo que esté en línea.',
+      'no-volume-near': '{volid} no existe. ¿Quisiste decir {near}?',
+      'which-node': 'Varios nodos tienen {volid}: {nodes}.',
     },
   },
 })

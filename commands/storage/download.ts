@@ -143,20 +143,14 @@ const text = defineTexts({
         says: 'Descomprimir .{ending} requiere Proxmox VE {needed} o posterior. Ninguna VM arranca desde una imagen comprimida.',
         hint: 'Usa la URL de una imagen sin comprimir. O descomprímela tú y súbela en Proxmox.',
       },
-      'disk-images-too-new': {
-        says: 'Descargar una imagen de disco requiere Proxmox VE 8.4 o posterior.',
-        hint: 'help storage download',
-      },
+      'disk-images-too-new': 'Descargar una imagen de disco requiere Proxmox VE 8.4 o posterior.',
       'bad-checksum': {
         says: 'Una suma de verificación no puede tener {length} dígitos: md5 tiene 32, sha1 40, sha256 64, sha512 128.',
         hint: 'storage download {url} checksum:SUMA',
       },
-      'no-taker': { says: 'Ningún almacenamiento disponible admite {content}.', hint: 'storage list' },
-      'not-taken': {
-        says: 'El almacenamiento {storage} no admite {content}, o no está disponible. Estos sí: {storages}.',
-        hint: 'storage download {url} storage:{first}',
-      },
-      'file-there': { says: '{volid} ya existe.', hint: 'storage contents {storage}' },
+      'no-taker': 'Ningún almacenamiento disponible admite {content}.',
+      'not-taken': 'El almacenamiento {storage} no admite {content}, o no está disponible. Estos sí: {storages}.',
+      'file-there': '{volid} ya existe.',
     },
   },
 })

@@ -51,10 +51,7 @@ export default defineCommand({
         clickMenu: 'Datacenter → Storage → selecciona {storage} → Remove',
       },
       errors: {
-        'is-base': {
-          says: 'El almacenamiento {used} usa {storage} como base. Quita primero {used}.',
-          hint: 'storage remove {used}',
-        },
+        'is-base': 'El almacenamiento {used} usa {storage} como base. Quita primero {used}.',
       },
     },
   },

@@ -97,10 +97,7 @@ export default defineCommand({
           says: 'No hay nada que cambiar: indica al menos un ajuste.',
           hint: 'storage update {storage} content:iso,vztmpl   # o nodes:, shared:, disabled:',
         },
-        'shared-by-type': {
-          says: 'El tipo {type} define si el almacenamiento es compartido, así que esto no se puede cambiar.',
-          hint: 'storage list',
-        },
+        'shared-by-type': 'El tipo {type} define si el almacenamiento es compartido, así que esto no se puede cambiar.',
       },
     },
   },

@@ -64,7 +64,7 @@ export default defineCommand({
       },
       errors: {
         ...memberErrors.es,
-        'not-in-team': { says: '{name} no tiene ningún rol.', hint: 'team list' },
+        'not-in-team': '{name} no tiene ningún rol.',
       },
     },
   },

@@ -112,23 +112,11 @@ const text = defineTexts({
       clickBoot: 'En «Options», doble clic en «Boot Order» y activa {drive}',
     },
     errors: {
-      'is-container': {
-        says: '{name} es un contenedor, y los contenedores no tienen unidad de CD-ROM.',
-        hint: 'ct show {vmid}',
-      },
-      'no-drive': { says: '{name} no tiene unidad de CD-ROM.', hint: 'vm show {vmid}' },
-      'unknown-drive': {
-        says: '{name} no tiene una unidad de CD-ROM {given}. Tiene: {drives}.',
-        hint: 'vm cdrom {vmid} {disc} drive:{first}',
-      },
-      'which-drive': {
-        says: '{name} tiene varias unidades de CD-ROM: {drives}.',
-        hint: 'vm cdrom {vmid} {disc} drive:{first}',
-      },
-      'no-place': {
-        says: '{name} no tiene unidad de CD-ROM ni espacio libre para una.',
-        hint: 'vm show {vmid}',
-      },
+      'is-container': '{name} es un contenedor, y los contenedores no tienen unidad de CD-ROM.',
+      'no-drive': '{name} no tiene unidad de CD-ROM.',
+      'unknown-drive': '{name} no tiene una unidad de CD-ROM {given}. Tiene: {drives}.',
+      'which-drive': '{name} tiene varias unidades de CD-ROM: {drives}.',
+      'no-place': '{name} no tiene unidad de CD-ROM ni espacio libre para una.',
     },
   },
 })

@@ -106,10 +106,8 @@ export default defineCommand({
         clickClone: 'Clic en «Clone»',
       },
       errors: {
-        'source-is-local': {
-          says: '{source} tiene discos en {storage}, que solo existe en {from}; el clon también tiene que estar en {from}.',
-          hint: 'vm clone {source} name:{new}',
-        },
+        'source-is-local':
+          '{source} tiene discos en {storage}, que solo existe en {from}; el clon también tiene que estar en {from}.',
       },
     },
   },

@@ -188,20 +188,11 @@ const text = defineTexts({
       clickCpu: 'CPU: {cores} núcleos, tipo {cpu}; Memory: {memory} MiB; Network: puente {bridge}, {nic}',
     },
     errors: {
-      'needs-image': { says: '{arg} solo funciona con una imagen cloud o una plantilla.', hint: 'image:debian-13' },
-      'template-and-system': {
-        says: 'Una plantilla es un sistema ya instalado: no lleva image:, iso: ni preset:.',
-        hint: 'help vm create',
-      },
+      'needs-image': '{arg} solo funciona con una imagen cloud o una plantilla.',
+      'template-and-system': 'Una plantilla es un sistema ya instalado: no lleva image:, iso: ni preset:.',
       ...templateErrors.es,
-      'source-is-local': {
-        says: '{source} usa {storage}, que solo existe en {from}. Crea la VM ahí y mígrala después.',
-        hint: 'vm create {new} template:{source} node:{from}',
-      },
-      'image-and-iso': {
-        says: 'Una imagen cloud es un Linux ya instalado: no lleva iso: ni preset:.',
-        hint: 'help vm create',
-      },
+      'source-is-local': '{source} usa {storage}, que solo existe en {from}. Crea la VM ahí y mígrala después.',
+      'image-and-iso': 'Una imagen cloud es un Linux ya instalado: no lleva iso: ni preset:.',
       ...imageErrors.es,
     },
   },

@@ -77,16 +77,10 @@ const text = defineTexts({
       clickConfirm: 'Escribe {vmid}, marca «Purge from job configurations» y confirma',
     },
     errors: {
-      'is-running': { says: '{name} está en ejecución.', hint: 'vm stop {called}' },
-      'is-protected': {
-        says: '{name} tiene protección contra eliminación.',
-        hint: 'vm set {vmid} protection:false',
-      },
-      'under-ha': { says: 'HA administra {name} (estado: {state}).', hint: 'ha remove {vmid}' },
-      'has-clones': {
-        says: 'Hay clones enlazados que usan esta plantilla y perderían sus discos: {clones}.',
-        hint: 'vm show {first}',
-      },
+      'is-running': '{name} está en ejecución.',
+      'is-protected': '{name} tiene protección contra eliminación.',
+      'under-ha': 'HA administra {name} (estado: {state}).',
+      'has-clones': 'Hay clones enlazados que usan esta plantilla y perderían sus discos: {clones}.',
     },
   },
 })

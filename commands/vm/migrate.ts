@@ -177,14 +177,8 @@ const text = defineTexts({
         hint: 'vm disk move {vmid} {key}',
         button: 'Mover el disco',
       },
-      'migrate-storage-lost': {
-        says: '{key} está en {storage}, que {node} no puede usar ahora.',
-        hint: 'storage show {storage}',
-      },
-      'migrate-disk-lost': {
-        says: 'La VM no puede migrar en caliente: su propio nodo perdió {storage}, donde está {key}.',
-        hint: 'storage show {storage}',
-      },
+      'migrate-storage-lost': '{key} está en {storage}, que {node} no puede usar ahora.',
+      'migrate-disk-lost': 'La VM no puede migrar en caliente: su propio nodo perdió {storage}, donde está {key}.',
       'migrate-host-file': {
         says: '{key} es {storage}, un archivo o dispositivo de su nodo.',
         hint: 'vm disk detach {vmid} {key}   # o, si todos los nodos lo tienen, ponle shared=1 como root@pam',
@@ -204,7 +198,7 @@ const text = defineTexts({
         hint: 'vm shutdown {vmid}',
         button: 'Apagar',
       },
-      'migrate-bridge': { says: '{key} usa el bridge {storage}, que falta en {node}.', hint: 'node network {node}' },
+      'migrate-bridge': '{key} usa el bridge {storage}, que falta en {node}.',
       'migrate-mapping': {
         says: '{key} usa el mapeo {storage}, que no incluye a {node}.',
         hint: 'vm device remove {vmid} {key}   # o agrega {node} en «Resource Mappings» de Proxmox',
@@ -218,15 +212,9 @@ const text = defineTexts({
         says: 'No se sabe si el guest puede funcionar en {node}: no se pueden leer los detalles de {key}.',
         hint: 'vm show {vmid}   # para ver un mapeo, el token de lectura necesita Mapping.Audit',
       },
-      'migrate-late': {
-        says: 'No se sabe si el guest puede funcionar en {node}: Proxmox no respondió a tiempo sobre {key}.',
-        hint: 'vm migrate {vmid} {node}',
-      },
-      'storage-under-ha': {
-        says: 'HA migra este guest, y HA no puede cambiar su almacenamiento.',
-        hint: 'vm disk move {vmid} storage:{storage}',
-      },
-      'no-other-node': { says: 'No hay otro nodo en línea.', hint: 'node list' },
+      'migrate-late': 'No se sabe si el guest puede funcionar en {node}: Proxmox no respondió a tiempo sobre {key}.',
+      'storage-under-ha': 'HA migra este guest, y HA no puede cambiar su almacenamiento.',
+      'no-other-node': 'No hay otro nodo en línea.',
     },
   },
 })

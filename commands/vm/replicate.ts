@@ -61,10 +61,7 @@ export default defineCommand({
           says: 'El guest {vmid} no tiene ese trabajo de replicación.',
           hint: 'Agrega uno en la interfaz web, en «Replicación» del guest.',
         },
-        'replication-disabled': {
-          says: 'La replicación a {target} está desactivada.',
-          hint: 'vm replicate {vmid} {target} enable:true',
-        },
+        'replication-disabled': 'La replicación a {target} está desactivada.',
       },
     },
   },

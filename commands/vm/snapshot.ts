@@ -71,7 +71,7 @@ const text = defineTexts({
       able: '{storages} (admite snapshots)',
     },
     errors: {
-      'template-snapshot': { says: 'Una plantilla no puede tener snapshots.', hint: 'vm clone {vmid} name:NEW' },
+      'template-snapshot': 'Una plantilla no puede tener snapshots.',
     },
   },
 })

@@ -46,10 +46,7 @@ export default defineCommand({
         final: 'No se puede deshacer: una plantilla se puede clonar, pero nunca iniciar.',
       },
       errors: {
-        'template-under-ha': {
-          says: 'HA administra este guest, y no puede administrar una plantilla.',
-          hint: 'ha remove {vmid}',
-        },
+        'template-under-ha': 'HA administra este guest, y no puede administrar una plantilla.',
       },
     },
   },

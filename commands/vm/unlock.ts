@@ -61,11 +61,8 @@ export default defineCommand({
         unfinished: 'No se repara lo que la tarea interrumpida ({lock}) dejó sin terminar.',
       },
       errors: {
-        'lock-in-use': {
-          says: 'La tarea {type} sigue en ejecución en {node}. El bloqueo se quitará cuando termine.',
-          hint: 'vm show {vmid}',
-        },
-        'is-hibernated': { says: 'La VM está hibernada. Al iniciarla se quita el bloqueo.', hint: 'vm start {vmid}' },
+        'lock-in-use': 'La tarea {type} sigue en ejecución en {node}. El bloqueo se quitará cuando termine.',
+        'is-hibernated': 'La VM está hibernada. Al iniciarla se quita el bloqueo.',
         'container-lock': {
           says: 'Proxmox no tiene API para desbloquear un contenedor.',
           hint: 'pct unlock {vmid}   # en {node}',

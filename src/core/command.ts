@@ -10,7 +10,14 @@
 import type { z } from 'zod'
 import type { Inventory, NamedGuest } from './conversation.ts'
 import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
-import type { Bilingual, Language, Locale, Translate, WrittenTexts } from './language.ts'
+import {
+  type Bilingual,
+  defineTexts,
+  type Language,
+  type Locale,
+  type Translate,
+  type WrittenTexts,
+} from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { DrillTargets, GuestPlacement, Order } from './order.ts'
 import type { Permission } from './permissions.ts'
@@ -422,7 +429,7 @@ export function defineCommand<
   const E extends CommandStrings & { args: Record<keyof z.output<S> & string, string> },
   const Es,
 >(command: Omit<Command<S, E>, 'text'> & { text: WrittenTexts<E, Es> }): Command {
-  return command as unknown as Command
+  return { ...command, text: defineTexts<E, Es>(command.text) } as unknown as Command
 }
 
 /** Describes a folder of commands. Each group is defined in `commands/GROUP/group.ts`. */

@@ -31,15 +31,36 @@ export interface WrittenTexts<En, Es> {
   es: Es & NoInfer<Matching<En, Es>>
 }
 
-/** Defines a table of texts, and checks at compile time that the Spanish matches the English. */
+/**
+ * Defines a table of texts, and checks at compile time that the Spanish matches the English.
+ *
+ * A Spanish error may be a plain string instead of `{ says, hint }`. It then uses the English hint, which is enough
+ * when the hint is only a command.
+ */
 export function defineTexts<const En, const Es>(texts: WrittenTexts<En, Es>): Bilingual<En> {
+  addEnglishHints(texts.en, texts.es)
   return texts as unknown as Bilingual<En>
 }
 
 /** Like `defineTexts`, but for a Spanish table that is defined separately from the English one. */
-export function defineTranslation<const En, const Es>(_en: En, es: WrittenTexts<En, Es>['es']): Translation<En> {
-  return es as unknown as Translation<En>
+export function defineTranslation<const En, const Es>(en: En, es: WrittenTexts<En, Es>['es']): Translation<En> {
+  return defineTexts<En, Es>({ en, es }).es
 }
+
+/** Replaces each Spanish error that is a plain string with `{ says, hint }`, in place and at any depth. */
+function addEnglishHints(en: unknown, es: unknown): void {
+  if (!isTable(en) || !isTable(es)) return
+
+  for (const key in en) {
+    const english = en[key]
+    const spanish = es[key]
+    const isShortError = isTable(english) && typeof spanish === 'string'
+    if (isShortError) es[key] = { says: spanish, hint: english.hint }
+    else addEnglishHints(english, spanish)
+  }
+}
+
+const isTable = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null
 
 /** Fills in the placeholders of a text. A missing value is a compile error. */
 export function interpolate<Text extends string>(text: Text, ...[values]: ValueArguments<NoInfer<Text>>): string {

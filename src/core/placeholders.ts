@@ -96,9 +96,17 @@ export type Matching<En, Es> = [En] extends [string]
       ? En
       : string extends keyof En
         ? En
-        : { readonly [Key in keyof En]: Matching<En[Key], Es[Key & keyof Es]> } & {
-            readonly [Key in Exclude<keyof Es, keyof En>]: never
-          }
+        : [En, Es] extends [ErrorWithoutButton<infer Says>, string]
+          ? Matching<Says, Es>
+          : MatchingTable<En, Es>
+
+/** An English error whose Spanish version may be a plain string. A button's label always needs a translation. */
+type ErrorWithoutButton<Says> = { says: Says; hint: string; button?: never }
+
+/** Requires a matching text for each key of `En`, and forbids any other key. */
+type MatchingTable<En, Es> = { readonly [Key in keyof En]: Matching<En[Key], Es[Key & keyof Es]> } & {
+  readonly [Key in Exclude<keyof Es, keyof En>]: never
+}
 
 type HasSamePlaceholders<En, Es> = [Placeholders<En>, Placeholders<Es>] extends [Placeholders<Es>, Placeholders<En>]
   ? true

@@ -11,7 +11,7 @@
 import type { z } from 'zod'
 import type { ErrorText, UserErrorFactory } from './errors.ts'
 import type { ExpectationLimit, ExpectedChange } from './expected.ts'
-import type { Bilingual, Language, Translate, WrittenTexts } from './language.ts'
+import { type Bilingual, defineTexts, type Language, type Translate, type WrittenTexts } from './language.ts'
 import type { Action, Field, Message, MessageError, Progress, Target } from './message.ts'
 import type { Observed, Unobserved } from './observed.ts'
 import type { Permission } from './permissions.ts'
@@ -420,6 +420,7 @@ export function defineWorker<S extends z.ZodType, const E extends WorkerStrings,
 ): Worker<S, E> {
   const defined = {
     ...worker,
+    text: defineTexts<E, Es>(worker.text),
     job: (payload: z.input<S>): JobRequest => ({
       worker: defined as unknown as Worker,
       payload: worker.payload.parse(payload),

@@ -110,8 +110,5 @@ export const atErrorsEs = defineTranslation(atErrorsEn, {
     says: '`{command}` no se puede programar, porque su archivo no se podría volver a comprobar a esa hora. No cambió nada.',
     hint: 'Para hacerlo ahora: `{bare}`',
   },
-  'at-has-schedule': {
-    says: '`{command}` recibe su horario en `when:`. No cambió nada.',
-    hint: 'help {command}',
-  },
+  'at-has-schedule': '`{command}` recibe su horario en `when:`. No cambió nada.',
 })

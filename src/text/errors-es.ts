@@ -2,10 +2,10 @@
  * The Spanish translation of errors-en.ts. An entry that is a plain string only translates `says` and keeps the English
  * entry's hint, which is typically just a command.
  */
-import { translateErrors } from '../core/translate.ts'
+import { defineTranslation } from '../core/language.ts'
 import { errorsEn } from './errors-en.ts'
 
-export const errorsEs = translateErrors(errorsEn, {
+export const errorsEs = defineTranslation(errorsEn, {
   empty: 'El mensaje está vacío.',
   'too-long': { says: 'El mensaje tiene {length} caracteres; el límite es {most}.', hint: 'Envía uno más corto.' },
   'long-block': {

@@ -10,7 +10,6 @@ import { defineTexts, defineTranslation, interpolate } from '../../src/core/lang
 import { known } from '../../src/core/observed.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { defineStep } from '../../src/core/steps.ts'
-import { translateErrors } from '../../src/core/translate.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 declare const strings: Strings
@@ -99,9 +98,13 @@ defineTranslation(errorsEn, errorsEs)
 // @ts-expect-error The next step has another placeholder.
 defineTranslation(errorsEn, { 'is-busy': { says: '{node} está ocupado.', hint: 'task list {nodo}' } })
 
-translateErrors(errorsEn, { 'is-busy': '{node} está ocupado.' })
+defineTranslation(errorsEn, { 'is-busy': '{node} está ocupado.' })
 // @ts-expect-error The short form of an error has another placeholder.
-translateErrors(errorsEn, { 'is-busy': '{nodo} está ocupado.' })
+defineTranslation(errorsEn, { 'is-busy': '{nodo} está ocupado.' })
+// @ts-expect-error The short form would leave the label of the button in English.
+defineTranslation({ off: { says: 'Off', hint: 'node wake', button: 'Wake' } }, { off: 'Apagado' })
+// @ts-expect-error Only an error has a short form.
+defineTranslation({ states: { off: 'Off' } }, { states: 'Apagado' })
 
 defineCommand({
   ...command,

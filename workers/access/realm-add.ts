@@ -51,10 +51,7 @@ export default defineWorker({
         untried: 'No se probó la conexión: esta versión de Proxmox VE no puede hacerlo.',
       },
       errors: {
-        'realm-other': {
-          says: 'Mientras tanto alguien agregó otro dominio llamado {realm} ({type}). No se cambió nada.',
-          hint: 'access realm list',
-        },
+        'realm-other': 'Mientras tanto alguien agregó otro dominio llamado {realm} ({type}). No se cambió nada.',
       },
     },
   },

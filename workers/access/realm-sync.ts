@@ -125,22 +125,11 @@ export default defineWorker({
         disabled: 'Los usuarios nuevos no pueden iniciar sesión hasta que alguien los habilite.',
       },
       errors: {
-        'realm-changed': {
-          says: 'El directorio de {realm} cambió después de la prueba (se agregarían {adds}, se eliminarían {removes}), así que no se sincronizó nada.',
-          hint: 'access realm test {realm}{more}',
-        },
-        'realm-ours': {
-          says: 'La sincronización eliminaría {who}, una cuenta del propio Quorum, así que no se cambió nada.',
-          hint: 'access realm test {realm}',
-        },
-        'realm-still-there': {
-          says: 'La sincronización terminó sin error, pero no se eliminó {who}.',
-          hint: 'access list',
-        },
-        'realm-not-there': {
-          says: 'La sincronización terminó sin error, pero {who} no está entre los usuarios.',
-          hint: 'access list',
-        },
+        'realm-changed':
+          'El directorio de {realm} cambió después de la prueba (se agregarían {adds}, se eliminarían {removes}), así que no se sincronizó nada.',
+        'realm-ours': 'La sincronización eliminaría {who}, una cuenta del propio Quorum, así que no se cambió nada.',
+        'realm-still-there': 'La sincronización terminó sin error, pero no se eliminó {who}.',
+        'realm-not-there': 'La sincronización terminó sin error, pero {who} no está entre los usuarios.',
       },
     },
   },

@@ -22,7 +22,7 @@ export default defineWorker({
       steps: { remove: 'Quitar el trabajo de respaldo', check: 'Comprobar los trabajos de respaldo' },
       done: 'Trabajo de respaldo {id} eliminado',
       errors: {
-        'still-scheduled': { says: 'Proxmox todavía muestra el trabajo de respaldo {id}.', hint: 'backup schedule' },
+        'still-scheduled': 'Proxmox todavía muestra el trabajo de respaldo {id}.',
       },
     },
   },

@@ -55,8 +55,8 @@ export default defineWorker({
         next: 'Siguientes pasos para {node}',
       },
       errors: {
-        'still-no-quorum': { says: 'El clúster sigue sin quórum después de 15 minutos.', hint: 'cluster expect' },
-        'votes-changed': { says: '{node} volvió, así que la línea ya no sirve. No la ejecutes.', hint: 'quorum' },
+        'still-no-quorum': 'El clúster sigue sin quórum después de 15 minutos.',
+        'votes-changed': '{node} volvió, así que la línea ya no sirve. No la ejecutes.',
       },
     },
   },

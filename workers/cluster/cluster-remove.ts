@@ -66,10 +66,7 @@ export default defineWorker({
         left: '{node} todavía es miembro',
       },
       errors: {
-        'still-listed': {
-          says: 'Proxmox aceptó la solicitud, pero {by} todavía muestra a {node} después de {seconds} s.',
-          hint: 'cluster info',
-        },
+        'still-listed': 'Proxmox aceptó la solicitud, pero {by} todavía muestra a {node} después de {seconds} s.',
       },
     },
   },

@@ -84,7 +84,7 @@ const text = defineTexts({
       leftWaiting: 'Sin empezar: {names}',
     },
     errors: {
-      'all-failed': { says: 'Falló en todos los guests (0 de {count} listos).\n{reasons}', hint: '{nextStep}' },
+      'all-failed': 'Falló en todos los guests (0 de {count} listos).\n{reasons}',
     },
   },
 })

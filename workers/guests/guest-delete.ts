@@ -50,15 +50,9 @@ export default defineWorker({
       done: 'Se eliminó {guest}',
       strings: { left: '{guest} sigue en {node}' },
       errors: {
-        'changed-since': {
-          says: '{name} ({vmid}) cambió después de la confirmación, así que no se eliminó.',
-          hint: 'vm delete {vmid}',
-        },
-        'still-running': { says: '{name} ({vmid}) está en ejecución, así que no se eliminó.', hint: 'vm stop {vmid}' },
-        'still-there': {
-          says: 'La tarea terminó bien, pero el clúster todavía muestra {name} ({vmid}).',
-          hint: 'vm show {vmid}',
-        },
+        'changed-since': '{name} ({vmid}) cambió después de la confirmación, así que no se eliminó.',
+        'still-running': '{name} ({vmid}) está en ejecución, así que no se eliminó.',
+        'still-there': 'La tarea terminó bien, pero el clúster todavía muestra {name} ({vmid}).',
       },
     },
   },

@@ -107,12 +107,10 @@ const text = defineTexts({
       late: 'HA aceptó la solicitud, pero todavía no la cumplió. Mira: why {vmid}',
     },
     errors: {
-      'not-back': { says: '{name} ({vmid}) se apagó, pero no volvió a iniciarse.', hint: 'vm start {vmid}' },
-      'ha-start-failed': { says: 'HA no pudo iniciar {name} ({vmid}) y dejó de intentarlo.', hint: 'why {vmid}' },
-      'frozen-again': {
-        says: '{name} ({vmid}) se reanudó y volvió a congelarse: su disco sigue fallando. Libera espacio en su almacenamiento o recupéralo.',
-        hint: 'why {vmid}',
-      },
+      'not-back': '{name} ({vmid}) se apagó, pero no volvió a iniciarse.',
+      'ha-start-failed': 'HA no pudo iniciar {name} ({vmid}) y dejó de intentarlo.',
+      'frozen-again':
+        '{name} ({vmid}) se reanudó y volvió a congelarse: su disco sigue fallando. Libera espacio en su almacenamiento o recupéralo.',
     },
   },
 })

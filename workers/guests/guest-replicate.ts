@@ -54,10 +54,7 @@ export default defineWorker({
       },
       done: 'Réplica de {guest} actualizada en {target}',
       errors: {
-        'replication-slow': {
-          says: 'La replicación no terminó en {minutes} minutos. Puede que siga en curso.',
-          hint: 'health replication',
-        },
+        'replication-slow': 'La replicación no terminó en {minutes} minutos. Puede que siga en curso.',
         'replication-failed': {
           says: 'El trabajo de replicación {id} falló.',
           hint: 'cat /var/log/pve/replicate/{id}   # en {node}',

@@ -73,10 +73,7 @@ export default defineWorker({
         left: '{guest}, unidad {drive}: {now}',
       },
       errors: {
-        'disc-changed': {
-          says: 'La unidad {drive} de {name} cambió entretanto (ahora: {now}). No se hizo nada.',
-          hint: 'vm show {vmid}',
-        },
+        'disc-changed': 'La unidad {drive} de {name} cambió entretanto (ahora: {now}). No se hizo nada.',
       },
     },
   },

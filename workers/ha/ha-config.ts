@@ -121,11 +121,8 @@ const text = defineTexts({
         '{id} sigue en el estado «{state}» de HA, así que HA no lo ejecuta. Para terminar: ha set {guest} state:{wanted} group:{group}',
     },
     errors: {
-      'ha-not-saved': {
-        says: 'Proxmox aceptó el cambio de {what}, pero la configuración de HA no lo muestra.',
-        hint: 'ha status',
-      },
-      'in-error': { says: 'HA no pudo hacerlo: {name} está en el estado «error» de HA.', hint: 'why {guest}' },
+      'ha-not-saved': 'Proxmox aceptó el cambio de {what}, pero la configuración de HA no lo muestra.',
+      'in-error': 'HA no pudo hacerlo: {name} está en el estado «error» de HA.',
     },
   },
 })

@@ -87,20 +87,12 @@ export default defineWorker({
         left: '{name} está en {node} ({state})',
       },
       errors: {
-        'was-blocked': {
-          says: 'HA no migra {name} a {target}: ahí está {blocking}, y una regla las mantiene separadas.',
-          hint: 'ha rules',
-        },
-        'not-taken': {
-          says: 'HA no empezó a migrar {name} a {target}. Descarta las solicitudes que no puede cumplir y solo lo dice en su registro.',
-          hint: 'why {guest}',
-        },
-        'move-failed': {
-          says: 'La migración de {name} a {target} falló. {name} está en {node}.',
-          hint: 'why {guest}',
-        },
-        'in-error': { says: 'HA tiene {name} en estado de error.', hint: 'why {guest}' },
-        'still-moving': { says: '{name} todavía está migrando a {target}.', hint: 'why {guest}' },
+        'was-blocked': 'HA no migra {name} a {target}: ahí está {blocking}, y una regla las mantiene separadas.',
+        'not-taken':
+          'HA no empezó a migrar {name} a {target}. Descarta las solicitudes que no puede cumplir y solo lo dice en su registro.',
+        'move-failed': 'La migración de {name} a {target} falló. {name} está en {node}.',
+        'in-error': 'HA tiene {name} en estado de error.',
+        'still-moving': '{name} todavía está migrando a {target}.',
       },
     },
   },

@@ -33,10 +33,7 @@ export default defineWorker({
       steps: { set: 'Cambiar las opciones del datacenter' },
       done: 'Política de apagado fijada en {to}',
       errors: {
-        'policy-not-saved': {
-          says: 'Proxmox aceptó el cambio, pero la política de apagado no es {to}.',
-          hint: 'ha status',
-        },
+        'policy-not-saved': 'Proxmox aceptó el cambio, pero la política de apagado no es {to}.',
       },
     },
   },

@@ -132,13 +132,10 @@ const text = defineTexts({
       notRecovered: 'HA no ha recuperado {name} en otro nodo. Mira: why {guest}',
     },
     errors: {
-      'booted-since': {
-        says: 'El nodo {node} arrancó otra vez desde que se pidió apagarlo. No se envió otra orden.',
-        hint: 'node shutdown {node}',
-      },
+      'booted-since': 'El nodo {node} arrancó otra vez desde que se pidió apagarlo. No se envió otra orden.',
       ...lossErrors.es,
-      'still-up': { says: 'El nodo {node} sigue encendido una hora después de la orden.', hint: 'node list' },
-      'not-back': { says: 'El nodo {node} se apagó y no ha vuelto.', hint: 'node wake {node}' },
+      'still-up': 'El nodo {node} sigue encendido una hora después de la orden.',
+      'not-back': 'El nodo {node} se apagó y no ha vuelto.',
     },
   },
 })

@@ -82,11 +82,8 @@ export default defineWorker({
         left: 'Sin mover: {vmids}. Para reintentar: node rescue {node}',
       },
       errors: {
-        'not-rescued': { says: 'Ningún guest llegó a {target} en 15 minutos.', hint: 'node rescue {node}' },
-        'node-returned': {
-          says: 'El nodo {node} está otra vez en línea. No ejecutes las líneas.',
-          hint: 'node status {node}',
-        },
+        'not-rescued': 'Ningún guest llegó a {target} en 15 minutos.',
+        'node-returned': 'El nodo {node} está otra vez en línea. No ejecutes las líneas.',
       },
     },
   },

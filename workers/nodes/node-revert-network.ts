@@ -27,10 +27,7 @@ export default defineWorker({
       steps: { revert: 'Descartar los cambios' },
       done: 'Cambios de red pendientes de {node} descartados',
       errors: {
-        'network-still-pending': {
-          says: 'Proxmox aceptó la solicitud, pero {node} aún tiene cambios de red pendientes.',
-          hint: 'node network {node}',
-        },
+        'network-still-pending': 'Proxmox aceptó la solicitud, pero {node} aún tiene cambios de red pendientes.',
       },
     },
   },

@@ -63,10 +63,7 @@ export default defineWorker({
       done: 'Ajustes del nodo {node} cambiados',
       strings: { doneMany: 'Ajustes de los nodos {node} cambiados' },
       errors: {
-        'node-not-saved': {
-          says: 'Proxmox aceptó el cambio de {what}, pero {node} no lo muestra.',
-          hint: 'node check {node}',
-        },
+        'node-not-saved': 'Proxmox aceptó el cambio de {what}, pero {node} no lo muestra.',
       },
     },
   },

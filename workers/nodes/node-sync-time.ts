@@ -27,10 +27,7 @@ export default defineWorker({
       steps: { restart: 'Reiniciar chrony', check: 'Comprobar el servicio' },
       done: 'chrony reiniciado en {node}. Para revisar el reloj: node check',
       errors: {
-        'chrony-not-running': {
-          says: 'chrony está en el estado «{state}» en {node} tras reiniciarlo.',
-          hint: 'node log {node} service:chrony',
-        },
+        'chrony-not-running': 'chrony está en el estado «{state}» en {node} tras reiniciarlo.',
       },
     },
   },

@@ -77,10 +77,8 @@ export default defineWorker({
         left: 'El failback sigue desactivado para {id}',
       },
       errors: {
-        'comment-gone': {
-          says: 'Alguien cambió el comentario de {id} después de vaciar el nodo, así que no se cambió su failback.',
-          hint: 'ha status',
-        },
+        'comment-gone':
+          'Alguien cambió el comentario de {id} después de vaciar el nodo, así que no se cambió su failback.',
       },
     },
   },

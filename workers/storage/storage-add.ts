@@ -66,10 +66,7 @@ const text = defineTexts({
       mounted: 'El recurso puede seguir montado en /mnt/pve/{id} en {node} hasta que ese nodo se reinicie.',
     },
     errors: {
-      'lun-changed': {
-        says: 'La LUN {base} ({size}) cambió después de planificar este trabajo. No se cambió nada.',
-        hint: 'storage contents',
-      },
+      'lun-changed': 'La LUN {base} ({size}) cambió después de planificar este trabajo. No se cambió nada.',
     },
   },
 })

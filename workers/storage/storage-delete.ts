@@ -53,10 +53,7 @@ export default defineWorker({
       done: '{volid} borrado',
       strings: { left: '{volid} todavía existe' },
       errors: {
-        'volume-still-there': {
-          says: 'Proxmox no informó ningún error, pero {volid} todavía existe.',
-          hint: 'storage contents {storage}',
-        },
+        'volume-still-there': 'Proxmox no informó ningún error, pero {volid} todavía existe.',
       },
     },
   },

@@ -37,10 +37,7 @@ export default defineWorker({
       steps: { remove: 'Quitarlo' },
       done: 'Almacenamiento {id} quitado del clúster',
       errors: {
-        'storage-still-there': {
-          says: 'Proxmox aceptó la solicitud, pero aún muestra el almacenamiento {id}.',
-          hint: 'storage list',
-        },
+        'storage-still-there': 'Proxmox aceptó la solicitud, pero aún muestra el almacenamiento {id}.',
       },
       strings: { left: 'El almacenamiento {id} todavía existe en storage.cfg' },
     },

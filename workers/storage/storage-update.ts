@@ -50,10 +50,7 @@ export default defineWorker({
       steps: { update: 'Cambiar los ajustes', reach: 'Revisar todos los nodos' },
       done: 'Almacenamiento {storage} cambiado: {nodes}',
       errors: {
-        'storage-not-saved': {
-          says: 'Proxmox aceptó el cambio, pero el almacenamiento {storage} no tiene los nuevos ajustes.',
-          hint: 'storage show {storage}',
-        },
+        'storage-not-saved': 'Proxmox aceptó el cambio, pero el almacenamiento {storage} no tiene los nuevos ajustes.',
       },
     },
   },

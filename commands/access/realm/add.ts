@@ -120,7 +120,7 @@ export default defineCommand({
         clickFill: 'Completa: {fields}; después Add',
       },
       errors: {
-        'realm-taken': { says: 'El dominio {realm} ya existe ({type}).', hint: 'access realm list' },
+        'realm-taken': 'El dominio {realm} ya existe ({type}).',
         'realm-name': {
           says: '«{given}» no es un nombre válido para un dominio. Empieza con una letra, tiene letras, dígitos, . _ - y hasta 32 caracteres; pam y pve están reservados.',
           hint: 'access realm add colegio …',

@@ -60,10 +60,7 @@ export default defineCommand({
         rightless: 'Los usuarios nuevos solo tienen los permisos de sus grupos. Para dar más: access grant.',
       },
       errors: {
-        'realm-look-first': {
-          says: 'Falta el id de los cambios. Revisa primero qué usuarios se agregarían y se eliminarían.',
-          hint: 'access realm test {realm}{more}',
-        },
+        'realm-look-first': 'Falta el id de los cambios. Revisa primero qué usuarios se agregarían y se eliminarían.',
       },
     },
   },

@@ -117,10 +117,7 @@ export default defineCommand({
           says: '"{given}" es más de una vez por hora.',
           hint: 'backup test schedule {guests} todos los días 03:00',
         },
-        'no-zone': {
-          says: 'Zona horaria desconocida: "{given}"',
-          hint: 'backup test schedule {guests} when:"{when}" tz:America/Guayaquil',
-        },
+        'no-zone': 'Zona horaria desconocida: "{given}"',
       },
     },
   },

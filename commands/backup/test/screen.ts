@@ -46,10 +46,7 @@ export default defineCommand({
       args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
       strings: { title: 'Última pantalla de la prueba de restauración de {guest}' },
       errors: {
-        'no-test-screen': {
-          says: 'Ninguna prueba de restauración de {guest} dejó una pantalla en los últimos {days} días.',
-          hint: '{nextStep}',
-        },
+        'no-test-screen': 'Ninguna prueba de restauración de {guest} dejó una pantalla en los últimos {days} días.',
       },
     },
   },

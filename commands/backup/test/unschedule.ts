@@ -37,11 +37,8 @@ export default defineCommand({
         stays: 'Los resultados se conservan. Una ejecución que ya empezó continúa hasta que la canceles en su tarjeta.',
       },
       errors: {
-        'no-test-schedule': {
-          says: 'En {cluster} no hay pruebas de restauración programadas.',
-          hint: 'backup test list',
-        },
-        'which-test-schedule': { says: 'Indica uno de estos programas: {ids}.', hint: 'backup test list' },
+        'no-test-schedule': 'En {cluster} no hay pruebas de restauración programadas.',
+        'which-test-schedule': 'Indica uno de estos programas: {ids}.',
       },
     },
   },

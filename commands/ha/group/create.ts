@@ -79,10 +79,7 @@ export default defineCommand({
           says: 'El grupo de HA {group} ya existe.',
           hint: 'Mira `ha groups`. Para cambiarlo: `help ha group set`',
         },
-        'ha-group-reserved': {
-          says: 'Un grupo no puede llamarse «none»: group:none quita un guest de su grupo.',
-          hint: 'help ha group create',
-        },
+        'ha-group-reserved': 'Un grupo no puede llamarse «none»: group:none quita un guest de su grupo.',
       },
     },
   },

@@ -39,7 +39,7 @@ export default defineCommand({
         click: 'Como root@pam, en «Hardware» selecciona {key}, luego «Remove»',
       },
       errors: {
-        'unknown-device': { says: 'El guest no tiene un dispositivo {key} con passthrough.', hint: 'vm show {vmid}' },
+        'unknown-device': 'El guest no tiene un dispositivo {key} con passthrough.',
       },
     },
   },

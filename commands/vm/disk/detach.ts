@@ -65,11 +65,8 @@ export default defineCommand({
         boots: 'La VM arranca desde este disco.',
       },
       errors: {
-        'not-detachable': {
-          says: '{disk} es un disco sin usar o una unidad de cloud-init: no hay un disco que desconectar.',
-          hint: 'vm show {vmid}',
-        },
-        'is-root-disk': { says: 'Un contenedor no puede quedar sin su disco raíz.', hint: 'ct show {vmid}' },
+        'not-detachable': '{disk} es un disco sin usar o una unidad de cloud-init: no hay un disco que desconectar.',
+        'is-root-disk': 'Un contenedor no puede quedar sin su disco raíz.',
       },
     },
   },

@@ -72,15 +72,10 @@ const text = defineTexts({
         'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Move Storage»; elige {storage}, marca «Delete source»',
     },
     errors: {
-      'same-storage': { says: 'El disco {disk} ya está en {storage}.', hint: 'storage list' },
-      'no-qcow2': {
-        says: 'El disco {disk} no puede ser qcow2 en {storage}. Requiere un almacenamiento de archivos y, para un TPM, Proxmox VE 9.1.',
-        hint: 'storage list',
-      },
-      'foreign-disk': {
-        says: '{volid} no pertenece a este guest, y al moverlo se eliminaría.',
-        hint: 'storage contents {storage}',
-      },
+      'same-storage': 'El disco {disk} ya está en {storage}.',
+      'no-qcow2':
+        'El disco {disk} no puede ser qcow2 en {storage}. Requiere un almacenamiento de archivos y, para un TPM, Proxmox VE 9.1.',
+      'foreign-disk': '{volid} no pertenece a este guest, y al moverlo se eliminaría.',
     },
   },
 })

@@ -54,14 +54,8 @@ export default defineCommand({
         click: 'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Resize»',
       },
       errors: {
-        'fixed-size': {
-          says: '{disk} tiene un tamaño fijo, como toda unidad EFI, TPM o de cloud-init.',
-          hint: 'vm show {vmid}',
-        },
-        'no-size-limit': {
-          says: '{disk} no tiene límite de tamaño: ya puede llenar su almacenamiento.',
-          hint: 'storage show {storage}',
-        },
+        'fixed-size': '{disk} tiene un tamaño fijo, como toda unidad EFI, TPM o de cloud-init.',
+        'no-size-limit': '{disk} no tiene límite de tamaño: ya puede llenar su almacenamiento.',
         'not-larger': {
           says: 'El disco {disk} ya tiene {size}, y un disco no se puede reducir.',
           hint: 'vm disk resize {vmid} disk:{disk} size:TAMAÑO   # un tamaño mayor, o un aumento como +10G',

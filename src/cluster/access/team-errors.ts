@@ -21,10 +21,8 @@ const personEn = {
 export const personErrors = defineTexts({
   en: personEn,
   es: {
-    'is-a-group': {
-      says: '{given} es un grupo, y este comando recibe personas. Un grupo obtiene su rol en `roles:` de quorum.yaml.',
-      hint: 'team list',
-    },
+    'is-a-group':
+      '{given} es un grupo, y este comando recibe personas. Un grupo obtiene su rol en `roles:` de quorum.yaml.',
     'unknown-person': {
       says: 'No se encontró a nadie con el nombre {given} en el equipo ni en este chat.',
       hint: 'Menciona a la persona, o escribe la identidad que le muestra `whoami`.',
@@ -62,7 +60,7 @@ export const memberErrors = defineTexts({
       says: 'Solo {name} tiene el rol admin. Sin ese rol, nadie podría administrar el equipo.',
       hint: 'Primero dale ese rol a otra persona: `team add NOMBRE admin`',
     },
-    'team-changed': { says: 'Alguien cambió el equipo al mismo tiempo, así que no se hizo nada.', hint: 'team list' },
+    'team-changed': 'Alguien cambió el equipo al mismo tiempo, así que no se hizo nada.',
   },
 })
 
@@ -80,10 +78,7 @@ export const nameErrors = defineTexts({
     },
   },
   es: {
-    'bad-name': {
-      says: 'Un nombre solo lleva letras, dígitos, espacios, puntos, apóstrofos, guiones y guiones bajos.',
-      hint: 'help team add',
-    },
+    'bad-name': 'Un nombre solo lleva letras, dígitos, espacios, puntos, apóstrofos, guiones y guiones bajos.',
     'has-name': { says: '{account} ya es de {name}.', hint: 'Omite el nombre, o revisa `team list`.' },
     'name-taken': {
       says: 'En el equipo ya hay alguien con el nombre {name}, y {account} no es una de sus cuentas.',

@@ -1,5 +1,5 @@
 /** English and Spanish error texts for the `access` commands and their workers. */
-import { translateErrors } from '../../core/translate.ts'
+import { defineTranslation } from '../../core/language.ts'
 
 export const accessErrorsEn = {
   'access-who': { says: 'Unknown user, group or token: "{given}". Known: {near}.', hint: 'access list' },
@@ -55,7 +55,7 @@ export const accessErrorsEn = {
   },
 } as const
 
-export const accessErrorsEs = translateErrors(accessErrorsEn, {
+export const accessErrorsEs = defineTranslation(accessErrorsEn, {
   'access-who': 'Usuario, grupo o token desconocido: «{given}». Conocidos: {near}.',
   'access-path': {
     says: '«{given}» no es una ruta del control de acceso de Proxmox.',

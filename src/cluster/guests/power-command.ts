@@ -407,16 +407,10 @@ const es = defineTranslation(en, {
     thenRunningWithoutHa: '{seconds} s; después los guests sin HA siguen en ejecución',
   },
   errors: {
-    'is-container': { says: '{name} es un contenedor, y esto solo es posible con VM.', hint: 'ct show {vmid}' },
-    'frozen-in-ha': {
-      says: 'HA no detiene {name} mientras está desarmada o el nodo se reinicia.',
-      hint: 'ha status',
-    },
-    'is-template': {
-      says: '{name} es una plantilla, y las plantillas no se pueden iniciar.',
-      hint: 'vm clone {called} name:NEW',
-    },
-    'is-paused': { says: '{name} está en pausa.', hint: 'vm resume {vmid}' },
+    'is-container': '{name} es un contenedor, y esto solo es posible con VM.',
+    'frozen-in-ha': 'HA no detiene {name} mientras está desarmada o el nodo se reinicia.',
+    'is-template': '{name} es una plantilla, y las plantillas no se pueden iniciar.',
+    'is-paused': '{name} está en pausa.',
     'is-halted': {
       says: 'QEMU interrumpió la ejecución de {name} ({status}). Solo se recupera si la detienes y la inicias.',
       hint: '`vm stop {vmid}` y después `vm start {vmid}`',
@@ -425,12 +419,9 @@ const es = defineTranslation(en, {
       says: '{name} tiene un proceso, pero su tarea de inicio falló.',
       hint: '`why {vmid}`. Para iniciar de nuevo: `vm stop {vmid}` y después `vm start {vmid}`',
     },
-    'is-starting': { says: '{name} no ha terminado de iniciar.', hint: 'why {vmid}' },
-    'in-other-state': { says: '{name} tiene un proceso en el estado «{status}».', hint: 'why {vmid}' },
-    'is-frozen': {
-      says: '{name} está congelada por un error de E/S, así que solo se puede reanudar, resetear o detener.',
-      hint: 'why {vmid}',
-    },
+    'is-starting': '{name} no ha terminado de iniciar.',
+    'in-other-state': '{name} tiene un proceso en el estado «{status}».',
+    'is-frozen': '{name} está congelada por un error de E/S, así que solo se puede reanudar, resetear o detener.',
   },
 })
 

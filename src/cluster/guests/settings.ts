@@ -78,19 +78,11 @@ export const settingErrors = defineTexts({
     },
   },
   es: {
-    'larger-than-node': {
-      says: 'El nodo {node} solo tiene {cores} núcleos y {memory} de memoria: el guest no podría iniciar.',
-      hint: 'node list',
-    },
-    'unknown-boot-device': {
-      says: 'La VM no tiene el dispositivo {given}. Tiene: {devices}.',
-      hint: 'vm show {vmid}',
-    },
+    'larger-than-node': 'El nodo {node} solo tiene {cores} núcleos y {memory} de memoria: el guest no podría iniciar.',
+    'unknown-boot-device': 'La VM no tiene el dispositivo {given}. Tiene: {devices}.',
     ...startupErrors.es,
-    'startup-outside-pools': {
-      says: 'El orden de inicio también retrasa guests fuera de tus pools. Pídeselo a alguien cuyo rol no esté limitado a pools.',
-      hint: 'help vm set',
-    },
+    'startup-outside-pools':
+      'El orden de inicio también retrasa guests fuera de tus pools. Pídeselo a alguien cuyo rol no esté limitado a pools.',
   },
 })
 const settingError = createErrorFactory(settingErrors.en)

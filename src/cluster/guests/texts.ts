@@ -3,7 +3,6 @@
  * `says` is the message, `hint` suggests what to try next, and `button` labels the button for that hint.
  */
 import { defineTranslation } from '../../core/language.ts'
-import { translateErrors } from '../../core/translate.ts'
 
 export const guestsEn = {
   unreadDiskUsers: 'Guests that cannot be read: {count}. One of them may use {disks} too.',
@@ -376,7 +375,7 @@ export const guestErrorsEn = {
   'affinity-conflict': { says: 'An HA affinity rule does not allow this.', hint: 'ha rules' },
 } as const
 
-export const guestErrorsEs = translateErrors(guestErrorsEn, {
+export const guestErrorsEs = defineTranslation(guestErrorsEn, {
   'guest-and-filter': {
     says: 'Indicaste un guest ({guest}) y también un filtro ({filter}).',
     hint: 'Quita uno de los dos.',

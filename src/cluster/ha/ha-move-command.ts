@@ -315,10 +315,7 @@ export const haMoveErrors = defineTexts({
     },
   },
   es: {
-    'ha-group-restricted': {
-      says: 'El grupo de HA {group} es restringido (restricted) y no permite {name} en {node}.',
-      hint: 'ha groups',
-    },
+    'ha-group-restricted': 'El grupo de HA {group} es restringido (restricted) y no permite {name} en {node}.',
   },
 })
 

@@ -15,10 +15,7 @@ export const failbackErrors = defineTexts({
     },
   },
   es: {
-    'ha-no-failback': {
-      says: 'Hasta que todos los nodos tengan Proxmox VE 9, el failback es un ajuste del grupo de HA.',
-      hint: 'ha prefer {group} {nodes} failback:{failback}',
-    },
+    'ha-no-failback': 'Hasta que todos los nodos tengan Proxmox VE 9, el failback es un ajuste del grupo de HA.',
   },
 })
 

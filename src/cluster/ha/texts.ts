@@ -3,7 +3,6 @@
  * them. `{name}` is a placeholder, and in an error, `says` states the problem and `hint` suggests the next step.
  */
 import { defineTranslation } from '../../core/language.ts'
-import { translateErrors } from '../../core/translate.ts'
 import { outlookEn, outlookEs } from './prediction/outlook-texts.ts'
 import { impactEn, impactEs } from './prediction/texts.ts'
 import { reasonsEn, reasonsEs } from './why/texts.ts'
@@ -514,7 +513,7 @@ export const haErrorsEn = {
 } as const
 
 /** The Spanish errors. A plain string translates only `says`, for errors whose hint is a command in both languages. */
-export const haErrorsEs = translateErrors(haErrorsEn, {
+export const haErrorsEs = defineTranslation(haErrorsEn, {
   'ha-not-under': '{name} no tiene HA.',
   'ha-too-many-guests': {
     says: 'En un comando caben como máximo {limit} guests adicionales.',
@@ -637,12 +636,10 @@ export const haErrorsEs = translateErrors(haErrorsEn, {
     hint: 'ha migrate {sid} NODE   # primero',
   },
   'ha-nothing-to-change': '{what} ya tiene esos ajustes.',
-  'ha-cannot-move': { says: '{name} no puede pasar a {node}: {why}', hint: 'vm show {guest}' },
-  'ha-no-group': { says: 'No existe el grupo de HA {group}.', hint: 'ha groups' },
-  'ha-bad-group-nodes': {
-    says: '«{given}» no es una lista de nodos. Nombra cada uno una vez, con una prioridad de 0 a 1000 si quieres: pve1:2,pve2:1',
-    hint: 'node list',
-  },
+  'ha-cannot-move': '{name} no puede pasar a {node}: {why}',
+  'ha-no-group': 'No existe el grupo de HA {group}.',
+  'ha-bad-group-nodes':
+    '«{given}» no es una lista de nodos. Nombra cada uno una vez, con una prioridad de 0 a 1000 si quieres: pve1:2,pve2:1',
   'ha-no-rule': 'No hay ninguna regla {rule}.',
   'ha-since-nine': {
     says: 'Las reglas que mantienen guests juntos o separados necesitan Proxmox VE 9. Este clúster tiene {version}.',

@@ -3,7 +3,6 @@
  * commands. In an error, `says` is the message and `hint` is the suggested next step.
  */
 import { defineTranslation } from '../../core/language.ts'
-import { translateErrors } from '../../core/translate.ts'
 
 export const storageEn = {
   active: 'active',
@@ -216,7 +215,7 @@ export const storageErrorsEn = {
   },
 } as const
 
-export const storageErrorsEs = translateErrors(storageErrorsEn, {
+export const storageErrorsEs = defineTranslation(storageErrorsEn, {
   'no-such-base': {
     says: '{base} no es una LUN: ningún almacenamiento iSCSI se llama «{array}».',
     hint: 'storage add {array} type:iscsi portal:DIRECCIÓN target:IQN',

@@ -3,7 +3,6 @@
  * validation errors and command errors. Words in braces, such as `{node}`, are placeholders.
  */
 import { defineTranslation } from '../../core/language.ts'
-import { translateErrors } from '../../core/translate.ts'
 
 export const blueprintEn = {
   /** The column headings of the plan table. */
@@ -234,7 +233,7 @@ export const blueprintErrorsEn = {
   },
 } as const
 
-export const blueprintErrorsEs = translateErrors(blueprintErrorsEn, {
+export const blueprintErrorsEs = defineTranslation(blueprintErrorsEn, {
   'blueprint-no-folder': {
     says: 'No hay ninguna carpeta de planos configurada.',
     hint: 'Crea una carpeta y agrégala a quorum.yaml: blueprints: ./blueprints',

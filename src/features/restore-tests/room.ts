@@ -55,22 +55,13 @@ export const roomErrors = defineTexts({
     },
   },
   es: {
-    'no-memory-for-copy': {
-      says: 'El nodo {node} tiene {free} de memoria libre, y la copia necesita {need}, con una reserva.',
-      hint: 'backup verify {guest} node:NODE',
-    },
+    'no-memory-for-copy': 'El nodo {node} tiene {free} de memoria libre, y la copia necesita {need}, con una reserva.',
     'no-space-for-copy': {
       says: 'El almacenamiento {storage} tiene {free} libres, y la copia necesita {need}, con una reserva.',
       hint: '`backup verify {guest} storage:STORAGE`. Si sus discos son thin y están casi vacíos, agrega `anyway:true`',
     },
-    'room-unknown': {
-      says: 'No se sabe si la copia cabe: no se puede leer el espacio o la memoria libre de {place}.',
-      hint: 'status',
-    },
-    'copy-size-unknown': {
-      says: 'No se sabe si la copia cabe: no se puede leer del respaldo el tamaño de sus discos.',
-      hint: 'backup list {guest}',
-    },
+    'room-unknown': 'No se sabe si la copia cabe: no se puede leer el espacio o la memoria libre de {place}.',
+    'copy-size-unknown': 'No se sabe si la copia cabe: no se puede leer del respaldo el tamaño de sus discos.',
   },
 })
 

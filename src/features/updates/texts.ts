@@ -159,63 +159,32 @@ export const updateTexts = defineTexts({
     errors: {
       ...installErrors.es,
       ...lossErrors.es,
-      'update-ceph-degraded': {
-        says: 'A Ceph le faltan copias de algunos datos. Para actualizar se necesitan todas.',
-        hint: 'ceph status',
-      },
-      'update-running': {
-        says: 'Otra actualización de este clúster no ha terminado: trabajo {job}.',
-        hint: 'job show {job}',
-      },
-      'update-no-quorum': {
-        says: 'El clúster no tiene quórum, así que no se puede actualizar ningún nodo.',
-        hint: 'quorum',
-      },
-      'update-node-offline': {
-        says: 'El nodo {node} está fuera de línea, y la actualización no puede seguir sin él.',
-        hint: 'node status {node}',
-      },
-      'update-votes-unread': {
-        says: 'No se pudieron leer los votos, así que no se sabe si el clúster puede prescindir de un nodo.',
-        hint: 'quorum',
-      },
-      'update-loses-quorum': {
-        says: 'El clúster perdería el quórum sin {node}. Primero necesita otro nodo o, con un número par de nodos, un QDevice que vote en cada uno.',
-        hint: 'quorum',
-      },
-      'update-ha-guest': { says: 'El guest {guest} está en el estado de HA {state}.', hint: 'why {guest}' },
-      'update-ha-service': { says: 'El servicio de HA de {node} no responde.', hint: 'ha status' },
-      'update-ha-policy': {
-        says: '{name} no puede migrar, pero con la política de apagado {policy} HA intentaría moverlo. Apágalo primero.',
-        hint: 'vm shutdown {guest}',
-      },
-      'update-storage-missing': {
-        says: 'El almacenamiento {storage} no está disponible en {node} después de actualizar.',
-        hint: 'storage show {storage}',
-      },
-      'update-repositories': {
-        says: '{node} no pudo actualizar sus listas de paquetes. No se instaló nada.',
-        hint: 'node check {node}',
-      },
-      'update-major': {
-        says: 'Los repositorios de {node} llevan a Proxmox VE {version}. Un cambio de versión mayor se hace a mano, con la guía de Proxmox.',
-        hint: 'node check {node}',
-      },
+      'update-ceph-degraded': 'A Ceph le faltan copias de algunos datos. Para actualizar se necesitan todas.',
+      'update-running': 'Otra actualización de este clúster no ha terminado: trabajo {job}.',
+      'update-no-quorum': 'El clúster no tiene quórum, así que no se puede actualizar ningún nodo.',
+      'update-node-offline': 'El nodo {node} está fuera de línea, y la actualización no puede seguir sin él.',
+      'update-votes-unread':
+        'No se pudieron leer los votos, así que no se sabe si el clúster puede prescindir de un nodo.',
+      'update-loses-quorum':
+        'El clúster perdería el quórum sin {node}. Primero necesita otro nodo o, con un número par de nodos, un QDevice que vote en cada uno.',
+      'update-ha-guest': 'El guest {guest} está en el estado de HA {state}.',
+      'update-ha-service': 'El servicio de HA de {node} no responde.',
+      'update-ha-policy':
+        '{name} no puede migrar, pero con la política de apagado {policy} HA intentaría moverlo. Apágalo primero.',
+      'update-storage-missing': 'El almacenamiento {storage} no está disponible en {node} después de actualizar.',
+      'update-repositories': '{node} no pudo actualizar sus listas de paquetes. No se instaló nada.',
+      'update-major':
+        'Los repositorios de {node} llevan a Proxmox VE {version}. Un cambio de versión mayor se hace a mano, con la guía de Proxmox.',
       'update-stops-guests': {
         says: '{node} es el único nodo, así que sus guests quedan apagados mientras se reinicia por un kernel nuevo.',
         hint: 'Para aceptarlo: `{next}`. Para reiniciar después: `node update reboot:false`',
       },
-      'update-cannot-drain': { says: 'No se puede vaciar {node}: {stays}', hint: '{next}' },
-      'update-guests-left': { says: '{node} no se reinició porque aún tiene guests: {guests}.', hint: 'why {guest}' },
-      'update-guests-down': { says: 'Sin funcionar después de la migración: {guests}.', hint: 'why {guest}' },
-      'update-guests-away': {
-        says: '{node} está actualizado, pero estos guests no volvieron a funcionar en él: {guests}.',
-        hint: 'why {guest}',
-      },
-      'update-old-kernel': {
-        says: '{node} arrancó con el kernel {kernel} en vez de {newKernel}. Busca un kernel fijado con `proxmox-boot-tool kernel list`, o continúa sin reinicios.',
-        hint: '{retryLine} reboot:false',
-      },
+      'update-cannot-drain': 'No se puede vaciar {node}: {stays}',
+      'update-guests-left': '{node} no se reinició porque aún tiene guests: {guests}.',
+      'update-guests-down': 'Sin funcionar después de la migración: {guests}.',
+      'update-guests-away': '{node} está actualizado, pero estos guests no volvieron a funcionar en él: {guests}.',
+      'update-old-kernel':
+        '{node} arrancó con el kernel {kernel} en vez de {newKernel}. Busca un kernel fijado con `proxmox-boot-tool kernel list`, o continúa sin reinicios.',
     },
   },
 })

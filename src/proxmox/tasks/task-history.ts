@@ -114,8 +114,8 @@ export const taskErrors = defineTexts({
     'no-tasks': { says: 'No such task was found on the nodes that answer.', hint: 'task list' },
   },
   es: {
-    'unknown-task': { says: 'No existe la tarea «{given}».', hint: 'task list' },
-    'no-tasks': { says: 'No se encontró ninguna tarea así en los nodos que responden.', hint: 'task list' },
+    'unknown-task': 'No existe la tarea «{given}».',
+    'no-tasks': 'No se encontró ninguna tarea así en los nodos que responden.',
   },
 })
 

@@ -1,7 +1,6 @@
 /** English and Spanish messages and errors for `ceph plan`, `ceph setup` and `ceph osd replace`. */
 import { defineTranslation } from '../../../core/language.ts'
 import type { Translation } from '../../../core/placeholders.ts'
-import { translateErrors } from '../../../core/translate.ts'
 
 export type SetupTexts = Translation<typeof cephSetupEn>
 
@@ -323,7 +322,7 @@ export const cephSetupErrorsEn = {
   },
 } as const
 
-export const cephSetupErrorsEs = translateErrors(cephSetupErrorsEn, {
+export const cephSetupErrorsEs = defineTranslation(cephSetupErrorsEn, {
   'ceph-few-nodes': 'Ceph necesita al menos 3 nodos, no {count}: con menos, una falla detiene todos sus discos.',
   'ceph-few-disks':
     'Ceph necesita un disco en cada uno de 3 nodos, y no tiene ninguno para {nodes}. Un disco con particiones o datos solo se usa si lo nombras.',
@@ -361,10 +360,8 @@ export const cephSetupErrorsEs = translateErrors(cephSetupErrorsEn, {
   'ceph-bad-name':
     '«{name}» no es un nombre de almacenamiento: empieza con una letra y usa al menos 2 letras o cifras.',
   'ceph-name-taken': 'Ya hay otro almacenamiento o pool de Ceph llamado {name}. Elige otro nombre.',
-  'ceph-monitor-outside': {
-    says: 'El monitor de Ceph en {node} no está en el quórum, así que no se tocó ningún disco. Revisa su reloj y sus puertos 3300 y 6789, y repite la instalación.',
-    hint: 'node log {node} service:ceph-mon@{node}',
-  },
+  'ceph-monitor-outside':
+    'El monitor de Ceph en {node} no está en el quórum, así que no se tocó ningún disco. Revisa su reloj y sus puertos 3300 y 6789, y repite la instalación.',
   'ceph-no-result': '{node} no muestra el resultado de `{action}`, así que el trabajo se detuvo.',
   'ceph-unknown-osd': 'No existe el OSD «{given}». Hay: {osds}',
   'ceph-osd-changed': 'Alguien volvió a marcar {osd} como in o lo quitó, así que el reemplazo se detuvo.',

@@ -33,10 +33,8 @@ export const startupErrors = defineTexts({
     },
   },
   es: {
-    'bad-startup': {
-      says: '«{given}» no es un orden de inicio. Escribe un número, orden=2,up=30,down=60 o ninguno. up son los segundos hasta que inicia el siguiente guest, y down los segundos para apagarse. Los números van de 0 a 99999.',
-      hint: 'help vm set',
-    },
+    'bad-startup':
+      '«{given}» no es un orden de inicio. Escribe un número, orden=2,up=30,down=60 o ninguno. up son los segundos hasta que inicia el siguiente guest, y down los segundos para apagarse. Los números van de 0 a 99999.',
   },
 })
 const startupError = createErrorFactory(startupErrors.en)

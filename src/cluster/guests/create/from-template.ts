@@ -74,10 +74,7 @@ export const templateErrors = defineTexts({
     'template-without-disk': { says: '{source} has no disk that could grow.', hint: 'Leave out disk:.' },
   },
   es: {
-    'not-a-vm-template': {
-      says: '{source} no es una plantilla de VM. Se puede clonar tal como está.',
-      hint: 'vm clone {source} name:{new}',
-    },
+    'not-a-vm-template': '{source} no es una plantilla de VM. Se puede clonar tal como está.',
     'smaller-than-template': {
       says: 'El disco de {source} tiene {size}, y un disco no se puede reducir.',
       hint: 'Omite disk:, o indica un tamaño mayor.',

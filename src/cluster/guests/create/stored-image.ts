@@ -44,22 +44,12 @@ export const storedImageErrors = defineTexts({
     },
   },
   es: {
-    'not-a-disk-image': {
-      says: '{given} no es un archivo .qcow2, .raw ni .vmdk. Una imagen ISO va en iso:. Proxmox guarda un archivo .img entre las imágenes ISO, así que descárgalo otra vez con name: terminado en .qcow2 o .raw, según su formato.',
-      hint: 'help storage download',
-    },
-    'no-such-image': {
-      says: 'Ningún almacenamiento tiene la imagen de disco «{given}» entre su contenido de tipo import.',
-      hint: 'storage contents content:import',
-    },
-    'no-such-image-near': {
-      says: 'Ningún almacenamiento tiene la imagen de disco «{given}». ¿Quisiste decir {near}?',
-      hint: 'storage contents content:import',
-    },
-    'image-unread': {
-      says: 'La imagen de disco «{given}» puede estar en {storages}, que ahora no se puede leer. Ningún otro almacenamiento la tiene.',
-      hint: 'storage list',
-    },
+    'not-a-disk-image':
+      '{given} no es un archivo .qcow2, .raw ni .vmdk. Una imagen ISO va en iso:. Proxmox guarda un archivo .img entre las imágenes ISO, así que descárgalo otra vez con name: terminado en .qcow2 o .raw, según su formato.',
+    'no-such-image': 'Ningún almacenamiento tiene la imagen de disco «{given}» entre su contenido de tipo import.',
+    'no-such-image-near': 'Ningún almacenamiento tiene la imagen de disco «{given}». ¿Quisiste decir {near}?',
+    'image-unread':
+      'La imagen de disco «{given}» puede estar en {storages}, que ahora no se puede leer. Ningún otro almacenamiento la tiene.',
     'image-elsewhere': {
       says: 'El nodo {node} no alcanza la imagen de disco {given}. Está disponible en: {nodes}.',
       hint: 'Elige ese nodo: node:{first}',

@@ -1,6 +1,5 @@
 /** The English and Spanish messages about creating and cloning guests. `src/text/en.ts` and `es.ts` include them. */
 import { defineTranslation } from '../../../core/language.ts'
-import { translateErrors } from '../../../core/translate.ts'
 
 export const newGuestEn = {
   bridgesUnknown: 'Node {node} shows no bridge to Quorum. If it has no {bridge}, the guest cannot start.',
@@ -102,7 +101,7 @@ export const newGuestErrorsEn = {
   },
 } as const
 
-export const newGuestErrorsEs = translateErrors(newGuestErrorsEn, {
+export const newGuestErrorsEs = defineTranslation(newGuestErrorsEn, {
   'guest-names-unknown':
     'Se desconocen los nombres de los guests de {nodes} (fuera de línea o sin respuesta), así que «{given}» puede ser uno de ellos. Sus VMID: {vmids}. Ningún otro guest tiene ese nombre.',
   'guest-names-unknown-near':
@@ -114,19 +113,10 @@ export const newGuestErrorsEs = translateErrors(newGuestErrorsEn, {
   'stopped-after-start': 'El guest se inició y volvió a detenerse.',
   'clone-of-node-path': 'Proxmox no puede clonar {source}: {key} es una carpeta o un dispositivo de su nodo ({path}).',
   'clone-to-local-storage': 'Proxmox solo clona hacia otro nodo en un almacenamiento compartido, y {storage} no lo es.',
-  'not-a-template': {
-    says: '{source} no es una plantilla, y solo las plantillas tienen clones enlazados.',
-    hint: 'vm clone {source} name:{new} full:true',
-  },
-  'no-links': {
-    says: 'El almacenamiento {storage} ({type}) no admite clones enlazados de {source}.',
-    hint: 'vm clone {source} name:{new} full:true',
-  },
+  'not-a-template': '{source} no es una plantilla, y solo las plantillas tienen clones enlazados.',
+  'no-links': 'El almacenamiento {storage} ({type}) no admite clones enlazados de {source}.',
   'no-base-volume': 'El disco {volid} de {source} no es un volumen base, que un clon enlazado necesita.',
-  'linked-stays': {
-    says: 'Un clon enlazado usa el almacenamiento de su plantilla. Solo un clon completo puede usar otro.',
-    hint: 'vm clone {source} name:{new} storage:{storage} full:true',
-  },
+  'linked-stays': 'Un clon enlazado usa el almacenamiento de su plantilla. Solo un clon completo puede usar otro.',
   'not-on-target': 'El nodo {node} no llega al almacenamiento {storage}.',
   'raw-disk-without-snapshots': {
     says: 'En {storage} solo las imágenes qcow2 admiten snapshots. Estos discos tienen otro formato: {disks}. Se pueden convertir ahí mismo, uno por uno; el estado del TPM solo con la VM detenida.',

@@ -2,7 +2,7 @@
  * The error texts with the steps for rejoining a reinstalled Ceph node (see reinstalled-node.ts). Keep them short,
  * because error messages are cut off after 800 characters on Discord.
  */
-import { translateErrors } from '../../../core/translate.ts'
+import { defineTranslation } from '../../../core/language.ts'
 import { activateOsdsLine, removeMonitorEn, removeMonitorEs } from '../../ceph/setup/texts.ts'
 
 const firstStepsEn = `{node} is an offline member with Ceph. If it was installed anew, these steps keep its OSDs.
@@ -33,7 +33,7 @@ export const reinstallErrorsEn = {
   },
 } as const
 
-export const reinstallErrorsEs = translateErrors(reinstallErrorsEn, {
+export const reinstallErrorsEs = defineTranslation(reinstallErrorsEn, {
   'rejoin-ceph': { says: `${firstStepsEs}\n${lastStepsEs}`, hint: hintEs },
   'rejoin-ceph-monitor': { says: `${firstStepsEs} Luego ${removeMonitorEs}\n${lastStepsEs}`, hint: hintEs },
   'rejoin-ceph-unread':

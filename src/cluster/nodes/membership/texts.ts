@@ -2,7 +2,7 @@
  * The English and Spanish error messages for creating, joining and leaving a cluster, and for changing a node's
  * network. In each entry, `says` is the message and `hint` is the suggested next step.
  */
-import { translateErrors } from '../../../core/translate.ts'
+import { defineTranslation } from '../../../core/language.ts'
 import { rootLoginErrorsEn, rootLoginErrorsEs } from '../../hosts/root-login-texts.ts'
 import { ownershipErrorsEn, ownershipErrorsEs } from '../ownership.ts'
 import { reinstallErrorsEn, reinstallErrorsEs } from './reinstall-texts.ts'
@@ -67,7 +67,7 @@ export const joinAddressErrorsEn = {
   },
 } as const
 
-export const joinAddressErrorsEs = translateErrors(joinAddressErrorsEn, {
+export const joinAddressErrorsEs = defineTranslation(joinAddressErrorsEn, {
   'join-bad-address': {
     says: 'Indica solo la dirección del equipo, como 10.0.0.4 o https://10.0.0.4:8006: sin http://, ruta, usuario ni contraseña. Las contraseñas se piden después, fuera del chat.',
     hint: 'cluster join DIRECCIÓN',
@@ -364,7 +364,7 @@ export const clusterErrorsEn = {
   },
 } as const
 
-export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
+export const clusterErrorsEs = defineTranslation(clusterErrorsEn, {
   ...joinAddressErrorsEs,
   ...ownershipErrorsEs,
   ...reinstallErrorsEs,
@@ -385,10 +385,7 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: 'La dirección de {node} bajo `hosts:` no lleva al nodo {node} de {cluster}. No se cambió nada.',
     hint: 'Corrige `endpoint:` de {node} bajo `hosts:` en quorum.yaml.',
   },
-  'root-unreachable': {
-    says: 'El worker con root no alcanza a {node}. No se cambió nada.',
-    hint: 'node status {node}',
-  },
+  'root-unreachable': 'El worker con root no alcanza a {node}. No se cambió nada.',
   'join-other-host': {
     says: 'El equipo en la dirección de {host} se llama {now}.',
     hint: 'Corrige `endpoint:` de {host} bajo `hosts:` en quorum.yaml.',
@@ -441,30 +438,17 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: '{link} de {host} ({addresses}) no está en la red {range} del clúster, así que los nodos no podrían comunicarse.',
     hint: 'Dale a {host} una dirección en {range}, o elige la correcta: cluster join {host} {link}:ADDRESS',
   },
-  'join-no-such-link': {
-    says: 'El clúster {cluster} no tiene {link}. Sus enlaces: {links}. Un equipo debe unirse exactamente con esos.',
-    hint: 'cluster join {host}',
-  },
-  'join-links-differ': {
-    says: 'Los enlaces de {host} no son los del clúster {cluster}. No se cambió nada.',
-    hint: 'cluster info',
-  },
-  'join-address-taken': {
-    says: '{link}: {address} es la dirección del nodo {node}. Indica una dirección de {host}.',
-    hint: 'cluster join {host} {link}:ADDRESS',
-  },
-  'join-address-taken-found': {
-    says: 'Un nodo de {cluster} ya usa la dirección {address}. No se cambió nada.',
-    hint: 'cluster info',
-  },
+  'join-no-such-link':
+    'El clúster {cluster} no tiene {link}. Sus enlaces: {links}. Un equipo debe unirse exactamente con esos.',
+  'join-links-differ': 'Los enlaces de {host} no son los del clúster {cluster}. No se cambió nada.',
+  'join-address-taken': '{link}: {address} es la dirección del nodo {node}. Indica una dirección de {host}.',
+  'join-address-taken-found': 'Un nodo de {cluster} ya usa la dirección {address}. No se cambió nada.',
   'same-link-address': {
     says: 'Dos enlaces no pueden tener la misma dirección, {address}. Dale a cada uno una dirección en su propia red.',
     hint: 'ip -br address   # en {host}',
   },
-  'join-lowered-votes': {
-    says: 'El clúster {cluster} tiene quórum solo porque se bajaron sus votos esperados. Una unión lo anularía, y los nodos con guests en HA se reiniciarían solos. Primero recupera sus nodos fuera de línea.',
-    hint: 'quorum',
-  },
+  'join-lowered-votes':
+    'El clúster {cluster} tiene quórum solo porque se bajaron sus votos esperados. Una unión lo anularía, y los nodos con guests en HA se reiniciarían solos. Primero recupera sus nodos fuera de línea.',
   'join-would-lose': {
     says: '{host} tiene usuarios, tokens o almacenamientos que el clúster no tiene: {lost}. Al unirse se reemplazan por los del clúster. No se cambió nada.',
     hint: 'cluster join {host} lose:sí',
@@ -524,24 +508,15 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: '{node} no está caído: le responde a Quorum y sus guests pueden seguir en ejecución. Repara la red entre los nodos, o apágalo.',
     hint: 'corosync-cfgtool -s   # en {node}: muestra sus enlaces',
   },
-  'node-still-powered': {
-    says: 'El BMC de {node} no indica que esté apagado, así que sus guests pueden seguir en ejecución. Apágalo primero.',
-    hint: 'node recover {node}',
-  },
-  'rescue-held-by-ha': {
-    says: 'HA no recuperará {guests} mientras {node} siga caído, y ningún guest se puede mover mientras HA lo gestione. `node recover {node}` tiene los pasos para cada uno.',
-    hint: 'ha set {guest} state:{state}',
-  },
-  'leave-guests': {
-    says: '{node} todavía tiene guests: {guests}. El clúster los perdería.',
-    hint: 'node recover {node}',
-  },
+  'node-still-powered':
+    'El BMC de {node} no indica que esté apagado, así que sus guests pueden seguir en ejecución. Apágalo primero.',
+  'rescue-held-by-ha':
+    'HA no recuperará {guests} mientras {node} siga caído, y ningún guest se puede mover mientras HA lo gestione. `node recover {node}` tiene los pasos para cada uno.',
+  'leave-guests': '{node} todavía tiene guests: {guests}. El clúster los perdería.',
   'leave-ha': 'Reglas o grupos de HA todavía contienen a {node}: {rules}.',
   'leave-replication': 'Todavía se replican guests hacia {node}: {jobs}.',
-  'leave-ceph-copies': {
-    says: '{node} todavía tiene servicios de Ceph, y sus discos pueden tener copias que le faltan a Ceph. Consérvalos hasta que la redundancia esté completa: recupera {node} o agrega un nodo con OSD. Si se reinstaló, `cluster join DIRECCIÓN` da los pasos que conservan sus OSD.',
-    hint: 'ceph status',
-  },
+  'leave-ceph-copies':
+    '{node} todavía tiene servicios de Ceph, y sus discos pueden tener copias que le faltan a Ceph. Consérvalos hasta que la redundancia esté completa: recupera {node} o agrega un nodo con OSD. Si se reinstaló, `cluster join DIRECCIÓN` da los pasos que conservan sus OSD.',
   'leave-ceph': {
     says: '{node} todavía tiene servicios de Ceph. Si se reinstaló, `cluster join DIRECCIÓN` da los pasos que conservan sus OSD.',
     hint: 'ceph -s   # si nunca volverá, quita antes sus OSD, monitor, manager y servidor de metadatos',

@@ -44,7 +44,7 @@ export const studentErrors = defineTexts({
   },
   es: {
     ...teacherErrors.es,
-    'unknown-student': { says: 'En la clase no está {given}.', hint: '/pve class progress' },
+    'unknown-student': 'En la clase no está {given}.',
     'several-students': {
       says: 'Varios estudiantes coinciden con {given}, por ejemplo: {names}',
       hint: 'Indica el nombre completo, el identificador de la lista o la cuenta.',

@@ -134,23 +134,12 @@ export const drillJobTexts = defineTexts({
     },
     errors: {
       ...lossErrors.es,
-      'checks-failed': {
-        says: 'Algo cambió desde que se planeó el simulacro. No se hizo nada.\n{checks}',
-        hint: 'drill plan {node}',
-      },
-      'device-test-failed': { says: 'El simulacro no empezó. {check}', hint: 'drill plan {node}' },
-      'device-failed': {
-        says: 'El dispositivo que debía cortar {node} devolvió un error. Revisa si el nodo sigue en línea.',
-        hint: 'drill plan {node}',
-      },
-      'never-back': {
-        says: '{node} está apagado por este simulacro y no ha vuelto. El informe está en el hilo.',
-        hint: 'node wake {node}',
-      },
-      'still-cut': {
-        says: '{node} no llega a {storage} por este simulacro, y Quorum no pudo conectarlo otra vez. El informe está en el hilo.',
-        hint: 'storage show {storage}',
-      },
+      'checks-failed': 'Algo cambió desde que se planeó el simulacro. No se hizo nada.\n{checks}',
+      'device-test-failed': 'El simulacro no empezó. {check}',
+      'device-failed': 'El dispositivo que debía cortar {node} devolvió un error. Revisa si el nodo sigue en línea.',
+      'never-back': '{node} está apagado por este simulacro y no ha vuelto. El informe está en el hilo.',
+      'still-cut':
+        '{node} no llega a {storage} por este simulacro, y Quorum no pudo conectarlo otra vez. El informe está en el hilo.',
     },
   },
 })

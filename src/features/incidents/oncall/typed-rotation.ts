@@ -49,14 +49,8 @@ export const rotationErrors = defineTexts({
     },
   },
   es: {
-    'not-in-team': {
-      says: '{name} no tiene ningún rol, y las alertas solo van al equipo.',
-      hint: 'team add {account} operator',
-    },
-    'twice-in-rotation': {
-      says: '{name} aparece dos veces. Cada persona tiene un turno.',
-      hint: 'oncall rotation',
-    },
+    'not-in-team': '{name} no tiene ningún rol, y las alertas solo van al equipo.',
+    'twice-in-rotation': '{name} aparece dos veces. Cada persona tiene un turno.',
     'no-people': { says: 'La rotación necesita al menos una persona.', hint: 'oncall rotation NOMBRE NOMBRE' },
     'bad-handoff': {
       says: 'El relevo es un día de la semana y una hora, no «{given}».',

@@ -213,30 +213,17 @@ const es = defineTranslation(en, {
     leftCommanded: 'La orden se envió a {nodes}.',
   },
   errors: {
-    'ha-frozen': {
-      says: 'HA está desarmada con freeze. Sus guests no se apagarían, y morirían con sus nodos. Ármala primero.',
-      hint: 'ha arm',
-    },
-    'ha-must-be-armed': {
-      says: 'HA está desarmada, y su política de apagado es freeze o migrate. Los nodos esperarían a HA para siempre, o se reiniciarían solos. Ármala primero.',
-      hint: 'ha arm',
-    },
-    'ha-not-disarmed': {
-      says: 'HA no se desarmó en 5 minutos, así que no se detuvo ningún guest. Espera mientras un guest se aísla, se recupera o se mueve.',
-      hint: 'ha status',
-    },
-    'cluster-fell-silent': {
-      says: 'El clúster no responde desde hace 2 minutos, mientras sus guests se apagaban. Ningún nodo recibió su orden.',
-      hint: 'status',
-    },
-    'shutdown-interrupted': {
-      says: 'Este apagado no continúa, porque un nodo arrancó o Quorum faltó demasiado tiempo. El UPS sigue usando la batería.',
-      hint: 'cluster shutdown',
-    },
-    'guests-still-run': {
-      says: 'Estos guests no se apagaron, y nadie decidió en 2 horas: {guests}. Los nodos siguen encendidos.',
-      hint: 'cluster start',
-    },
+    'ha-frozen': 'HA está desarmada con freeze. Sus guests no se apagarían, y morirían con sus nodos. Ármala primero.',
+    'ha-must-be-armed':
+      'HA está desarmada, y su política de apagado es freeze o migrate. Los nodos esperarían a HA para siempre, o se reiniciarían solos. Ármala primero.',
+    'ha-not-disarmed':
+      'HA no se desarmó en 5 minutos, así que no se detuvo ningún guest. Espera mientras un guest se aísla, se recupera o se mueve.',
+    'cluster-fell-silent':
+      'El clúster no responde desde hace 2 minutos, mientras sus guests se apagaban. Ningún nodo recibió su orden.',
+    'shutdown-interrupted':
+      'Este apagado no continúa, porque un nodo arrancó o Quorum faltó demasiado tiempo. El UPS sigue usando la batería.',
+    'guests-still-run':
+      'Estos guests no se apagaron, y nadie decidió en 2 horas: {guests}. Los nodos siguen encendidos.',
   },
 })
 

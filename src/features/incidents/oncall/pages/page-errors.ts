@@ -53,13 +53,11 @@ export const pageErrors = defineTexts({
     'no-colleagues': { says: 'Your practice cluster has no colleagues to page.', hint: 'status' },
   },
   es: {
-    'unknown-person': { says: 'Nadie del equipo se llama {given}, así que no se avisó a nadie.', hint: 'page' },
-    'unknown-person-near': {
-      says: 'Nadie del equipo se llama {given}, así que no se avisó a nadie. Nombres parecidos: {names}.',
-      hint: 'page',
-    },
-    'has-no-role': { says: '{person} no está en el equipo, así que no se le puede avisar.', hint: 'page' },
-    'is-a-group': { says: '{given} es un grupo, y un aviso es para una sola persona.', hint: 'page' },
+    'unknown-person': 'Nadie del equipo se llama {given}, así que no se avisó a nadie.',
+    'unknown-person-near':
+      'Nadie del equipo se llama {given}, así que no se avisó a nadie. Nombres parecidos: {names}.',
+    'has-no-role': '{person} no está en el equipo, así que no se le puede avisar.',
+    'is-a-group': '{given} es un grupo, y un aviso es para una sola persona.',
     'ambiguous-person': {
       says: 'Varias cuentas se llaman {given}: {accounts}.',
       hint: 'Escribe una de estas cuentas en lugar del nombre.',
@@ -96,7 +94,7 @@ export const pageErrors = defineTexts({
       says: 'No hay incidentes abiertos, así que no hay nada que traspasar.',
       hint: 'Para pasar el turno, mira `oncall who`.',
     },
-    'no-colleagues': { says: 'Tu clúster de práctica no tiene colegas a quienes avisar.', hint: 'status' },
+    'no-colleagues': 'Tu clúster de práctica no tiene colegas a quienes avisar.',
   },
 })
 
