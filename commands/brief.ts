@@ -22,6 +22,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Post the health report in this channel every day',
+      act: 'Daily health report',
       args: { at: 'In your time zone: 08:00, mon..fri 08:00, or off' },
       strings: {
         title: 'Brief for {cluster} in this channel: {when} ({tz})',
@@ -38,6 +39,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Publicar cada día el informe de salud en este canal',
+      act: 'Informe diario de salud',
       args: { at: 'En tu zona horaria: 08:00, de lunes a viernes 08:00, o bien off' },
       strings: {
         title: 'Resumen de {cluster} en este canal: {when} ({tz})',

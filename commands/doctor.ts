@@ -35,6 +35,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Check the installation: configuration, Redis, chat, Proxmox endpoints and permissions',
+      act: 'Check the installation',
       args: { show: 'all: one line per command; summary: commands without problems in one line' },
       strings: {
         pass: 'All checks passed',
@@ -52,6 +53,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Revisar la instalación: configuración, Redis, chat, endpoints de Proxmox y permisos',
+      act: 'Revisar la instalación',
       args: { show: 'all: una línea por comando; summary: los comandos sin problemas en una línea' },
       strings: {
         pass: 'Todas las comprobaciones pasaron',

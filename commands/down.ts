@@ -42,6 +42,7 @@ const maxButtons = 4
 const text = defineTexts({
   en: {
     summary: 'Which nodes and guests are down',
+    act: 'Show what is down',
     args: {},
     strings: {
       allUp: 'No failure is known: {nodeCount} nodes online, {runningCount} of {guestCount} guests running',
@@ -82,6 +83,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Qué nodos y guests están caídos',
+    act: 'Ver qué está caído',
     args: {},
     strings: {
       allUp: 'Sin fallas conocidas: {nodeCount} nodos en línea, {runningCount} de {guestCount} guests en ejecución',

@@ -30,6 +30,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Explain a term, such as quorum or fencing',
+      act: 'Explain [a term]',
       args: { term: 'Term. Default: all' },
       strings: { title: 'Glossary', term: 'Term', meaning: 'Meaning', more: 'Try: `/pve {command}`' },
       errors: {
@@ -38,6 +39,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Explicar un término, como quórum o fencing',
+      act: 'Explicar [un término]',
       args: { term: 'Término. Por defecto: todos' },
       strings: { title: 'Glosario', term: 'Término', meaning: 'Significado', more: 'Prueba: `/pve {command}`' },
       errors: {

@@ -35,10 +35,12 @@ export default defineCommand({
   text: {
     en: {
       summary: 'What needs attention and how to fix it: backups, storage, disks, HA, updates',
+      act: 'Check the health',
       args: { check: 'Show only this check' },
     },
     es: {
       summary: 'Qué necesita atención y cómo corregirlo: respaldos, espacio, discos, HA, actualizaciones',
+      act: 'Revisar la salud',
       args: { check: 'Mostrar solo esta comprobación' },
     },
   },

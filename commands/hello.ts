@@ -24,6 +24,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Say hello; shows what to try first',
+      act: 'Say hello',
       args: { to: 'What you said: hello or thanks' },
       strings: {
         hello: 'Hi{name}. I run Proxmox from chat.',
@@ -36,6 +37,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Saludar; muestra por dónde empezar',
+      act: 'Saludar',
       args: { to: 'Lo que dijiste: hola o gracias' },
       strings: {
         hello: 'Hola{name}. Administro Proxmox desde el chat.',

@@ -64,6 +64,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the commands, or how to use one of them',
+      act: 'Help',
       args: { command: 'Command or group, such as vm create or vm. Add all for everything' },
       strings: {
         title: 'Commands',
@@ -131,6 +132,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar los comandos, o cómo usar uno de ellos',
+      act: 'Ayuda',
       args: { command: 'Comando o grupo, por ejemplo vm create o vm. Agrega todos para ver todo' },
       strings: {
         title: 'Comandos',

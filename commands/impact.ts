@@ -29,6 +29,7 @@ import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
 const text = defineTexts({
   en: {
     summary: 'What would happen if this node or storage failed',
+    act: 'If [a node] fails',
     args: {
       what: 'A node or a storage. Default: each node, the worst first',
       kind: 'How the node fails',
@@ -48,6 +49,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Qué pasaría si fallara este nodo o almacenamiento',
+    act: 'Si falla [un nodo]',
     args: {
       what: 'Un nodo o un almacenamiento. Por defecto: cada nodo, el peor primero',
       kind: 'Cómo falla el nodo',

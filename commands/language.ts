@@ -14,6 +14,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show or change the language of your answers',
+      act: 'Choose a language',
       args: { language: 'en or es. Default: show the current language' },
       strings: {
         english: 'I answer you in English',
@@ -24,6 +25,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar o cambiar el idioma de tus respuestas',
+      act: 'Elegir el idioma',
       args: { language: 'en o es. Por defecto: mostrar el idioma actual' },
       strings: {
         english: 'I answer you in English',

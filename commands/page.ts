@@ -56,6 +56,7 @@ const maxHandoverChoices = 10
 const text = defineTexts({
   en: {
     summary: 'Wake a colleague by direct message and push notification, also in quiet hours',
+    act: 'Page [a colleague]',
     args: {
       person: 'A name, a mention, or oncall for the person on call',
       text: 'Why you need them, in at most 300 characters',
@@ -80,6 +81,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Despertar a un colega con un mensaje directo y una notificación push, aun en horas de silencio',
+    act: 'Avisar a [un colega]',
     args: {
       person: 'Un nombre, una mención, o guardia para quien está de guardia',
       text: 'Para qué lo necesitas, en 300 caracteres como máximo',

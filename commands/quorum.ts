@@ -32,6 +32,7 @@ import { type Cell, tableOf } from '../src/core/table.ts'
 const text = defineTexts({
   en: {
     summary: 'Who votes in the cluster, and how many more nodes it can lose',
+    act: 'Show the votes',
     args: {},
     strings: {
       lone: '{node} is not in a cluster',
@@ -52,6 +53,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Quién vota en el clúster y cuántos nodos más puede perder',
+    act: 'Ver los votos',
     args: {},
     strings: {
       lone: '{node} no está en un clúster',

@@ -23,6 +23,7 @@ const dayMs = 86_400_000
 const text = defineTexts({
   en: {
     summary: 'Tell what happened: incidents, who changed what, and failed backups',
+    act: 'Show what happened',
     args: {
       guest: 'Only this VM, container or node',
       since: 'Such as 8h, 2d, yesterday, 22:00, mon or 2026-12-24. Default: 24h. At most 30 days',
@@ -39,6 +40,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Contar qué pasó: incidentes, quién cambió qué y respaldos fallidos',
+    act: 'Ver qué pasó',
     args: {
       guest: 'Solo esta VM, este contenedor o este nodo',
       since: 'Como 8h, 2d, ayer, 22:00, lunes o 2026-12-24. Por defecto: 24h. Máximo 30 días',

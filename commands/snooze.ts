@@ -40,6 +40,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Hide findings of the health report for a time',
+      act: 'Hide findings',
       args: {
         check: 'The check that made the findings',
         about: 'Guests, nodes or storages, with commas. Default: all',
@@ -60,6 +61,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Ocultar por un tiempo hallazgos del informe de salud',
+      act: 'Ocultar hallazgos',
       args: {
         check: 'La comprobación de los hallazgos',
         about: 'Guests, nodos o almacenamientos, con comas. Por defecto: todos',

@@ -57,11 +57,13 @@ export default defineCommand({
   text: {
     en: {
       summary: 'The cluster on one card: quorum, nodes, high availability, storage, tasks, jobs',
+      act: 'Show the status',
       args: {},
       strings: statusTexts.en,
     },
     es: {
       summary: 'El clúster en una tarjeta: quórum, nodos, alta disponibilidad, almacenamiento, tareas, trabajos',
+      act: 'Ver el estado',
       args: {},
       strings: statusTexts.es,
     },

@@ -56,6 +56,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Who uses CPU, memory, disk and network now, and why a guest or node is slow',
+      act: 'Show the load',
       args: {
         guest: 'VM, container or node. Default: the whole cluster',
         period: 'Show a graph of the guest over this period',
@@ -69,6 +70,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quién usa CPU, memoria, disco y red ahora, y por qué un guest o un nodo está lento',
+      act: 'Ver la carga',
       args: {
         guest: 'VM, contenedor o nodo. Por defecto: todo el clúster',
         period: 'Mostrar un gráfico del guest en este período',

@@ -31,6 +31,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Whether the UPS is on mains power or on battery, and how long the battery lasts',
+      act: 'Show the UPS',
       args: {},
       strings: {
         none: 'Quorum knows no UPS for this cluster',
@@ -55,6 +56,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Si el UPS funciona con la red eléctrica o con batería, y cuánto dura la batería',
+      act: 'Ver el UPS',
       args: {},
       strings: {
         none: 'Quorum no conoce ningún UPS para este clúster',

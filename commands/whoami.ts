@@ -17,6 +17,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show your identity and role in this channel',
+      act: 'Show my role',
       args: {},
       strings: {
         title: 'You are {identity}',
@@ -37,6 +38,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar tu identidad y tu rol en este canal',
+      act: 'Ver mi rol',
       args: {},
       strings: {
         title: 'Eres {identity}',

@@ -40,11 +40,13 @@ export default defineCommand({
   text: {
     en: {
       summary: 'What is the matter with a guest or node, what happens next, and what to do',
+      act: 'Diagnose [a problem]',
       args: { guest: 'VM, container or node' },
       errors: { 'guest-deleted': { says: '{given} was deleted: {job}.', hint: 'vm list' } },
     },
     es: {
       summary: 'Qué le pasa a un guest o a un nodo, qué pasará y qué hacer',
+      act: 'Diagnosticar [un problema]',
       args: { guest: 'VM, contenedor o nodo' },
       errors: { 'guest-deleted': 'Se eliminó {given}: {job}.' },
     },

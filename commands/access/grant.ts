@@ -42,6 +42,7 @@ const dialogs = { user: 'User Permission', group: 'Group Permission', token: 'AP
 const text = defineTexts({
   en: {
     summary: 'Give a user, group or token a role on a path',
+    act: 'Grant access',
     args: {
       ...accessArgs.en,
       role: 'A role of Proxmox',
@@ -71,6 +72,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Dar a un usuario, grupo o token un rol en una ruta',
+    act: 'Dar acceso',
     args: {
       ...accessArgs.es,
       role: 'Un rol de Proxmox',

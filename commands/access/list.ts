@@ -30,6 +30,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List who has which role on which path',
+      act: 'List permissions',
       args: { who: 'User, group or token', path: 'Only this path' },
       strings: {
         title: 'Permissions: {count}',
@@ -46,6 +47,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar quién tiene qué rol en qué ruta',
+      act: 'Ver los permisos',
       args: { who: 'Usuario, grupo o token', path: 'Solo esta ruta' },
       strings: {
         title: 'Permisos: {count}',

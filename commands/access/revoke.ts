@@ -30,6 +30,7 @@ import accessChange from '../../workers/access/access-change.ts'
 const text = defineTexts({
   en: {
     summary: 'Remove a role of a user, group or token on a path',
+    act: 'Revoke access',
     args: { ...accessArgs.en, role: 'One role. Default: all that they have there' },
     strings: {
       title: 'Remove {roles} of {who} on {path}',
@@ -48,6 +49,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Quitar un rol de un usuario, grupo o token en una ruta',
+    act: 'Revocar acceso',
     args: { ...accessArgs.es, role: 'Un rol. Por defecto: todos los que tiene ahí' },
     strings: {
       title: 'Quitar {roles} de {who} en {path}',

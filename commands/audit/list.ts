@@ -25,6 +25,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the newest entries of the audit trail',
+      act: 'Show the audit trail',
       args: { who: 'A person, or an identity such as slack:U1', job: 'Job id', most: 'Number of entries' },
       strings: {
         title: 'Audit trail: {count} entries',
@@ -41,6 +42,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar las entradas más recientes de la auditoría',
+      act: 'Ver la auditoría',
       args: {
         who: 'Una persona, o una identidad como slack:U1',
         job: 'Id del trabajo',

@@ -22,10 +22,12 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Check that nobody has modified the audit trail',
+      act: 'Verify the audit trail',
       args: { head: 'A head hash that was posted earlier. Default: those stored on this machine' },
     },
     es: {
       summary: 'Revisar que nadie haya modificado la auditoría',
+      act: 'Verificar la auditoría',
       args: { head: 'Un hash publicado antes. Por defecto: los guardados en esta máquina' },
     },
   },

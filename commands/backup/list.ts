@@ -37,6 +37,7 @@ const maxNamedBackups = 10
 const text = defineTexts({
   en: {
     summary: 'List the backups of a guest, or the newest of each',
+    act: 'List backups',
     args: { guest: 'Name or VMID; for a deleted guest its VMID' },
     strings: {
       ofGuest: '{count} backups of {guest}, the newest from {time}',
@@ -55,6 +56,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Listar los respaldos de un guest, o el más reciente de cada uno',
+    act: 'Ver los respaldos',
     args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
     strings: {
       ofGuest: '{count} respaldos de {guest}, el más reciente del {time}',

@@ -59,6 +59,7 @@ const Args = z.object({
 const text = defineTexts({
   en: {
     summary: 'Restore a backup as a new guest, or over the original',
+    act: 'Restore a backup',
     args: {
       guest: 'Name or VMID; for a deleted guest its VMID',
       backup: 'As in the list of backups. Default: the newest',
@@ -89,6 +90,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Restaurar un respaldo como un guest nuevo, o sobre el original',
+    act: 'Restaurar un respaldo',
     args: {
       guest: 'Nombre o VMID; de un guest eliminado, su VMID',
       backup: 'Como en la lista de respaldos. Por defecto: el más reciente',

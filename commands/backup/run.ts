@@ -45,6 +45,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Back up a VM or container now',
+      act: 'Back up [a guest]',
       args: {
         ...guestsEn.selectionArgs,
         storage: 'Default: a Proxmox Backup Server, else a shared storage',
@@ -62,6 +63,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Respaldar ahora una VM o un contenedor',
+      act: 'Respaldar [un guest]',
       args: {
         ...guestsEs.selectionArgs,
         storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',

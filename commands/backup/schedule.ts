@@ -35,6 +35,7 @@ import backupSchedule from '../../workers/backups/backup-schedule.ts'
 const text = defineTexts({
   en: {
     summary: 'List the backup jobs, or schedule one',
+    act: 'Schedule backups',
     args: {
       guests: 'Names or VMIDs with commas, or all',
       at: 'In the time zone of the nodes: 02:30, sat 22:00, mon..fri 21:00',
@@ -70,6 +71,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Listar los trabajos de respaldo, o programar uno',
+    act: 'Programar respaldos',
     args: {
       guests: 'Nombres o VMID con comas, o todos',
       at: 'En la zona horaria de los nodos: 02:30, sat 22:00, mon..fri 21:00',

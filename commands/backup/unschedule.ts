@@ -19,6 +19,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Remove a backup job and keep its backups',
+      act: 'Remove a backup job',
       args: { id: 'Id of the backup job' },
       strings: {
         title: 'Remove backup job {id} ({schedule}, {storage})',
@@ -29,6 +30,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar un trabajo de respaldo y conservar sus respaldos',
+      act: 'Desprogramar respaldos',
       args: { id: 'Id del trabajo de respaldo' },
       strings: {
         title: 'Quitar el trabajo de respaldo {id} ({schedule}, {storage})',

@@ -45,6 +45,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Test a backup: restore it without network, boot it, delete the copy',
+      act: 'Test a backup',
       args: {
         guest: 'Name or VMID; for a deleted guest its VMID',
         backup: 'As in the list of backups. Default: the newest',
@@ -65,6 +66,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Probar un respaldo: restaurarlo sin red, arrancarlo y eliminar la copia',
+      act: 'Probar un respaldo',
       args: {
         guest: 'Nombre o VMID; de un guest eliminado, su VMID',
         backup: 'Como en la lista de respaldos. Por defecto: el más reciente',

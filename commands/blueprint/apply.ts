@@ -38,6 +38,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Apply a blueprint: make all changes that are missing on this cluster',
+      act: 'Apply a blueprint',
       args: { file: 'Name of the blueprint, such as azuay', until: 'Last section to apply' },
       strings: {
         title: 'Apply blueprint {file}: {count} steps',
@@ -51,6 +52,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Aplicar un plano: hacer todos los cambios que faltan en este clúster',
+      act: 'Aplicar un plano',
       args: { file: 'Nombre del plano, por ejemplo azuay', until: 'Última sección que se aplica' },
       strings: {
         title: 'Aplicar el plano {file}: {count} pasos',

@@ -21,6 +21,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Check a blueprint for errors, and whether this cluster can run it',
+      act: 'Check a blueprint',
       args: { file: 'Name of the blueprint, such as azuay' },
       strings: {
         faulty: 'Blueprint {file}: {count} errors',
@@ -31,6 +32,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Revisar si un plano tiene errores y si este clúster puede aplicarlo',
+      act: 'Revisar un plano',
       args: { file: 'Nombre del plano, por ejemplo azuay' },
       strings: {
         faulty: 'Plano {file}: {count} errores',

@@ -20,6 +20,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Export this cluster as a blueprint',
+      act: 'Export a blueprint',
       args: {},
       strings: {
         title: 'Cluster {name} as a blueprint',
@@ -42,6 +43,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Exportar este clúster como plano',
+      act: 'Exportar un plano',
       args: {},
       strings: {
         title: 'El clúster {name} como plano',

@@ -21,6 +21,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show what a blueprint would change on this cluster',
+      act: 'Preview a blueprint',
       args: { file: 'Name of the blueprint, such as azuay', until: 'Last section to show' },
       strings: {
         title: 'Blueprint {file}: {todo} steps to do, {done} done, {impossible} not possible',
@@ -30,6 +31,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar qué cambiaría un plano en este clúster',
+      act: 'Ver cambios de un plano',
       args: { file: 'Nombre del plano, por ejemplo azuay', until: 'Última sección que se muestra' },
       strings: {
         title: 'Plano {file}: {todo} pasos por hacer, {done} hechos, {impossible} no son posibles',

@@ -40,6 +40,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Run the drills of a blueprint to prove that the cluster works as described',
+      act: "Run a blueprint's drills",
       args: { file: 'Name of the blueprint, such as azuay' },
       strings: {
         title: 'Validate blueprint {file} (drills: {count})',
@@ -67,6 +68,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Ejecutar los simulacros de un plano para probar que el clúster funciona como se describe',
+      act: 'Validar un plano',
       args: { file: 'Nombre del plano, por ejemplo azuay' },
       strings: {
         title: 'Validar el plano {file} (simulacros: {count})',

@@ -50,6 +50,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Set up Ceph with a pool and its storage, or add new disks to it',
+      act: 'Set up Ceph',
       args: {
         name: 'Name of the pool and its storage. Default: the existing one, or ceph',
         ...cephSetupEn.args,
@@ -73,6 +74,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Instalar Ceph con un pool y su almacenamiento, o agregarle discos nuevos',
+      act: 'Configurar Ceph',
       args: {
         name: 'Nombre del pool y de su almacenamiento. Por defecto: el que existe, o ceph',
         ...cephSetupEs.args,

@@ -46,6 +46,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'The health of Ceph with causes and next steps, its redundancy, recovery and usage',
+      act: "Show Ceph's health",
       args: {},
       strings: {
         title: 'Ceph on {cluster}: {health}',
@@ -71,6 +72,7 @@ export default defineCommand({
     },
     es: {
       summary: 'La salud de Ceph con causas y siguientes pasos, su redundancia, recuperación y uso',
+      act: 'Ver la salud de Ceph',
       args: {},
       strings: {
         title: 'Ceph en {cluster}: {health}',

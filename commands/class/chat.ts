@@ -16,6 +16,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the latest lines and cards of the course of one student',
+      act: "Show a student's chat",
       args: { student: 'Name or account of the student' },
       strings: {
         title: 'Chat of {name}',
@@ -26,6 +27,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar las últimas líneas y tarjetas del curso de un estudiante',
+      act: 'Ver chat de estudiante',
       args: { student: 'Nombre o cuenta del estudiante' },
       strings: {
         title: 'Chat de {name}',

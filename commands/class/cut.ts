@@ -13,6 +13,7 @@ export default defineSwitchCommand({
   text: defineTexts({
     en: {
       summary: 'Cut the power or the network of a node in every practice cluster',
+      act: 'Cut a practice node',
       'plan-power': 'Cut the power of {node} for {count} students',
       'plan-network': 'Cut the network of {node} for {count} students',
       power: 'Power of {node} cut for the class',
@@ -21,6 +22,7 @@ export default defineSwitchCommand({
     },
     es: {
       summary: 'Cortar la energía o la red de un nodo en todos los clústeres de práctica',
+      act: 'Cortar nodo de práctica',
       'plan-power': 'Cortar la energía de {node} a {count} estudiantes',
       'plan-network': 'Cortar la red de {node} a {count} estudiantes',
       power: 'Energía de {node} cortada para la clase',

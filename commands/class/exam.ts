@@ -33,6 +33,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Open or close the exam that counts, or give a student another try',
+      act: 'Manage the exam',
       args: { action: 'open, close or retake. Default: show the state', student: 'For a retake: name or account' },
       strings: {
         title: 'The exam of the class',
@@ -64,6 +65,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Abrir o cerrar el examen que cuenta, o dar otro intento a un estudiante',
+      act: 'Administrar el examen',
       args: { action: 'open, close o retake. Por defecto: ver el estado', student: 'Para repetir: nombre o cuenta' },
       strings: {
         title: 'El examen de la clase',

@@ -29,6 +29,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the grades of the class, or how those of one student came about',
+      act: 'Show the grades',
       args: { student: 'Name or account of the student. Default: all' },
       strings: {
         title: 'Grades of the class',
@@ -42,6 +43,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar las notas de la clase, o de dónde salen las de un estudiante',
+      act: 'Ver las notas',
       args: { student: 'Nombre o cuenta del estudiante. Por defecto: todos' },
       strings: {
         title: 'Notas de la clase',

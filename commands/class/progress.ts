@@ -15,6 +15,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the lesson at which each student is',
+      act: 'Show class progress',
       args: {},
       strings: {
         title: 'Class: {count} of {size} places taken',
@@ -27,6 +28,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar en qué lección está cada estudiante',
+      act: 'Ver avance de la clase',
       args: {},
       strings: {
         title: 'Clase: {count} de {size} cupos ocupados',

@@ -19,6 +19,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Remove a student from the class, which frees a place',
+      act: 'Remove [a student]',
       args: { student: 'Name or account of the student' },
       strings: {
         will: 'Remove {name} from the class',
@@ -31,6 +32,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar a un estudiante de la clase, lo que libera un cupo',
+      act: 'Quitar a [un estudiante]',
       args: { student: 'Nombre o cuenta del estudiante' },
       strings: {
         will: 'Quitar a {name} de la clase',

@@ -14,6 +14,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Send a message to every student',
+      act: 'Message the class',
       args: { text: 'The message, up to 500 characters' },
       strings: {
         will: 'Send a message to every student',
@@ -24,6 +25,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Enviar un mensaje a todos los estudiantes',
+      act: 'Escribir a la clase',
       args: { text: 'El mensaje, de hasta 500 caracteres' },
       strings: {
         will: 'Enviar un mensaje a todos los estudiantes',

@@ -17,12 +17,14 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Abort the countdown to the shutdown in a power cut',
+      act: 'Abort the shutdown',
       args: {},
       strings: { title: 'Abort the shutdown of {cluster}', click: 'Press Abort on the card of the power failure' },
       errors: { 'no-countdown': { says: 'No countdown to a shutdown is running.', hint: 'ups' } },
     },
     es: {
       summary: 'Abortar la cuenta regresiva del apagado en un corte de energía',
+      act: 'Cancelar el apagado',
       args: {},
       strings: { title: 'Abortar el apagado de {cluster}', click: 'Pulsa Abortar en la tarjeta del corte de energía' },
       errors: { 'no-countdown': 'No hay ninguna cuenta regresiva para un apagado.' },

@@ -43,6 +43,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Create a cluster on a host that is in none',
+      act: 'Create a cluster',
       args: {
         name: 'Up to 15 letters, digits and hyphens; it cannot be changed later',
         first: 'First node. Default: the host that Quorum is connected to',
@@ -73,6 +74,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Crear un clúster en un equipo que no está en ninguno',
+      act: 'Crear un clúster',
       args: {
         name: 'Hasta 15 letras, cifras y guiones; después no se puede cambiar',
         first: 'Primer nodo. Por defecto: el equipo al que está conectado Quorum',

@@ -32,6 +32,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Restore quorum when most nodes stay dead: lower the expected votes',
+      act: 'Restore quorum',
       args: {},
       strings: {
         title: 'Lower the expected votes from {expected} to {present}',
@@ -49,6 +50,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Recuperar el quórum si la mayoría de los nodos no vuelve: bajar los votos esperados',
+      act: 'Recuperar el quórum',
       args: {},
       strings: {
         title: 'Bajar los votos esperados de {expected} a {present}',

@@ -23,6 +23,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the nodes, votes and links of the cluster, and what a host needs to join',
+      act: 'Show the cluster',
       args: {},
       strings: {
         lone: '{node} is in no cluster',
@@ -44,6 +45,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar los nodos, votos y enlaces del clúster, y lo que un equipo necesita para unirse',
+      act: 'Ver el clúster',
       args: {},
       strings: {
         lone: '{node} no está en ningún clúster',

@@ -61,6 +61,7 @@ type LinkAddresses = readonly (string | undefined)[]
 const text = defineTexts({
   en: {
     summary: 'Join a host to the cluster',
+    act: 'Join [a host]',
     args: {
       host: 'Its address, such as 10.0.0.4, or the name of a host that `cluster info` lists',
       ...forEachLink(
@@ -107,6 +108,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Unir un equipo al clúster',
+    act: 'Unir [un equipo]',
     args: {
       host: 'Su dirección, como 10.0.0.4, o el nombre de un equipo que muestra `cluster info`',
       ...forEachLink(

@@ -32,6 +32,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Remove a node from the cluster that will never come back',
+      act: 'Remove a node',
       args: {
         node: 'A node that is offline and has no guests',
         unplugged: 'yes: its power and network cables are unplugged',
@@ -59,6 +60,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar del clúster un nodo que nunca volverá',
+      act: 'Quitar un nodo',
       args: {
         node: 'Un nodo que está fuera de línea y no tiene guests',
         unplugged: 'yes: sus cables de corriente y de red están desconectados',

@@ -54,12 +54,14 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Shut down all guests and nodes in order, and remember what ran',
+      act: 'Shut down the cluster',
       args: {},
       strings: planStrings.en,
       errors: shutdownTexts.en.errors,
     },
     es: {
       summary: 'Apagar en orden todos los guests y nodos, y recordar qué estaba en ejecución',
+      act: 'Apagar el clúster',
       args: {},
       strings: planStrings.es,
       errors: shutdownTexts.es.errors,

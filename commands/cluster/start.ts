@@ -37,6 +37,7 @@ const maxExplainedGuests = 10
 
 const en = {
   summary: 'Power the cluster on and put it back as it was before cluster shutdown',
+  act: 'Start the cluster',
   args: {},
   strings: {
     title: 'Start cluster {cluster}',
@@ -83,6 +84,7 @@ export default defineCommand({
     en,
     es: {
       summary: 'Encender el clúster y dejarlo como estaba antes de su apagado',
+      act: 'Encender el clúster',
       args: {},
       strings: {
         title: 'Encender el clúster {cluster}',

@@ -46,6 +46,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Create a container',
+      act: 'Create a container',
       args: {
         name: 'Name',
         template: 'Template, such as debian-13; the newest that matches',
@@ -72,6 +73,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Crear un contenedor',
+      act: 'Crear un contenedor',
       args: {
         name: 'Nombre',
         template: 'Plantilla, como debian-13; la más reciente que coincida',

@@ -16,6 +16,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'End the running drill early, and restore its node',
+      act: 'Abort the drill',
       args: {},
       strings: {
         title: 'Abort drill {id}',
@@ -28,6 +29,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Terminar antes el simulacro en ejecución y restaurar su nodo',
+      act: 'Cancelar el simulacro',
       args: {},
       strings: {
         title: 'Abortar el simulacro {id}',

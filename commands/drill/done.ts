@@ -18,6 +18,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Tell a drill that its node is handled, so that it stops waiting',
+      act: 'Continue the drill',
       args: {},
       strings: {
         title: 'Drill {id}: stop waiting',
@@ -34,6 +35,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Avisar a un simulacro que alguien se encargó de su nodo, para que deje de esperar',
+      act: 'Continuar el simulacro',
       args: {},
       strings: {
         title: 'Simulacro {id}: dejar de esperar',

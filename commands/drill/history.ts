@@ -28,6 +28,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Past drills, their trend, and when each HA group was last tested',
+      act: 'List past drills',
       args: {},
       strings: {
         title: '{count} drills',
@@ -39,6 +40,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Simulacros anteriores, su tendencia, y cuándo se probó por última vez cada grupo de HA',
+      act: 'Ver simulacros pasados',
       args: {},
       strings: {
         title: '{count} simulacros',

@@ -14,8 +14,12 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
   text: {
-    en: { summary: 'HA groups and rules that no drill has tested for long', args: {} },
-    es: { summary: 'Grupos y reglas de HA que ningún simulacro probó hace tiempo', args: {} },
+    en: { summary: 'HA groups and rules that no drill has tested for long', act: 'List overdue drills', args: {} },
+    es: {
+      summary: 'Grupos y reglas de HA que ningún simulacro probó hace tiempo',
+      act: 'Ver simulacros atrasados',
+      args: {},
+    },
   },
   phrases: {
     en: ['(overdue|untested) drills'],

@@ -37,6 +37,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'What a drill on a node would do and test, and the checks before it',
+      act: 'Plan a drill',
       args: drillArgumentTexts.en,
       strings: {
         title: 'Drill on {node} ({kind}): {verdict}',
@@ -53,6 +54,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Qué haría y probaría un simulacro en un nodo, y las comprobaciones previas',
+      act: 'Planear un simulacro',
       args: drillArgumentTexts.es,
       strings: {
         title: 'Simulacro en {node} ({kind}): {verdict}',

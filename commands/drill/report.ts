@@ -18,6 +18,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'The report of a drill: predicted and actual downtime of each guest, and the timeline',
+      act: "Show a drill's report",
       args: { drill: 'Id of the drill. Default: the newest' },
       errors: {
         'no-report': { says: 'There are no drill reports in {cluster} yet.', hint: 'drill overdue' },
@@ -26,6 +27,7 @@ export default defineCommand({
     },
     es: {
       summary: 'El informe de un simulacro: caída prevista y real de cada guest, y la cronología',
+      act: 'Ver informe de simulacro',
       args: { drill: 'Id del simulacro. Por defecto: el último' },
       errors: {
         'no-report': 'En {cluster} todavía no hay informes de simulacros.',

@@ -45,6 +45,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Break a node on purpose, measure how its guests recover, and put everything back',
+      act: 'Run a drill',
       args: drillArgumentTexts.en,
       strings: {
         'title-shutdown': 'Shut down {node} as a drill?',
@@ -72,6 +73,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Hacer fallar un nodo a propósito, medir cómo se recuperan sus guests y dejar todo como estaba',
+      act: 'Hacer un simulacro',
       args: drillArgumentTexts.es,
       strings: {
         'title-shutdown': '¿Apagar {node} como simulacro?',

@@ -53,6 +53,7 @@ const transientChecks: readonly CheckCode[] = [
 const text = defineTexts({
   en: {
     summary: 'Run a drill regularly; without a node, list the schedules',
+    act: 'Schedule drills',
     args: {
       ...drillArgumentTexts.en,
       when: 'When: every month first tuesday 10:00, every monday 03:00, or cron',
@@ -88,6 +89,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Ejecutar un simulacro con regularidad; sin nodo, mostrar los programas',
+    act: 'Programar simulacros',
     args: {
       ...drillArgumentTexts.es,
       when: 'Cuándo: cada mes primer martes 10:00, cada lunes 03:00, o cron',

@@ -20,6 +20,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Cancel the next drill of a schedule',
+      act: 'Skip the next drill',
       args: { schedule: 'Id of the schedule. Default: the only one' },
       strings: {
         title: 'Cancel the next drill on {node}',
@@ -33,6 +34,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Cancelar el próximo simulacro de un programa',
+      act: 'Omitir próximo simulacro',
       args: { schedule: 'Id del programa. Por defecto: el único' },
       strings: {
         title: 'Cancelar el próximo simulacro en {node}',

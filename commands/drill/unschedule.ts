@@ -15,6 +15,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'End a drill schedule',
+      act: 'End a drill schedule',
       args: { schedule: 'Id of the schedule' },
       strings: {
         title: 'End drill schedule {id} ({node}, {when})',
@@ -24,6 +25,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Terminar un programa de simulacros',
+      act: 'Desprogramar simulacros',
       args: { schedule: 'Id del programa' },
       strings: {
         title: 'Terminar el programa de simulacros {id} ({node}, {when})',

@@ -40,6 +40,7 @@ import haConfig, { awaitGuests, type HaConfigPayload } from '../../workers/ha/ha
 const text = defineTexts({
   en: {
     summary: 'Add a VM or container to HA',
+    act: 'Add [a guest] to HA',
     args: {
       guest: 'Name or VMID',
       guests: 'Up to 10 further guests: db1,mail',
@@ -65,6 +66,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Agregar una VM o un contenedor a HA',
+    act: 'Agregar [un guest] a HA',
     args: {
       guest: 'Nombre o VMID',
       guests: 'Hasta 10 guests más: db1,mail',

@@ -14,12 +14,14 @@ export default haRuleCommand(haConfig, {
   text: defineTexts({
     en: {
       summary: 'Keep guests on different nodes',
+      act: 'Keep [guests] apart',
       title: 'Keep {sids} on different nodes',
       running: 'Saving affinity rule {rule}',
       effect: 'HA migrates those that share a node, live where possible. With too few nodes online, one stays stopped.',
     },
     es: {
       summary: 'Mantener guests en nodos distintos',
+      act: 'Separar [guests]',
       title: 'Mantener {sids} en nodos distintos',
       running: 'Guardando la regla de afinidad {rule}',
       effect:

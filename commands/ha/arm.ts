@@ -30,6 +30,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Arm HA again after ha disarm',
+      act: 'Arm HA',
       args: {},
       strings: {
         title: 'Arm HA',
@@ -48,6 +49,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Volver a armar HA después de ha disarm',
+      act: 'Armar HA',
       args: {},
       strings: {
         title: 'Armar HA',

@@ -26,6 +26,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Disarm HA until ha arm, so that work on the network does not reset nodes',
+      act: 'Disarm HA',
       args: { mode: 'freeze: HA guests cannot be started or stopped; ignore: manage them by hand' },
       strings: {
         title: 'Disarm HA ({mode})',
@@ -45,6 +46,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Desarmar HA hasta ha arm, para que un trabajo en la red no reinicie nodos',
+      act: 'Desarmar HA',
       args: { mode: 'freeze: los guests con HA no se inician ni detienen; ignore: se administran a mano' },
       strings: {
         title: 'Desarmar HA ({mode})',

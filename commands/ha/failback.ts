@@ -28,6 +28,7 @@ import haFailback from '../../workers/ha/ha-failback.ts'
 const text = defineTexts({
   en: {
     summary: 'Move guests back to where they ran before an incident',
+    act: 'Move guests back',
     args: {
       incident: 'Default: the latest one whose guests are still on other nodes',
       node: 'Only the guests that ran on this node',
@@ -70,6 +71,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Regresar los guests a donde estaban antes de un incidente',
+    act: 'Devolver los guests',
     args: {
       incident: 'Por defecto: el último cuyos guests siguen en otros nodos',
       node: 'Solo los guests que estaban en este nodo',

@@ -34,6 +34,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show or set what HA does with guests when their node is shut down or rebooted',
+      act: 'HA shutdown policy',
       args: { to: 'The policy to set: conditional, freeze, failover, migrate' },
       strings: {
         shows: 'Shutdown policy of {cluster}: {policy}',
@@ -46,6 +47,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar o fijar qué hace HA con los guests al apagar o reiniciar su nodo',
+      act: 'Política de apagado',
       args: { to: 'La política que se fija: conditional, freeze, failover, migrate' },
       strings: {
         shows: 'Política de apagado de {cluster}: {policy}',

@@ -12,6 +12,7 @@ export default haMoveCommand(haMove, {
   text: defineTexts({
     en: {
       summary: 'Stop a guest managed by HA and start it on another node',
+      act: 'Relocate [an HA guest]',
       title: 'Relocate {guest} to {node}',
       running: 'Relocating {guest} to {node}',
       vm: 'It is stopped, then started on {node}. To migrate it without downtime: ha migrate',
@@ -19,6 +20,7 @@ export default haMoveCommand(haMove, {
     },
     es: {
       summary: 'Detener un guest con HA e iniciarlo en otro nodo',
+      act: 'Reubicar [un guest con HA]',
       title: 'Reubicar {guest} en {node}',
       running: 'Reubicando {guest} en {node}',
       vm: 'Se detiene y luego se inicia en {node}. Para migrar sin caída: ha migrate',

@@ -37,6 +37,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Remove a VM or container from HA',
+      act: 'Remove [a guest] from HA',
       args: { guest: 'Name or VMID', guests: 'Up to 10 further guests: db1,mail' },
       strings: {
         title: 'Remove {guest} from HA',
@@ -50,6 +51,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar una VM o un contenedor de HA',
+      act: 'Quitar [un guest] de HA',
       args: { guest: 'Nombre o VMID', guests: 'Hasta 10 guests más: db1,mail' },
       strings: {
         title: 'Quitar {guest} de HA',

@@ -25,6 +25,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the affinity rules of HA',
+      act: 'List HA rules',
       args: {},
       strings: {
         title: 'HA rules of {cluster}: {count}',
@@ -37,6 +38,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar las reglas de afinidad de HA',
+      act: 'Ver las reglas de HA',
       args: {},
       strings: {
         title: 'Reglas de HA de {cluster}: {count}',

@@ -36,6 +36,7 @@ import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 const text = defineTexts({
   en: {
     summary: 'Change the HA settings of a guest, or clear its HA state "error"',
+    act: 'Change HA of [a guest]',
     args: {
       guest: 'Name or VMID',
       state: 'started, stopped (recovered but not started), disabled, ignored',
@@ -55,6 +56,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Cambiar los ajustes de HA de un guest, o quitar su estado «error» de HA',
+    act: 'Cambiar HA de [un guest]',
     args: {
       guest: 'Nombre o VMID',
       state: 'started, stopped (se recupera, pero no se inicia), disabled, ignored',

@@ -83,6 +83,7 @@ interface HaStatus {
 const commandText = defineTexts({
   en: {
     summary: 'The state of HA: quorum, manager, fencing, nodes, guests',
+    act: 'Show the state of HA',
     args: {},
     strings: {
       title: 'HA of {cluster}: {verdict}',
@@ -119,6 +120,7 @@ const commandText = defineTexts({
   },
   es: {
     summary: 'El estado de HA: quórum, gestor, fencing, nodos, guests',
+    act: 'Ver el estado de HA',
     args: {},
     strings: {
       title: 'HA de {cluster}: {verdict}',

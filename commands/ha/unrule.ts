@@ -30,6 +30,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Delete an affinity rule of HA',
+      act: 'Delete an HA rule',
       args: { rule: 'Name of the rule: see ha rules' },
       strings: {
         title: 'Delete affinity rule {rule}',
@@ -39,6 +40,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Eliminar una regla de afinidad de HA',
+      act: 'Eliminar una regla de HA',
       args: { rule: 'Nombre de la regla: mira ha rules' },
       strings: {
         title: 'Eliminar la regla de afinidad {rule}',

@@ -26,6 +26,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Acknowledge an incident: alerts stop while you work on it',
+      act: 'Acknowledge [an incident]',
       args: {
         incident: 'Id. Default: the only open incident',
         for: 'How long before it alerts again',
@@ -34,6 +35,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Reconocer un incidente: las alertas se detienen mientras lo atiendes',
+      act: 'Reconocer [un incidente]',
       args: {
         incident: 'Id. Por defecto: el único incidente abierto',
         for: 'Después de cuánto tiempo se alerta otra vez',

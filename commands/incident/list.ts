@@ -23,6 +23,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the open incidents',
+      act: 'List incidents',
       args: { all: 'Also the resolved ones', most: 'Number of incidents' },
       strings: {
         title: 'Incidents: {count}',
@@ -35,6 +36,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar los incidentes abiertos',
+      act: 'Ver los incidentes',
       args: { all: 'También los resueltos', most: 'Número de incidentes' },
       strings: {
         title: 'Incidentes: {count}',

@@ -24,11 +24,13 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Resolve an incident',
+      act: 'Resolve [an incident]',
       args: { incident: 'Id. Default: the only open incident', why: 'Why, for the timeline' },
       strings: { title: 'Resolve: {title}' },
     },
     es: {
       summary: 'Resolver un incidente',
+      act: 'Resolver [un incidente]',
       args: { incident: 'Id. Por defecto: el único incidente abierto', why: 'Por qué, para la historia' },
       strings: { title: 'Resolver: {title}' },
     },

@@ -28,10 +28,12 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show an incident and its timeline',
+      act: 'Show the incident',
       args: { incident: 'Id. Default: the newest open incident' },
     },
     es: {
       summary: 'Mostrar un incidente y su historia',
+      act: 'Ver el incidente',
       args: { incident: 'Id. Por defecto: el incidente abierto más reciente' },
     },
   },

@@ -21,11 +21,13 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Take over an incident that a colleague has acknowledged',
+      act: 'Take over [an incident]',
       args: { incident: 'Id. Default: the only open incident' },
       strings: { title: 'Take over: {title}' },
     },
     es: {
       summary: 'Asumir un incidente que otra persona reconoció',
+      act: 'Asumir [un incidente]',
       args: { incident: 'Id. Por defecto: el único incidente abierto' },
       strings: { title: 'Asumir: {title}' },
     },

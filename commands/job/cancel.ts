@@ -24,6 +24,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Cancel a job that is scheduled, queued or running',
+      act: 'Cancel a job',
       args: { job: 'Job id' },
       strings: {
         title: 'Cancel: {title}',
@@ -36,6 +37,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Cancelar un trabajo programado, en cola o en ejecución',
+      act: 'Cancelar un trabajo',
       args: { job: 'Id del trabajo' },
       strings: {
         title: 'Cancelar: {title}',

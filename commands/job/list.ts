@@ -26,6 +26,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the jobs, newest first',
+      act: 'List jobs',
       args: { live: 'Only jobs that are queued or running', scheduled: 'Only jobs that wait for their time' },
       strings: {
         title: '{count} jobs',
@@ -47,6 +48,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar los trabajos, los más recientes primero',
+      act: 'Ver los trabajos',
       args: { live: 'Solo los trabajos en cola o en ejecución', scheduled: 'Solo los trabajos que esperan su hora' },
       strings: {
         title: '{count} trabajos',

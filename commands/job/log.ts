@@ -19,10 +19,12 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the Proxmox task log of a job',
+      act: "Show the job's log",
       args: { job: 'Job id. Default: the newest job', lines: 'Number of lines' },
     },
     es: {
       summary: 'Mostrar el registro de las tareas de Proxmox de un trabajo',
+      act: 'Ver registro del trabajo',
       args: { job: 'Id del trabajo. Por defecto: el más reciente', lines: 'Número de líneas' },
     },
   },

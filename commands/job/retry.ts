@@ -20,6 +20,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Retry a job that failed or was cancelled',
+      act: 'Retry a job',
       args: { job: 'Job id' },
       strings: {
         title: 'Retry: {title}',
@@ -35,6 +36,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Reintentar un trabajo que falló o se canceló',
+      act: 'Reintentar un trabajo',
       args: { job: 'Id del trabajo' },
       strings: {
         title: 'Reintentar: {title}',

@@ -40,6 +40,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the progress of a job, or why it failed',
+      act: 'Show the job',
       args: { job: 'Job id. Default: the newest job' },
       strings: {
         at: 'Requested',
@@ -57,6 +58,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar el avance de un trabajo, o por qué falló',
+      act: 'Ver el trabajo',
       args: { job: 'Id del trabajo. Por defecto: el más reciente' },
       strings: {
         at: 'Solicitado',

@@ -25,6 +25,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Answer the question that ends a lesson',
+      act: 'Answer [the question]',
       args: {
         letter: 'Your answer',
         lesson: 'Number of the lesson. Default: the open one',
@@ -33,6 +34,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Responder la pregunta que cierra una lección',
+      act: 'Responder [la pregunta]',
       args: {
         letter: 'Tu respuesta',
         lesson: 'Número de la lección. Por defecto: la abierta',

@@ -15,10 +15,12 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Check your task; says what is still missing',
+      act: 'Check my task',
       args: {},
     },
     es: {
       summary: 'Comprobar tu tarea; dice qué falta',
+      act: 'Revisar mi tarea',
       args: {},
     },
   },

@@ -52,6 +52,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Compare Proxmox VE, oVirt and OpenStack with your own weights, from 0 to 5',
+      act: 'Compare platforms',
       args: labels.en,
       strings: {
         winner: '{names} wins with {points} points',
@@ -68,6 +69,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Comparar Proxmox VE, oVirt y OpenStack con tus propios pesos, de 0 a 5',
+      act: 'Comparar plataformas',
       args: labels.es,
       strings: {
         winner: 'Gana {names} con {points} puntos',

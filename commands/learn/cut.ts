@@ -22,6 +22,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Cut the power or the network of a node in your simulated cluster, or pull a disk',
+      act: 'Make [a node] fail',
       args: { node: 'Node', what: 'What it loses' },
       strings: {
         'will-power': 'Cut the power of {node}',
@@ -37,6 +38,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Cortar la energía o la red de un nodo de tu clúster simulado, o sacarle un disco',
+      act: 'Hacer fallar [un nodo]',
       args: { node: 'Nodo', what: 'Qué pierde: power (energía), network (red) o disk (un disco)' },
       strings: {
         'will-power': 'Cortar la energía de {node}',

@@ -22,6 +22,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Take the exam: find and repair three faults in a night on call',
+      act: 'Exam',
       args: { what: 'Hand in (finish), or see your grade (result) or last practice. Default: start, or show the exam' },
       errors: {
         'no-result': {
@@ -38,6 +39,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Dar el examen: encontrar y reparar tres fallas en una noche de guardia',
+      act: 'Examen',
       args: { what: 'Entregar (finish), ver tu nota (result) o tu práctica (practice). Por defecto: empezar' },
       errors: {
         'no-result': {

@@ -15,10 +15,12 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Get a hint for your task; each one reveals more',
+      act: 'Get a hint',
       args: {},
     },
     es: {
       summary: 'Pedir una pista para tu tarea; cada una revela más',
+      act: 'Pedir una pista',
       args: {},
     },
   },

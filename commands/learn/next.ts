@@ -31,6 +31,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Go on to the next lesson',
+      act: 'Next lesson',
       args: {},
       strings: {
         complete: 'You have passed all {count} lessons',
@@ -50,6 +51,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Pasar a la siguiente lección',
+      act: 'Siguiente lección',
       args: {},
       strings: {
         complete: 'Aprobaste las {count} lecciones',

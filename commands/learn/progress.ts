@@ -18,6 +18,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the lessons, which of them you have passed, and your grades with their points',
+      act: 'Show my progress',
       args: {},
       strings: {
         title: '{passed} of {count} lessons passed',
@@ -26,6 +27,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar las lecciones, cuáles aprobaste y tus notas con sus puntos',
+      act: 'Ver mi avance',
       args: {},
       strings: {
         title: '{passed} de {count} lecciones aprobadas',

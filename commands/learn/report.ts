@@ -34,6 +34,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Report a fault that you have found in the exam',
+      act: 'Report a fault',
       args: { cause: 'What is wrong; none withdraws a report', name: 'The VM, node or storage that has the fault' },
       errors: {
         'no-exam': { says: 'Reports belong to an exam, and you have none open.', hint: 'learn exam', button: 'Exam' },
@@ -51,6 +52,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Reportar una falla que encontraste en el examen',
+      act: 'Reportar una falla',
       args: { cause: 'Qué está mal; none retira un reporte', name: 'La VM, el nodo o el almacenamiento con la falla' },
       errors: {
         'no-exam': {

@@ -15,10 +15,12 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Put your simulated cluster back to the start of the lesson; your progress stays',
+      act: 'Reset the lesson',
       args: {},
     },
     es: {
       summary: 'Devolver tu clúster simulado al inicio de la lección; tu progreso se conserva',
+      act: 'Reiniciar la lección',
       args: {},
     },
   },

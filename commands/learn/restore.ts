@@ -22,6 +22,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Give a node of your simulated cluster its power, network and disk back',
+      act: 'Restore [the nodes]',
       args: { node: 'Node. Default: all' },
       strings: {
         title: 'Reconnected: {nodes}',
@@ -33,6 +34,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Devolver la energía, la red y el disco a un nodo de tu clúster simulado',
+      act: 'Restablecer [los nodos]',
       args: { node: 'Nodo. Por defecto: todos' },
       strings: {
         title: 'Reconectaste {nodes}',

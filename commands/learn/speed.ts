@@ -15,6 +15,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show or change how fast time passes in your simulated cluster',
+      act: 'Simulation speed',
       args: { speed: 'Simulated seconds per real second. Default: show it' },
       strings: {
         title: 'The clock of your cluster runs at ×{speed}',
@@ -23,6 +24,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar o cambiar qué tan rápido pasa el tiempo en tu clúster simulado',
+      act: 'Velocidad de simulación',
       args: { speed: 'Segundos simulados por segundo real. Por defecto: mostrarla' },
       strings: {
         title: 'El reloj de tu clúster va a ×{speed}',

@@ -20,10 +20,12 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Start the course, show your lesson again, or open another one',
+      act: 'Open the lesson',
       args: { lesson: 'Number. Another lesson replaces your simulated cluster. Default: the open one' },
     },
     es: {
       summary: 'Empezar el curso, volver a ver tu lección o abrir otra',
+      act: 'Abrir la lección',
       args: { lesson: 'Número. Otra lección reemplaza tu clúster simulado. Por defecto: la abierta' },
     },
   },

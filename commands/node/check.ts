@@ -43,6 +43,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Check whether the nodes meet the requirements of Proxmox VE',
+      act: 'Check [the nodes]',
       args: { node: 'One node, with the health of its disks. Default: all nodes' },
       strings: {
         title: 'Nodes of {cluster}: {fail} failed, {warn} warnings, {unknown} unknown',
@@ -52,6 +53,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Revisar si los nodos cumplen los requisitos de Proxmox VE',
+      act: 'Revisar [los nodos]',
       args: { node: 'Un nodo, con la salud de sus discos. Por defecto: todos los nodos' },
       strings: {
         title: 'Nodos de {cluster}: {fail} fallas, {warn} advertencias, {unknown} desconocidos',

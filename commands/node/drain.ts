@@ -38,6 +38,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Migrate all guests off a node',
+      act: 'Drain [a node]',
       args: { node: 'The node', local: 'Also migrate guests with disks on local storage; their disks are copied' },
       strings: {
         title: 'Drain node {node}: {moves} guests migrate, {stays} stay',
@@ -62,6 +63,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Migrar todos los guests de un nodo a otros',
+      act: 'Vaciar [un nodo]',
       args: {
         node: 'El nodo',
         local: 'Migrar también los guests con discos en almacenamiento local; sus discos se copian',

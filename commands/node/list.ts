@@ -21,11 +21,13 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the nodes with their load',
+      act: 'List nodes',
       args: {},
       strings: { title: 'Nodes of {cluster}: {online} of {count} online' },
     },
     es: {
       summary: 'Listar los nodos con su carga',
+      act: 'Ver los nodos',
       args: {},
       strings: { title: 'Nodos de {cluster}: {online} de {count} en línea' },
     },

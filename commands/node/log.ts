@@ -42,6 +42,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the system log of a node',
+      act: 'Show the log of [a node]',
       args: {
         node: 'The node',
         since: 'How far back, such as 30min or 2d; at most 7d. Default: 1h',
@@ -76,6 +77,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar el registro del sistema de un nodo',
+      act: 'Ver registro de [un nodo]',
       args: {
         node: 'El nodo',
         since: 'Desde hace cuánto, como 30min o 2d; 7d como máximo. Por defecto: 1h',

@@ -50,6 +50,7 @@ const bondModes = [
 const text = defineTexts({
   en: {
     summary: 'Show or change the network interfaces of nodes: bridges, bonds and VLANs',
+    act: 'Network of [the nodes]',
     args: {
       nodes: 'Nodes, separated by commas. Default: all, only to show them',
       iface: 'Interface, such as vmbr1',
@@ -91,6 +92,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Mostrar o cambiar las interfaces de red de los nodos: bridges, bonds y VLAN',
+    act: 'Red de [los nodos]',
     args: {
       nodes: 'Nodos, separados por comas. Por defecto: todos, solo para mostrarlos',
       iface: 'Interfaz, por ejemplo vmbr1',

@@ -43,6 +43,7 @@ const addressKeys: readonly SettingKey[] = ['cidr', 'gateway', 'dns']
 const text = defineTexts({
   en: {
     summary: 'Let a host install Proxmox VE unattended',
+    act: 'Prepare [a host]',
     args: {
       host: 'Name under `hosts:` in quorum.yaml',
       open: 'How long the host may fetch its answer file; off: no longer',
@@ -91,6 +92,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Dejar que un equipo instale Proxmox VE sin atención',
+    act: 'Preparar [un equipo]',
     args: {
       host: 'Nombre bajo `hosts:` en quorum.yaml',
       open: 'Cuánto tiempo puede descargar su archivo de respuestas; off: ya no puede',

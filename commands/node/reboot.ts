@@ -14,6 +14,7 @@ export default nodePowerCommand(nodePower, 'reboot', {
     en: 'Reboot a node; shows first what happens to its guests',
     es: 'Reiniciar un nodo; muestra antes qué pasará con sus guests',
   },
+  act: { en: 'Reboot [a node]', es: 'Reiniciar [un nodo]' },
   phrases: {
     en: ['reboot {node}', 'reboot a node'],
     es: ['reiniciar {node}'],

@@ -40,6 +40,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show what to do when a node stays dead',
+      act: 'If [a node] stays down',
       args: { node: 'The node that has failed' },
       strings: {
         title: 'If node {node} stays down',
@@ -70,6 +71,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar qué hacer cuando un nodo no vuelve',
+      act: 'Si [un nodo] sigue caído',
       args: { node: 'El nodo que falló' },
       strings: {
         title: 'Si el nodo {node} no vuelve',

@@ -23,6 +23,7 @@ export default defineCommand({
   text: {
     en: {
       summary: "Renew the ACME (Let's Encrypt) certificate of a node",
+      act: 'Renew a certificate',
       args: { node: 'The node' },
       strings: {
         title: 'Renew the certificate of {node}',
@@ -38,6 +39,7 @@ export default defineCommand({
     },
     es: {
       summary: "Renovar el certificado ACME (Let's Encrypt) de un nodo",
+      act: 'Renovar un certificado',
       args: { node: 'El nodo' },
       strings: {
         title: 'Renovar el certificado de {node}',

@@ -48,6 +48,7 @@ const maxGuestCount = 15
 const text = defineTexts({
   en: {
     summary: 'Move the guests on shared storage from a dead node to another',
+    act: 'Rescue guests of [a node]',
     args: {
       node: 'The dead node',
       target: 'The node that takes them. Default: the one with the most free memory',
@@ -85,6 +86,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Pasar los guests en almacenamiento compartido de un nodo caído a otro',
+    act: 'Rescatar guests',
     args: {
       node: 'El nodo caído',
       target: 'El nodo que los recibe. Por defecto: el que tiene más memoria libre',

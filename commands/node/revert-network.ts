@@ -23,6 +23,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Discard the network changes of a node that are not applied yet',
+      act: 'Discard network changes',
       args: { node: 'The node' },
       strings: {
         title: 'Discard the pending network changes of {node}',
@@ -34,6 +35,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Descartar los cambios de red de un nodo que todavía no se aplicaron',
+      act: 'Descartar cambios de red',
       args: { node: 'El nodo' },
       strings: {
         title: 'Descartar los cambios de red pendientes de {node}',

@@ -36,6 +36,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Set the Wake-on-LAN address or the package repository of a node',
+      act: 'Change [a node]',
       args: {
         node: 'The node; for a repository also several: pve1,pve2',
         wakeonlan: 'MAC address for Wake-on-LAN',
@@ -59,6 +60,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Fijar la dirección de Wake-on-LAN o el repositorio de paquetes de un nodo',
+      act: 'Cambiar [un nodo]',
       args: {
         node: 'El nodo; para un repositorio también varios: pve1,pve2',
         wakeonlan: 'Dirección MAC para Wake-on-LAN',

@@ -11,6 +11,7 @@ export default nodePowerCommand(nodePower, 'shutdown', {
     en: 'Shut down a node; shows first what happens to its guests',
     es: 'Apagar un nodo; muestra antes qué pasará con sus guests',
   },
+  act: { en: 'Shut down [a node]', es: 'Apagar [un nodo]' },
   phrases: {
     en: ['(shut down|stop) {node}', '{node} off', '(shut down|stop) a node'],
     es: ['apagar {node}'],

@@ -40,6 +40,7 @@ import list from './list.ts'
 const commandText = defineTexts({
   en: {
     summary: 'Show a node: state, load, version, storages and guests',
+    act: 'Show [the nodes]',
     args: { node: 'The node. Default: a list of all' },
     strings: {
       title: 'Node {node}: {state}',
@@ -57,6 +58,7 @@ const commandText = defineTexts({
   },
   es: {
     summary: 'Mostrar un nodo: estado, carga, versión, almacenamientos y guests',
+    act: 'Ver [los nodos]',
     args: { node: 'El nodo. Por defecto: una lista de todos' },
     strings: {
       title: 'Nodo {node}: {state}',

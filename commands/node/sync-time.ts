@@ -20,6 +20,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Restart chrony on a node, so that it corrects the clock',
+      act: 'Correct the clock',
       args: { node: 'The node' },
       strings: {
         title: 'Restart chrony on {node}',
@@ -29,6 +30,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Reiniciar chrony en un nodo, para que corrija el reloj',
+      act: 'Corregir el reloj',
       args: { node: 'El nodo' },
       strings: {
         title: 'Reiniciar chrony en {node}',

@@ -24,6 +24,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Check the nodes for package updates; nothing is installed',
+      act: 'Check for updates',
       args: { node: 'One node. Default: all that are online' },
       strings: {
         title: 'Check {nodes} for updates',
@@ -34,6 +35,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Buscar actualizaciones de paquetes en los nodos; no se instala nada',
+      act: 'Buscar actualizaciones',
       args: { node: 'Un nodo. Por defecto: todos los que están en línea' },
       strings: {
         title: 'Buscar actualizaciones en {nodes}',

@@ -60,6 +60,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Install updates node by node; an admin requests it and another person approves',
+      act: 'Update [the nodes]',
       args: {
         node: 'One node. Default: all',
         local: 'Also migrate guests with disks on local storage; their disks are copied',
@@ -92,6 +93,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Instalar actualizaciones nodo por nodo; lo pide un admin y lo aprueba otra persona',
+      act: 'Actualizar [los nodos]',
       args: {
         node: 'Un nodo. Por defecto: todos',
         local: 'Migrar también los guests con discos en almacenamiento local; sus discos se copian',

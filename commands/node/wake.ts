@@ -38,6 +38,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Power on a node that is off',
+      act: 'Power on [a node]',
       args: { node: 'The node' },
       strings: {
         title: 'Power on node {node}',
@@ -61,6 +62,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Encender un nodo apagado',
+      act: 'Encender [un nodo]',
       args: { node: 'El nodo' },
       strings: {
         title: 'Encender el nodo {node}',

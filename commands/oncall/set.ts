@@ -23,6 +23,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Put a person on call from now on',
+      act: 'Put [a person] on call',
       args: { person: 'Mention or name of somebody in the rotation', for: 'Duration' },
       strings: {
         title: 'Put {person} on call',
@@ -40,6 +41,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Poner a una persona de guardia desde ahora',
+      act: 'Poner de guardia',
       args: { person: 'Mención o nombre de alguien de la rotación', for: 'Duración' },
       strings: {
         title: 'Poner a {person} de guardia',

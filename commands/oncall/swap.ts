@@ -21,6 +21,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Swap the next on-call turns of two people',
+      act: 'Swap on-call turns',
       args: { one: 'Name in the rotation', other: 'Another name in the rotation' },
       strings: {
         title: 'Swap the turns of {one} and {other}',
@@ -33,6 +34,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Intercambiar los próximos turnos de guardia de dos personas',
+      act: 'Intercambiar guardias',
       args: { one: 'Nombre en la rotación', other: 'Otro nombre en la rotación' },
       strings: {
         title: 'Intercambiar los turnos de {one} y {other}',

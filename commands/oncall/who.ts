@@ -17,6 +17,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show who is on call and who is next',
+      act: 'Show who is on call',
       args: {},
       strings: {
         title: '{person} is on call',
@@ -34,6 +35,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar quién está de guardia y quién sigue',
+      act: 'Quién está de guardia',
       args: {},
       strings: {
         title: '{person} está de guardia',

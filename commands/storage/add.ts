@@ -70,6 +70,7 @@ interface NewStorage {
 const text = defineTexts({
   en: {
     summary: 'Add a storage to the cluster, and check that every node can use it',
+    act: 'Add a storage',
     args: {
       id: 'Name of the new storage',
       type: 'Storage type',
@@ -136,6 +137,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Agregar un almacenamiento al clúster y revisar que todos los nodos puedan usarlo',
+    act: 'Agregar almacenamiento',
     args: {
       id: 'Nombre del almacenamiento nuevo',
       type: 'Tipo de almacenamiento',

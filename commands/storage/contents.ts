@@ -37,6 +37,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the files and disks on a storage',
+      act: 'List stored files',
       args: {
         storage: 'Storage. Default: all',
         node: 'Node that reads the storage',
@@ -58,6 +59,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar los archivos y discos de un almacenamiento',
+      act: 'Ver los archivos',
       args: {
         storage: 'Almacenamiento. Por defecto: todos',
         node: 'Nodo que lee el almacenamiento',

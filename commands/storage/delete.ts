@@ -28,6 +28,7 @@ const irreplaceableContent = new Set(['images', 'rootdir', 'backup'])
 const text = defineTexts({
   en: {
     summary: 'Delete a file or an unused disk from a storage',
+    act: 'Delete [a volume]',
     args: {
       volume: 'Volume, as in `storage contents`: NASAccess:iso/old.iso',
       node: 'Node, for a storage that is not shared',
@@ -51,6 +52,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Borrar un archivo o un disco sin uso de un almacenamiento',
+    act: 'Eliminar [un volumen]',
     args: {
       volume: 'Volumen, como en `storage contents`: NASAccess:iso/viejo.iso',
       node: 'Nodo, si el almacenamiento no es compartido',

@@ -40,6 +40,7 @@ const panels = { iso: 'ISO Images', vztmpl: 'CT Templates', import: 'Import' }
 const text = defineTexts({
   en: {
     summary: 'Download an ISO image, disk image or container template to a storage',
+    act: 'Download [an image]',
     args: {
       url: 'URL, or a template name from `storage templates`',
       storage: 'Target storage. Default: a shared one that supports the file',
@@ -100,6 +101,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Descargar una imagen ISO, una imagen de disco o una plantilla de contenedor',
+    act: 'Descargar [una imagen]',
     args: {
       url: 'URL, o un nombre de plantilla de `storage templates`',
       storage: 'Almacenamiento de destino. Por defecto: uno compartido que admita el archivo',

@@ -27,6 +27,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the storages with their usage and nodes',
+      act: 'List storages',
       args: { node: 'Only storages of this node' },
       strings: {
         title: '{count} storages in {cluster}',
@@ -41,6 +42,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar los almacenamientos con su uso y sus nodos',
+      act: 'Ver los almacenamientos',
       args: { node: 'Solo los almacenamientos de este nodo' },
       strings: {
         title: '{count} almacenamientos en {cluster}',

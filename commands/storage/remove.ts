@@ -29,6 +29,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Remove a storage from the cluster; its data is kept',
+      act: 'Remove a storage',
       args: { storage: 'Name of the storage' },
       strings: {
         title: 'Remove storage {storage} from the cluster',
@@ -44,6 +45,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar un almacenamiento del clúster; sus datos se conservan',
+      act: 'Quitar almacenamiento',
       args: { storage: 'Nombre del almacenamiento' },
       strings: {
         title: 'Quitar el almacenamiento {storage} del clúster',

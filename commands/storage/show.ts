@@ -27,6 +27,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show a storage: its settings, the nodes that can use it, and its guests',
+      act: 'Show [a storage]',
       args: { storage: 'Name of the storage' },
       strings: {
         title: 'Storage {storage} ({type}): {nodes}',
@@ -40,6 +41,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar un almacenamiento: sus ajustes, los nodos que pueden usarlo y sus guests',
+      act: 'Ver [un almacenamiento]',
       args: { storage: 'Nombre del almacenamiento' },
       strings: {
         title: 'Almacenamiento {storage} ({type}): {nodes}',

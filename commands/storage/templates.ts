@@ -23,6 +23,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the container templates that Proxmox offers for download',
+      act: 'List container templates',
       args: { search: 'Text in the name', node: 'Node that reads the list' },
       strings: {
         title: 'Container templates: {count}',
@@ -37,6 +38,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar las plantillas de contenedor que Proxmox ofrece para descargar',
+      act: 'Ver plantillas de CT',
       args: { search: 'Texto en el nombre', node: 'Nodo que lee la lista' },
       strings: {
         title: 'Plantillas de contenedor: {count}',

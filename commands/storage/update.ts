@@ -45,6 +45,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Change the content types, nodes or state of a storage',
+      act: 'Change [a storage]',
       args: {
         storage: 'Name of the storage',
         content: 'All its content types: iso, vztmpl, import, backup, snippets, images, rootdir, none',
@@ -75,6 +76,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Cambiar los tipos de contenido, los nodos o el estado de un almacenamiento',
+      act: 'Cambiar [almacenamiento]',
       args: {
         storage: 'Nombre del almacenamiento',
         content: 'Todos sus tipos de contenido: iso, vztmpl, import, backup, snippets, images, rootdir, none',

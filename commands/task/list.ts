@@ -43,6 +43,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the newest tasks of Proxmox',
+      act: 'List tasks',
       args: {
         guest: 'Only those of this guest',
         node: 'Only those on this node',
@@ -69,6 +70,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar las tareas más recientes de Proxmox',
+      act: 'Ver las tareas',
       args: {
         guest: 'Solo las de este guest',
         node: 'Solo las de este nodo',

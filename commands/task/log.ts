@@ -43,6 +43,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show the log of a Proxmox task',
+      act: "Show the task's log",
       args: {
         task: 'ID from task list, UPID, or a guest for its newest task. Default: the newest task',
         lines: 'Number of lines, from the end',
@@ -65,6 +66,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar el registro de una tarea de Proxmox',
+      act: 'Ver registro de la tarea',
       args: {
         task: 'ID de task list, UPID, o un guest para su última tarea. Por defecto: la más reciente',
         lines: 'Número de líneas, desde el final',

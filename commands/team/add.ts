@@ -33,6 +33,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Give a colleague a role, or change it',
+      act: 'Give [a colleague] a role',
       args: {
         person: 'A mention, a name, or an identity such as web:luis',
         role: 'Above viewer it needs an approval. Default: viewer for somebody new',
@@ -56,6 +57,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Dar un rol a una persona, o cambiarlo',
+      act: 'Dar un rol a [un colega]',
       args: {
         person: 'Una mención, un nombre o una identidad como web:luis',
         role: 'Por encima de viewer necesita aprobación. Por defecto: viewer para alguien nuevo',

@@ -16,6 +16,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Show who has which role',
+      act: 'Show the team',
       args: {},
       strings: {
         title: 'Team',
@@ -30,6 +31,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Mostrar quién tiene cada rol',
+      act: 'Ver el equipo',
       args: {},
       strings: {
         title: 'Equipo',

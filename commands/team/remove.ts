@@ -29,6 +29,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Take back a role that was given in the chat',
+      act: 'Take back a role',
       args: { person: 'A mention, a name, or an identity such as web:luis' },
       strings: {
         title: 'Remove {name} from the team',
@@ -49,6 +50,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar un rol que se dio en el chat',
+      act: 'Quitar un rol',
       args: { person: 'Una mención, un nombre o una identidad como web:luis' },
       strings: {
         title: 'Quitar a {name} del equipo',

@@ -38,6 +38,7 @@ import vmCdrom from '../../workers/guests/vm-cdrom.ts'
 const text = defineTexts({
   en: {
     summary: 'Eject the disc from the CD-ROM drive of a VM, or insert an ISO image',
+    act: 'Change the CD of [a VM]',
     args: {
       guest: 'Name or VMID',
       disc: 'eject, or the file name of an ISO image',
@@ -82,6 +83,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Expulsar el disco del CD-ROM de una VM, o insertar una imagen ISO',
+    act: 'Cambiar el CD de [una VM]',
     args: {
       guest: 'Nombre o VMID',
       disc: 'eject, o el nombre de archivo de una imagen ISO',

@@ -50,6 +50,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Clone a template, a VM or a container',
+      act: 'Clone [a guest]',
       args: {
         source: 'Name or VMID of the template or VM to clone',
         name: 'Name of the new VM',
@@ -82,6 +83,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Clonar una plantilla, una VM o un contenedor',
+      act: 'Clonar [un guest]',
       args: {
         source: 'Nombre o VMID de la plantilla o VM que se clona',
         name: 'Nombre de la VM nueva',

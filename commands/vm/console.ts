@@ -35,6 +35,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Get a link to the console of a VM or container',
+      act: 'Open a console',
       args: { guest: 'Name or VMID' },
       strings: {
         open: 'Open the console of {guest}',
@@ -46,6 +47,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Obtener un enlace a la consola de una VM o un contenedor',
+      act: 'Abrir una consola',
       args: { guest: 'Nombre o VMID' },
       strings: {
         open: 'Abrir la consola de {guest}',

@@ -66,6 +66,7 @@ const cloudInitArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
 const text = defineTexts({
   en: {
     summary: 'Create a VM',
+    act: 'Create a VM',
     args: {
       name: 'Name',
       node: 'Default: the node with the most free memory',
@@ -135,6 +136,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Crear una VM',
+    act: 'Crear una VM',
     args: {
       name: 'Nombre',
       node: 'Por defecto: el nodo con más memoria libre',

@@ -33,6 +33,7 @@ import guestDelete from '../../workers/guests/guest-delete.ts'
 const text = defineTexts({
   en: {
     summary: 'Delete a VM or container and its disks',
+    act: 'Delete [a guest]',
     args: { guest: 'Name or VMID' },
     strings: {
       title: 'Delete {guest} and its disks',
@@ -60,6 +61,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Eliminar una VM o un contenedor con sus discos',
+    act: 'Eliminar [un guest]',
     args: { guest: 'Nombre o VMID' },
     strings: {
       title: 'Eliminar {guest} con sus discos',

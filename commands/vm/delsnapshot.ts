@@ -31,6 +31,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Delete a snapshot',
+      act: 'Delete a snapshot',
       args: { ...guestsEn.selectionArgs, name: 'Name of the snapshot' },
       strings: {
         title: 'Delete snapshot {snapshot} of {guest}',
@@ -41,6 +42,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Eliminar un snapshot',
+      act: 'Eliminar un snapshot',
       args: { ...guestsEs.selectionArgs, name: 'Nombre del snapshot' },
       strings: {
         title: 'Eliminar el snapshot {snapshot} de {guest}',

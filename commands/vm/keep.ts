@@ -32,6 +32,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Change when a guest or snapshot expires',
+      act: 'Keep [a guest]',
       args: { ...guestsEn.selectionArgs, snapshot: 'Default: the guest itself', for: 'From now. Default: no expiry' },
       strings: {
         title: 'Change the expiry of {what}{guest}',
@@ -44,6 +45,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Cambiar cuándo vence un guest o un snapshot',
+      act: 'Conservar [un guest]',
       args: {
         ...guestsEs.selectionArgs,
         snapshot: 'Por defecto: el propio guest',

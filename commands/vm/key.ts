@@ -22,6 +22,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Press a key in a VM, and see its screen',
+      act: 'Press a key',
       args: { guest: 'Name or VMID', key: 'The key. There are no letters, so that no password goes through a chat' },
       strings: {
         title: 'Send {key} to {guest}',
@@ -48,6 +49,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Presionar una tecla en una VM y ver su pantalla',
+      act: 'Presionar una tecla',
       args: { guest: 'Nombre o VMID', key: 'La tecla. No hay letras, para que ninguna contraseña pase por un chat' },
       strings: {
         title: 'Enviar {key} a {guest}',

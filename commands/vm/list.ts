@@ -57,6 +57,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List VMs or containers with their node and state',
+      act: 'List VMs',
       args: {
         node: 'Only those on this node',
         tag: 'Only those with this tag',
@@ -93,6 +94,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar las VM o los contenedores con su nodo y su estado',
+      act: 'Ver las VM',
       args: {
         node: 'Solo lo que está en este nodo',
         tag: 'Solo lo que tiene esta etiqueta',

@@ -50,6 +50,7 @@ import haMigrate from '../ha/migrate.ts'
 const text = defineTexts({
   en: {
     summary: 'Migrate to another node',
+    act: 'Migrate [a guest]',
     args: {
       guest: 'Name or VMID',
       node: 'Default: by free memory and affinity',
@@ -142,6 +143,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Migrar a otro nodo',
+    act: 'Migrar [un guest]',
     args: {
       guest: 'Nombre o VMID',
       node: 'Por defecto: según memoria libre y afinidad',

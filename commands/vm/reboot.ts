@@ -16,6 +16,7 @@ export default powerCommand(guestPower, {
   text: {
     en: {
       summary: 'Reboot a VM or container, which also applies pending changes',
+      act: 'Reboot [a guest]',
       args: { timeout: 'Seconds to wait for the shutdown' },
       title: 'Reboot {guest}',
       running: 'Rebooting {guest}',
@@ -23,6 +24,7 @@ export default powerCommand(guestPower, {
     },
     es: {
       summary: 'Reiniciar una VM o un contenedor, lo que también aplica los cambios pendientes',
+      act: 'Reiniciar [un guest]',
       args: { timeout: 'Segundos que se espera el apagado' },
       title: 'Reiniciar {guest}',
       running: 'Reiniciando {guest}',

@@ -23,6 +23,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Run a replication job now',
+      act: 'Replicate [a guest]',
       args: {
         guest: 'Name or VMID',
         to: 'The target of the job. Default: the node with the oldest replica',
@@ -46,6 +47,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Ejecutar ahora un trabajo de replicación',
+      act: 'Replicar [un guest]',
       args: {
         guest: 'Nombre o VMID',
         to: 'El destino del trabajo. Por defecto: el nodo con la réplica más antigua',

@@ -12,6 +12,7 @@ export default powerCommand(guestPower, {
   text: {
     en: {
       summary: 'Reset a VM at once, like its reset button',
+      act: 'Reset [a VM]',
       title: 'Reset {guest}',
       running: 'Resetting {guest}',
       warning: 'Unsaved data is lost, and pending changes are not applied. To reboot it instead: `vm reboot {vmid}`',
@@ -19,6 +20,7 @@ export default powerCommand(guestPower, {
     },
     es: {
       summary: 'Resetear una VM al instante, como con su botón de reset',
+      act: 'Resetear [una VM]',
       title: 'Resetear {guest}',
       running: 'Reseteando {guest}',
       warning:

@@ -9,6 +9,7 @@ export default powerCommand(guestPower, {
   text: {
     en: {
       summary: 'Resume a paused VM',
+      act: 'Resume [a VM]',
       title: 'Resume {guest}',
       running: 'Resuming {guest}',
       warning: 'Its clock was paused too, and is wrong until its system synchronizes it.',
@@ -16,6 +17,7 @@ export default powerCommand(guestPower, {
     },
     es: {
       summary: 'Reanudar una VM en pausa',
+      act: 'Reanudar [una VM]',
       title: 'Reanudar {guest}',
       running: 'Reanudando {guest}',
       warning: 'Su reloj también estuvo en pausa y atrasa hasta que su sistema lo sincronice.',

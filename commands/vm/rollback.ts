@@ -39,6 +39,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Roll back to a snapshot',
+      act: 'Roll back [a guest]',
       args: {
         guest: 'Name or VMID',
         name: 'Snapshot. Default: the last one',
@@ -59,6 +60,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Revertir a un snapshot',
+      act: 'Revertir [un guest]',
       args: {
         guest: 'Nombre o VMID',
         name: 'Snapshot. Por defecto: el último',

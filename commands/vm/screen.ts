@@ -35,6 +35,7 @@ export default defineCommand({
   text: {
     en: {
       summary: "See a picture of a VM's screen, in private",
+      act: 'See the screen of [a VM]',
       args: { guest: 'Name or VMID', publish: 'The picture to show to the channel; the button Share fills it in' },
       strings: { share: 'Share the screen of {guest}', taken: 'Taken' },
       errors: {
@@ -48,6 +49,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Ver en privado una imagen de la pantalla de una VM',
+      act: 'Ver pantalla de [una VM]',
       args: { guest: 'Nombre o VMID', publish: 'La imagen que verá el canal; el botón Compartir la indica' },
       strings: { share: 'Compartir la pantalla de {guest}', taken: 'Tomada' },
       errors: {

@@ -50,6 +50,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Change cores, memory, name, tags and other settings',
+      act: 'Change [a guest]',
       args: {
         guest: 'Name or VMID',
         cores: 'CPU cores',
@@ -90,6 +91,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Cambiar núcleos, memoria, nombre, etiquetas y otros ajustes',
+      act: 'Cambiar [un guest]',
       args: {
         guest: 'Nombre o VMID',
         cores: 'Núcleos de CPU',

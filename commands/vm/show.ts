@@ -62,6 +62,7 @@ const chartTimeoutMs = 2500
 const text = defineTexts({
   en: {
     summary: 'Show a VM or container: state, hardware, disks, network',
+    act: 'Show [a guest]',
     args: { guest: 'Name or VMID', notes: 'Its Notes, in private (operator)' },
     strings: {
       title: '{guest}: {state} on {node}',
@@ -84,6 +85,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
+    act: 'Ver [un guest]',
     args: { guest: 'Nombre o VMID', notes: 'Sus notas, en privado (operator)' },
     strings: {
       title: '{guest}: {state} en {node}',

@@ -16,6 +16,7 @@ export default powerCommand(guestPower, {
   text: {
     en: {
       summary: 'Shut down a VM or container',
+      act: 'Shut down [a guest]',
       args: { timeout: 'Seconds to wait for the shutdown', force: 'Stop it hard when the timeout ends' },
       title: 'Shut down {guest}',
       running: 'Shutting down {guest}',
@@ -24,6 +25,7 @@ export default powerCommand(guestPower, {
     },
     es: {
       summary: 'Apagar una VM o un contenedor',
+      act: 'Apagar [un guest]',
       args: {
         timeout: 'Segundos que se espera el apagado',
         force: 'Detener a la fuerza al terminar el tiempo de espera',

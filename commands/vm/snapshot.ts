@@ -36,6 +36,7 @@ import snapshotCreate from '../../workers/guests/snapshot-create.ts'
 const text = defineTexts({
   en: {
     summary: 'Take a snapshot',
+    act: 'Take a snapshot',
     args: {
       ...guestsEn.selectionArgs,
       name: 'Name of the snapshot',
@@ -56,6 +57,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Tomar un snapshot',
+    act: 'Tomar un snapshot',
     args: {
       ...guestsEs.selectionArgs,
       name: 'Nombre del snapshot',

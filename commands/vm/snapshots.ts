@@ -26,6 +26,7 @@ const args = z.object({ guest: arg.guest().optional(), older: arg.lifetime().opt
 const text = defineTexts({
   en: {
     summary: 'List snapshots',
+    act: 'List snapshots',
     args: { guest: 'Name or VMID. Default: all guests', older: 'Only those older than this, such as 7d' },
     strings: {
       title: 'Snapshots of {guest}: {count}',
@@ -46,6 +47,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Listar los snapshots',
+    act: 'Ver los snapshots',
     args: { guest: 'Nombre o VMID. Por defecto: todos los guests', older: 'Solo los de más de este tiempo, como 7d' },
     strings: {
       title: 'Snapshots de {guest}: {count}',

@@ -14,6 +14,7 @@ export default powerCommand(guestPower, {
   text: {
     en: {
       summary: 'Start a VM or container',
+      act: 'Start [a guest]',
       title: 'Start {guest}',
       running: 'Starting {guest}',
       underHa: 'HA starts {name} within 20 seconds and chooses the node.',
@@ -21,6 +22,7 @@ export default powerCommand(guestPower, {
     },
     es: {
       summary: 'Iniciar una VM o un contenedor',
+      act: 'Iniciar [un guest]',
       title: 'Iniciar {guest}',
       running: 'Iniciando {guest}',
       underHa: 'HA inicia {name} en menos de 20 segundos y elige el nodo.',

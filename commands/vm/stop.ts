@@ -15,6 +15,7 @@ export default powerCommand(guestPower, {
   text: {
     en: {
       summary: 'Stop a VM or container at once, like a power cut',
+      act: 'Stop [a guest]',
       title: 'Stop {guest}',
       running: 'Stopping {guest}',
       warning: 'Unsaved data is lost. To shut it down instead: `vm shutdown {vmid}`',
@@ -23,6 +24,7 @@ export default powerCommand(guestPower, {
     },
     es: {
       summary: 'Detener una VM o un contenedor al instante, como un corte de energía',
+      act: 'Detener [un guest]',
       title: 'Detener {guest}',
       running: 'Deteniendo {guest}',
       warning: 'Se pierden los datos sin guardar. Para un apagado ordenado: `vm shutdown {vmid}`',

@@ -12,6 +12,7 @@ export default powerCommand(guestPower, {
   text: {
     en: {
       summary: 'Pause a VM and keep its memory, until vm resume',
+      act: 'Pause [a VM]',
       title: 'Pause {guest}',
       running: 'Pausing {guest}',
       warning: 'It does not respond until `vm resume {vmid}`. If its node fails, the contents of its memory are lost.',
@@ -20,6 +21,7 @@ export default powerCommand(guestPower, {
     },
     es: {
       summary: 'Poner en pausa una VM y conservar su memoria, hasta vm resume',
+      act: 'Pausar [una VM]',
       title: 'Poner en pausa {guest}',
       running: 'Poniendo en pausa {guest}',
       warning: 'No responde hasta `vm resume {vmid}`. Si falla su nodo, se pierde el contenido de su memoria.',

@@ -23,6 +23,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Convert to a template',
+      act: 'Convert to a template',
       args: { guest: 'Name or VMID' },
       strings: {
         title: 'Convert {guest} to a template',
@@ -37,6 +38,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Convertir en plantilla',
+      act: 'Convertir en plantilla',
       args: { guest: 'Nombre o VMID' },
       strings: {
         title: 'Convertir {guest} en plantilla',

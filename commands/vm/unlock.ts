@@ -30,6 +30,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Remove the lock of an interrupted task',
+      act: 'Unlock [a guest]',
       args: { guest: 'Name or VMID' },
       strings: {
         title: 'Unlock {guest}',
@@ -52,6 +53,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar el bloqueo de una tarea interrumpida',
+      act: 'Desbloquear [un guest]',
       args: { guest: 'Nombre o VMID' },
       strings: {
         title: 'Desbloquear {guest}',

@@ -38,6 +38,11 @@ export type Risk = 'reads' | 'changes' | 'endangers' | 'destroys'
 /** A command's texts in one language. */
 export interface CommandStrings {
   summary: string
+  /**
+   * The title of the command's form and buttons, such as "Start [a guest]". A button replaces the words in brackets
+   * with its first argument. Slack allows 24 characters in a title. Defaults to `summary`.
+   */
+  act?: string
   args: Record<string, string>
   /** The command's own messages, as templates with `{placeholders}`. */
   strings?: Record<string, string>

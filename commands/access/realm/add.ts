@@ -54,6 +54,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Add an Active Directory or LDAP server as a realm',
+      act: 'Add a realm',
       args: {
         realm: 'Name of the realm: accounts are called ana@NAME',
         type: 'Active Directory (ad) or LDAP (ldap)',
@@ -91,6 +92,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Agregar un servidor Active Directory o LDAP como dominio de autenticación',
+      act: 'Agregar un dominio',
       args: {
         realm: 'Nombre del dominio: las cuentas se llaman ana@NOMBRE',
         type: 'Active Directory (ad) o LDAP (ldap)',

@@ -15,6 +15,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the authentication realms',
+      act: 'List realms',
       args: {},
       strings: {
         title: 'Realms: {count}',
@@ -30,6 +31,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar los dominios de autenticación',
+      act: 'Ver los dominios',
       args: {},
       strings: {
         title: 'Dominios de autenticación: {count}',

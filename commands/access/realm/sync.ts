@@ -32,6 +32,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Synchronize the accounts of a realm, as shown by `access realm test`',
+      act: 'Sync [a realm]',
       args: { ...syncText.en.args, seen: 'Id of the changes, from `access realm test`' },
       strings: {
         title: 'Synchronize realm {realm} (changes {seen})',
@@ -50,6 +51,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Sincronizar las cuentas de un dominio, como las mostró `access realm test`',
+      act: 'Sincronizar [un dominio]',
       args: { ...syncText.es.args, seen: 'Id de los cambios, de `access realm test`' },
       strings: {
         title: 'Sincronizar el dominio {realm} (cambios {seen})',

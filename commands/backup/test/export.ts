@@ -15,6 +15,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Export all results of restore tests as a CSV file',
+      act: 'Export restore tests',
       args: {},
       strings: {
         title: 'Restore tests in {cluster}: {count}',
@@ -23,6 +24,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Exportar todos los resultados de las pruebas de restauración en un archivo CSV',
+      act: 'Exportar las pruebas',
       args: {},
       strings: {
         title: 'Pruebas de restauración en {cluster}: {count}',

@@ -28,6 +28,7 @@ const toneOrder: Cell['tone'][] = ['bad', 'warning', 'off', 'good']
 const text = defineTexts({
   en: {
     summary: 'List the schedules of restore tests, and the last result of each guest',
+    act: 'List restore tests',
     args: {},
     strings: {
       title: 'Restore tests: {count} of {guestCount} guests booted in their last test',
@@ -39,6 +40,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Listar los programas de pruebas de restauración, y el último resultado de cada guest',
+    act: 'Ver pruebas de respaldos',
     args: {},
     strings: {
       title: 'Pruebas de restauración: {count} de {guestCount} guests con arranque en su última prueba',

@@ -32,6 +32,7 @@ export default defineCommand({
   text: {
     en: {
       summary: "See the last screen of a guest's restore test, in private",
+      act: "See a test's screen",
       args: { guest: 'Name or VMID; for a deleted guest its VMID' },
       strings: { title: 'Last screen of the restore test of {guest}' },
       errors: {
@@ -43,6 +44,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Ver en privado la última pantalla de la prueba de restauración de un guest',
+      act: 'Ver pantalla de prueba',
       args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
       strings: { title: 'Última pantalla de la prueba de restauración de {guest}' },
       errors: {

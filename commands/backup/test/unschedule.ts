@@ -17,6 +17,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'End a schedule of restore tests',
+      act: 'End a test schedule',
       args: { schedule: 'Id of the schedule. Default: the only one' },
       strings: {
         title: 'End the restore tests of {guests} ({when})',
@@ -30,6 +31,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Terminar un programa de pruebas de restauración',
+      act: 'Desprogramar pruebas',
       args: { schedule: 'Id del programa. Por defecto: el único' },
       strings: {
         title: 'Terminar las pruebas de restauración de {guests} ({when})',

@@ -32,6 +32,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Replace the disk of an OSD, whether it still works or has failed',
+      act: "Replace an OSD's disk",
       args: {
         osd: 'The OSD: 2 or osd.2',
         disk: 'New disk in the same node: sdc. Default: an empty one, or the next one that you insert',
@@ -60,6 +61,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Reemplazar el disco de un OSD, tanto si aún funciona como si falló',
+      act: 'Cambiar disco de un OSD',
       args: {
         osd: 'El OSD: 2 u osd.2',
         disk: 'Disco nuevo del mismo nodo: sdc. Por defecto: uno vacío, o el próximo que insertes',

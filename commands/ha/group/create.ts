@@ -47,6 +47,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Create an HA group: the nodes that its guests prefer',
+      act: 'Create an HA group',
       args: {
         name: 'Name of the group',
         nodes: 'Nodes, with a priority if you like; the highest wins: pve1:2,pve2:1',
@@ -67,6 +68,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Crear un grupo de HA: los nodos que prefieren sus guests',
+      act: 'Crear un grupo de HA',
       args: {
         name: 'Nombre del grupo',
         nodes: 'Nodos, con prioridad si quieres; gana la más alta: pve1:2,pve2:1',

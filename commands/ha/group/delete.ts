@@ -22,8 +22,16 @@ export default defineCommand({
   args: z.object({ name: arg.text({ names: 'group' }) }),
   positionals: ['name'],
   text: {
-    en: { summary: 'Delete an HA group; its guests stay in HA', args: { name: 'Name of the group' } },
-    es: { summary: 'Eliminar un grupo de HA; sus guests siguen en HA', args: { name: 'Nombre del grupo' } },
+    en: {
+      summary: 'Delete an HA group; its guests stay in HA',
+      act: 'Delete an HA group',
+      args: { name: 'Name of the group' },
+    },
+    es: {
+      summary: 'Eliminar un grupo de HA; sus guests siguen en HA',
+      act: 'Eliminar un grupo de HA',
+      args: { name: 'Nombre del grupo' },
+    },
   },
   phrases: {
     en: ['(delete|exclude|kill) {group}', 'delete an ha group'],

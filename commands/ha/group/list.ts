@@ -31,6 +31,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'List the HA groups with their nodes and guests',
+      act: 'List HA groups',
       args: {},
       strings: {
         title: 'HA groups of {cluster}: {count}',
@@ -44,6 +45,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar los grupos de HA con sus nodos y guests',
+      act: 'Ver los grupos de HA',
       args: {},
       strings: {
         title: 'Grupos de HA de {cluster}: {count}',

@@ -40,6 +40,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Change an HA group, or add guests to it',
+      act: 'Change an HA group',
       args: {
         name: 'Name of the group',
         nodes: 'Nodes, with a priority if you like; the highest wins: pve1:2,pve2:1',
@@ -50,6 +51,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Cambiar un grupo de HA, o agregarle guests',
+      act: 'Cambiar un grupo de HA',
       args: {
         name: 'Nombre del grupo',
         nodes: 'Nodos, con prioridad si quieres; gana la más alta: pve1:2,pve2:1',

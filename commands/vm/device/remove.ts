@@ -22,6 +22,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Remove a passed-through device',
+      act: 'Remove a device',
       args: { guest: 'Name or VMID', device: 'Such as hostpci0 or usb0' },
       strings: {
         title: 'Remove {key} from {guest}',
@@ -32,6 +33,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar un dispositivo con passthrough',
+      act: 'Quitar un dispositivo',
       args: { guest: 'Nombre o VMID', device: 'Como hostpci0 o usb0' },
       strings: {
         title: 'Quitar {key} de {guest}',

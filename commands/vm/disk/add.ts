@@ -34,6 +34,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Add a disk',
+      act: 'Add a disk',
       args: {
         guest: 'Name or VMID',
         size: 'Size, such as 50G',
@@ -48,6 +49,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Agregar un disco',
+      act: 'Agregar un disco',
       args: {
         guest: 'Nombre o VMID',
         size: 'Tamaño, como 50G',

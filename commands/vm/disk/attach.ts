@@ -32,6 +32,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Attach an unused disk',
+      act: 'Attach a disk',
       args: {
         guest: 'Name or VMID',
         disk: 'Such as unused0',
@@ -48,6 +49,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Conectar un disco sin usar',
+      act: 'Conectar un disco',
       args: {
         guest: 'Nombre o VMID',
         disk: 'Como unused0',

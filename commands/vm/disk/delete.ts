@@ -28,6 +28,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Delete an unused disk',
+      act: 'Delete a disk',
       args: { guest: 'Name or VMID', disk: 'Such as unused0' },
       strings: {
         title: 'Delete disk {disk} of {guest}',
@@ -45,6 +46,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Eliminar un disco sin usar',
+      act: 'Eliminar un disco',
       args: { guest: 'Nombre o VMID', disk: 'Como unused0' },
       strings: {
         title: 'Eliminar el disco {disk} de {guest}',

@@ -30,6 +30,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Detach a disk and keep its data',
+      act: 'Detach a disk',
       args: { guest: 'Name or VMID', disk: 'Such as scsi1' },
       strings: {
         title: 'Detach disk {disk} of {guest}',
@@ -52,6 +53,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Desconectar un disco y conservar sus datos',
+      act: 'Desconectar un disco',
       args: { guest: 'Nombre o VMID', disk: 'Como scsi1' },
       strings: {
         title: 'Desconectar el disco {disk} de {guest}',

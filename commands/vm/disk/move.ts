@@ -31,6 +31,7 @@ import diskMove from '../../../workers/guests/disk-move.ts'
 const text = defineTexts({
   en: {
     summary: 'Move a disk to another storage',
+    act: 'Move a disk',
     args: {
       guest: 'Name or VMID',
       disk: 'Such as scsi0. Default: its only disk',
@@ -58,6 +59,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Mover un disco a otro almacenamiento',
+    act: 'Mover un disco',
     args: {
       guest: 'Nombre o VMID',
       disk: 'Como scsi0. Por defecto: su único disco',

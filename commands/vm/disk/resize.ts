@@ -24,6 +24,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Grow a disk',
+      act: 'Grow a disk',
       args: { guest: 'Name or VMID', disk: 'Such as scsi0. Default: its only disk', size: '64G, or +10G' },
       strings: {
         title: 'Grow disk {disk} of {guest}',
@@ -47,6 +48,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Ampliar un disco',
+      act: 'Ampliar un disco',
       args: { guest: 'Nombre o VMID', disk: 'Como scsi0. Por defecto: su único disco', size: '64G, o +10G' },
       strings: {
         title: 'Ampliar el disco {disk} de {guest}',

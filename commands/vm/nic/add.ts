@@ -22,6 +22,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Add a network card',
+      act: 'Add a network card',
       args: { guest: 'Name or VMID', ...guestsEn.nicArgs },
       strings: {
         title: 'Add a network card to {guest}',
@@ -31,6 +32,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Agregar una tarjeta de red',
+      act: 'Agregar tarjeta de red',
       args: { guest: 'Nombre o VMID', ...guestsEs.nicArgs },
       strings: {
         title: 'Agregar una tarjeta de red a {guest}',

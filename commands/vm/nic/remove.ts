@@ -18,6 +18,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Remove a network card',
+      act: 'Remove a network card',
       args: { guest: 'Name or VMID', nic: 'Such as net0. Default: its only one' },
       strings: {
         title: 'Remove {nic} from {guest}',
@@ -28,6 +29,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Quitar una tarjeta de red',
+      act: 'Quitar tarjeta de red',
       args: { guest: 'Nombre o VMID', nic: 'Como net0. Por defecto: la única' },
       strings: {
         title: 'Quitar {nic} de {guest}',

@@ -24,6 +24,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Change a network card',
+      act: 'Change a network card',
       args: {
         guest: 'Name or VMID',
         nic: 'Such as net0. Default: its only one',
@@ -39,6 +40,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Cambiar una tarjeta de red',
+      act: 'Cambiar tarjeta de red',
       args: {
         guest: 'Nombre o VMID',
         nic: 'Como net0. Por defecto: la única',

@@ -88,7 +88,7 @@ interface PowerPayload {
 
 type PowerWorker = Pick<Worker, 'permissions'> & { job(order: PowerPayload): JobRequest }
 
-type PowerStrings = Translation<typeof en.strings> & Required<Omit<PowerText, 'summary' | 'args'>>
+type PowerStrings = Translation<typeof en.strings> & Required<Omit<PowerText, 'summary' | 'act' | 'args'>>
 
 type PowerContext = CommonPlanContext<SelectionArgs & { timeout?: number | undefined; force?: boolean | undefined }> & {
   translate: Translate<PowerStrings>
@@ -96,6 +96,7 @@ type PowerContext = CommonPlanContext<SelectionArgs & { timeout?: number | undef
 
 interface PowerText {
   summary: string
+  act: string
   args?: { timeout: string; force?: string }
   /** The title of the planned action, such as "Start VM 100 (web1)". */
   title: Template<'guest'>
@@ -345,12 +346,13 @@ function buildShellLine(
 }
 
 function mergeSharedTexts(
-  { summary, args, ...strings }: PowerText,
+  { summary, act, args, ...strings }: PowerText,
   shared: Translation<typeof en>,
   selection: object | undefined,
 ) {
   return {
     summary,
+    act,
     args: { guest: shared.guest, ...selection, ...args } as Record<keyof SelectionArgs | 'timeout' | 'force', string>,
     strings: { ...shared.strings, ...strings } as PowerStrings,
     errors: shared.errors,

@@ -58,6 +58,7 @@ interface MovePayload {
 
 interface MoveText {
   summary: string
+  act: string
   title: Template<'guest' | 'node'>
   running: Template<'guest' | 'node'>
   /** A warning that explains the effect of the move on a VM. */
@@ -299,11 +300,11 @@ function refuseByRules(
  * Merges a command's texts with the shared ones. The type omits `vm`, as `translate` only takes keys that both have.
  */
 function addSharedText(
-  { summary, ...strings }: Omit<MoveText, 'vm'>,
+  { summary, act, ...strings }: Omit<MoveText, 'vm'>,
   shared: typeof sharedText.en,
   errors: typeof haMoveErrors.en,
 ) {
-  return { summary, args: shared.args, strings: { ...shared.strings, ...strings }, errors }
+  return { summary, act, args: shared.args, strings: { ...shared.strings, ...strings }, errors }
 }
 
 /** The errors of both commands. `vm migrate` includes them too, because it delegates to `ha migrate` for HA guests. */

@@ -44,6 +44,7 @@ interface RuleCommandDefinition {
 
 interface RuleText {
   summary: string
+  act: string
   title: Template<'sids'>
   /** The title to show while the job is running. */
   running: Template<'rule'>
@@ -151,8 +152,8 @@ function refuseIfManagerKnowsTooFewNodes({ manager, nodes }: HaSnapshot, guestCo
   }
 }
 
-function addSharedText({ summary, ...strings }: RuleText, { args, errors }: typeof sharedText.en) {
-  return { summary, args, strings, errors }
+function addSharedText({ summary, act, ...strings }: RuleText, { args, errors }: typeof sharedText.en) {
+  return { summary, act, args, strings, errors }
 }
 
 const sharedText = defineTexts({

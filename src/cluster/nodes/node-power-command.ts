@@ -42,6 +42,14 @@ import { isPlainRecovery, summarizeRecoveries } from './stop-summary.ts'
 
 type Action = 'shutdown' | 'reboot'
 
+/** The words in which the two commands differ. */
+interface Wording {
+  aliases: Aliases
+  phrases: Phrases
+  summary: Record<Language, string>
+  act: Record<Language, string>
+}
+
 /**
  * The errors of `node shutdown`. The hint also suggests `cluster shutdown`, because Ceph can be stopped as a whole even
  * when it can't safely lose another node.
@@ -72,7 +80,7 @@ const listGuests = (guests: readonly { name: string; sid: string }[]): string =>
 export function nodePowerCommand(
   worker: { job(order: { node: string; action: Action; lone: boolean }): JobRequest },
   action: Action,
-  { aliases, phrases, summary }: { aliases: Aliases; phrases: Phrases; summary: Record<Language, string> },
+  { aliases, phrases, summary, act }: Wording,
 ): Command {
   const errors = action === 'shutdown' ? shutdownErrors : lossErrors
 
@@ -85,8 +93,8 @@ export function nodePowerCommand(
     args: z.object({ node: arg.node() }),
     positionals: ['node'],
     text: {
-      en: { summary: summary.en, args: { node: 'The node' }, errors: errors.en },
-      es: { summary: summary.es, args: { node: 'El nodo' }, errors: errors.es },
+      en: { summary: summary.en, act: act.en, args: { node: 'The node' }, errors: errors.en },
+      es: { summary: summary.es, act: act.es, args: { node: 'El nodo' }, errors: errors.es },
     },
     phrases,
     examples: [

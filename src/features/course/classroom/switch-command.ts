@@ -26,6 +26,7 @@ interface SwitchCommand {
     Language,
     {
       summary: Template<never>
+      act: Template<never>
       'plan-power': Template<'node' | 'count'>
       'plan-network': Template<'node' | 'count'>
       power: Template<'node'>
@@ -50,6 +51,7 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
     text: {
       en: {
         summary: text.en.summary,
+        act: text.en.act,
         args: { node: 'Node of the practice clusters', what: 'power or network' },
         strings: {
           ...text.en,
@@ -63,6 +65,7 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
       },
       es: {
         summary: text.es.summary,
+        act: text.es.act,
         args: { node: 'Nodo de los clústeres de práctica', what: 'power (energía) o network (red)' },
         strings: {
           ...text.es,
