@@ -115,7 +115,7 @@ export default defineCommand({
     { input: 'capacity memory:2G count:3', answers: true },
     { input: 'capacity memory:16384G', refuses: 'too-much-memory' },
   ],
-  async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
+  async plan({ args, proxmox, cluster, strings, services, caller, signal, userError }) {
     const asksAboutNewGuests = Object.values(args).some((value) => value !== undefined)
     if (!asksAboutNewGuests && caller.pools) throw userError('needs-size')
     validateMemorySize(args.memory, userError)
@@ -129,7 +129,7 @@ export default defineCommand({
     const facts = { ...capacityFacts, spares }
     if (asksAboutNewGuests) return answer(fitCard(facts, resolveGuestSize(args, facts, cluster), caller))
 
-    const context = { strings: services.strings[caller.language], texts: capacityTexts[caller.language] }
+    const context = { strings, texts: capacityTexts[caller.language] }
     return answer(overviewCard(facts, cluster, context))
   },
 })

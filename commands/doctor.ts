@@ -78,8 +78,8 @@ export default defineCommand({
     { input: 'doctor', answers: true },
     { input: 'doctor show:all', answers: true },
   ],
-  async plan({ args, cluster, caller, services, translate, signal }) {
-    const { labels, verdicts } = services.strings[caller.language]
+  async plan({ args, cluster, caller, strings, services, translate, signal }) {
+    const { labels, verdicts } = strings
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
     const allChecks = problemsFirst(await services.doctor.examine({ language: caller.language, ...clusters, signal }))
     const groupLabels = { name: (count: number) => translate('commands', { count }), allowed: translate('allowed') }

@@ -107,8 +107,8 @@ export default defineCommand({
     { input: 'impact pve1 kind:storage', refuses: 'which-storage' },
     { input: 'impact pve9', refuses: 'no-such-subject' },
   ],
-  async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
-    const context = { strings: services.strings[caller.language], language: caller.language }
+  async plan({ args, proxmox, cluster, strings, services, caller, signal, userError }) {
+    const context = { strings, language: caller.language }
     // Start fetching the HA data while we work out which node or storage the user means.
     readPlacementAhead(proxmox, signal)
     const [{ nodes, guests }, storages] = await Promise.all([

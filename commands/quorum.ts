@@ -92,8 +92,7 @@ export default defineCommand({
     es: ['tenemos quórum', 'cuántos nodos podemos perder'],
   },
   examples: [{ input: 'quorum', answers: true }],
-  async plan({ proxmox, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ proxmox, translate, strings, services, caller, signal }) {
     const { labels, nodeStates } = strings
 
     // Spares are nodes that are off on purpose, so we don't mark them as a problem.

@@ -78,8 +78,8 @@ export default defineCommand({
   lead: leadWithUps,
   examples: [{ input: 'status', answers: true }],
   async plan(context) {
-    const { cluster, translate, services, caller } = context
-    const texts: Texts = { translate, strings: services.strings[caller.language], language: caller.language }
+    const { cluster, translate, strings, services, caller } = context
+    const texts: Texts = { translate, strings, language: caller.language }
     const renderContext = createRenderContext(services.strings, services.access, caller)
 
     const facts = await readStatusFacts(context)

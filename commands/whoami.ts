@@ -63,8 +63,8 @@ export default defineCommand({
     es: ['(quién soy|qué rol tengo)'],
   },
   examples: [{ input: 'whoami', answers: true }],
-  async plan({ caller, cluster, channel, translate, services }) {
-    const { labels, roles: roleNames } = services.strings[caller.language]
+  async plan({ caller, cluster, channel, translate, strings, services }) {
+    const { labels, roles: roleNames } = strings
     const { identity, role, language, tz } = caller
     const person = services.access.person(identity)
     const place = { cluster: cluster || undefined, channel }

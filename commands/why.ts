@@ -90,7 +90,7 @@ export default defineCommand({
     { input: 'why pve1', answers: true },
   ],
   async plan(context) {
-    const { args, proxmox, services, caller, signal } = context
+    const { args, proxmox, strings, services, caller, signal } = context
     // Prefetch what a guest's explanation will need, while we work out what the argument refers to.
     proxmox.memo?.readAhead(readWhyFactsAhead(proxmox, args.guest, signal), proxmox.clusterStatus({ signal }))
     const [snapshot, spares] = await Promise.all([readGuestContext(context), readSpareNodes(context)])
@@ -115,7 +115,7 @@ export default defineCommand({
       return answer(notes.length === 0 ? card : { ...card, actions: [...(card.actions ?? []), ...notes] })
     }
     // A spare is a node that is off on purpose, so there is no failure to explain.
-    if (spares.includes(node.name)) return answer(spareNodeCard(node.name, services.strings[caller.language]))
+    if (spares.includes(node.name)) return answer(spareNodeCard(node.name, strings))
 
     const [history, outage, qdevice, acts, cutOffNodes] = await Promise.all([
       readNodeHistory(proxmox, node, { services, signal }),

@@ -73,8 +73,7 @@ export default defineCommand({
     { input: 'access list nobody@pve', refuses: 'access-who' },
     { input: 'access list path:/nowhere', refuses: 'access-path' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, services, caller, signal }) {
     // `hiddenFields` holds a warning if our API token can't see all entries.
     const [facts, quorumTokens, hiddenFields] = await Promise.all([
       readAccess(proxmox, signal),

@@ -71,8 +71,8 @@ export default defineCommand({
     { input: 'audit list who:ana most:5', answers: true },
     { input: 'audit list job:j-4f2a9c', answers: true },
   ],
-  async plan({ args, cluster, channel, caller, translate, services }) {
-    const { audit } = services.strings[caller.language]
+  async plan({ args, cluster, channel, caller, translate, strings, services }) {
+    const { audit } = strings
     const entries = await readTrail({ services, caller, channel }, { ...args, limit: args.most, cluster })
     const title = translate('title', { count: entries.length })
     if (entries.length === 0) return answer({ title, text: translate('none') })

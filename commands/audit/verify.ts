@@ -35,8 +35,7 @@ export default defineCommand({
     { input: 'audit verify', answers: true },
     { input: 'audit verify head:41.abc', refuses: 'bad-head' },
   ],
-  async plan({ args, caller, services }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, strings, services }) {
     const verdict = await services.trail.verify(args.head === undefined ? [] : [args.head])
     const { title, lines } = describeAuditVerdict(verdict, strings)
     const { head, faults, heads: comparedHeadCount, absent = [] } = verdict

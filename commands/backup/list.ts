@@ -194,8 +194,7 @@ function refuseIfNothingRead({ storages }: Resources, { backups, unread }: Owned
 
 /** Builds the reply: a table of backups, preceded by fields for missing, damaged and doubtful ones. */
 function buildReply(context: Context, overview: Overview, { isIncomplete }: { isIncomplete: boolean }): Plan {
-  const { translate, services, caller } = context
-  const strings = services.strings[caller.language]
+  const { translate, strings, caller } = context
   const { list, rows, guest } = overview
   const title = isIncomplete ? translate('partly', { title: overview.title }) : overview.title
 
@@ -237,8 +236,8 @@ function buildReply(context: Context, overview: Overview, { isIncomplete }: { is
   return answer({ title, text: note, fields, table: tableOf(columns, cells, leadingColumns) })
 }
 
-function buildRow({ services, caller }: Context, backup: Backup): (string | Cell)[] {
-  const { damaged } = services.strings[caller.language].backups
+function buildRow({ strings, caller }: Context, backup: Backup): (string | Cell)[] {
+  const { damaged } = strings.backups
   return [
     String(backup.vmid),
     backup.isDamaged ? { text: `${backup.notes} (${damaged})`.trim(), tone: 'bad' } : backup.notes,

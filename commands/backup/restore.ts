@@ -155,8 +155,7 @@ export default defineCommand({
     { input: 'backup restore web1', refuses: 'no-backup' },
   ],
   async plan(context) {
-    const { args, services, caller } = context
-    const strings = services.strings[caller.language]
+    const { args, strings } = context
     // `planRestore` picks the backup, node and storages. `plan.archived` is the guest configuration in the backup, and
     // `method.order` is the payload for the job.
     const plan = await planRestore(context, ChosenDay.read(context))
@@ -167,8 +166,7 @@ export default defineCommand({
 
 /** Plans a restore as a new guest. */
 async function planCopy(context: Context, plan: RestorePlan, method: RestoreMethod): Promise<Plan> {
-  const { args, proxmox, translate, services, caller, signal } = context
-  const strings = services.strings[caller.language]
+  const { args, proxmox, translate, strings, signal } = context
   const { order } = method
   await refuseTakenVmid(proxmox, args.vmid, signal)
 
@@ -206,8 +204,7 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
 
 /** Plans a restore over the original guest, which must be stopped, unlocked and unprotected. */
 async function planOverwrite(context: Context, plan: RestorePlan, method: RestoreMethod): Promise<Plan> {
-  const { args, translate, services, caller } = context
-  const strings = services.strings[caller.language]
+  const { args, translate, strings, caller } = context
 
   const facts = await readUnlockedGuest(context, String(plan.backup.vmid))
   refuseOtherGuest(context, plan, facts)

@@ -94,7 +94,7 @@ export default defineCommand({
     { input: 'backup run web1 storage:Storage', refuses: 'not-for-backups' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
+    const { args, translate, strings } = context
     const { mode } = args
 
     const typedGuest = singleGuest(args)
@@ -107,7 +107,7 @@ export default defineCommand({
     const node = facts?.guest.node ?? namedNode ?? pickClockNode(selected)
     const { storage, shared } = chooseBackupStorage(selected.storages, node, args.storage)
 
-    const { labels } = services.strings[caller.language]
+    const { labels } = strings
     const fields = [{ name: labels.storage, value: shared ? storage : translate('local', { storage }) }]
     const plan: Omit<GuestPlan<'storage'>, 'shell'> = { values: { storage } }
     if (mode !== 'snapshot') {

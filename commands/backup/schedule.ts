@@ -156,8 +156,7 @@ export default defineCommand({
     if (at !== undefined && !looksLikeCalendarEvent(at)) throw userError('bad-schedule', { arg: 'at', at })
   },
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, signal, userError } = context
     const { pool, keep } = args
     const at = args.at && normalizeCalendarEvent(args.at)
     const resources = await readResources(proxmox, signal)
@@ -219,8 +218,7 @@ export default defineCommand({
 })
 
 async function listJobs(context: Context, resources: Resources): Promise<Plan> {
-  const { proxmox, translate, services, caller, signal } = context
-  const strings = services.strings[caller.language]
+  const { proxmox, translate, strings, caller, signal } = context
   const jobs = await proxmox.backupJobs({ signal })
 
   const rows = jobs.map((job) => {

@@ -97,8 +97,7 @@ export default defineCommand({
     { input: 'backup verify web1', refuses: 'no-backup' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
-    const strings = services.strings[caller.language]
+    const { args, translate, strings } = context
     const plan = await planRestore(context, ChosenDay.read(context))
     const { title, fields, rootOnlyKeys } = plan
 

@@ -47,8 +47,7 @@ export default defineCommand({
     { input: 'blueprint check nowhere', refuses: 'blueprint-unknown' },
   ],
   async plan({ translate, ...context }) {
-    const { args, services, caller } = context
-    const strings = services.strings[caller.language]
+    const { args, strings, services } = context
     const file = shortName(args.file)
 
     const parsed = await readBlueprint(services.blueprints, file)

@@ -107,8 +107,8 @@ export default defineCommand({
     { input: 'ceph setup release:jewel', refuses: 'ceph-no-release' },
     { input: 'ceph setup disks:sda', refuses: 'ceph-disk-in-use' },
   ],
-  async plan({ args, proxmox, cluster, caller, services, translate, signal }) {
-    const texts = services.strings[caller.language].cephSetup
+  async plan({ args, proxmox, cluster, caller, strings, services, translate, signal }) {
+    const texts = strings.cephSetup
     const request = { ...readLayoutArgs(args), storage: args.name, release: args.release, mayWipe: args.wipe }
     const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
     const layout = planLayout(survey, request)

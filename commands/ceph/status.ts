@@ -102,9 +102,9 @@ export default defineCommand({
     es: ['cómo está ceph', 'espacio en ceph'],
   },
   examples: [{ input: 'ceph status', answers: true }],
-  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ proxmox, cluster, translate, strings, services, caller, signal }) {
     const texts = cephStatusTexts[caller.language]
-    const { unknown } = services.strings[caller.language].common
+    const { unknown } = strings.common
 
     const reading = await readCeph(proxmox, { signal })
     const details = reading.state === 'running' ? await readDetails(proxmox, reading.status, { signal }) : undefined

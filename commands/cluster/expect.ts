@@ -73,7 +73,7 @@ export default defineCommand({
     es: ['forzar el quórum'],
   },
   examples: [{ input: 'cluster expect', refuses: 'has-quorum' }],
-  async plan({ proxmox, cluster, translate, services, caller, signal, userError }) {
+  async plan({ proxmox, cluster, translate, strings, caller, signal, userError }) {
     // Both requests are slowed down by the dead nodes. Run them in parallel, because the last node may reset itself a
     // minute after it lost quorum.
     const [voters, respondingNodes] = await Promise.all([
@@ -111,7 +111,7 @@ export default defineCommand({
       warnings,
       explain: {
         shell: [`pvecm expected ${present}`, 'pvecm status'],
-        clicks: [services.strings[caller.language].ha.clicks.noClicks],
+        clicks: [strings.ha.clicks.noClicks],
       },
     })
   },

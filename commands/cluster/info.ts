@@ -78,8 +78,8 @@ export default defineCommand({
     es: ['huella del clúster'],
   },
   examples: [{ input: 'cluster info', answers: true }],
-  async plan({ proxmox, translate, services, caller, signal }) {
-    const { labels, nodeStates, common: shared } = services.strings[caller.language]
+  async plan({ proxmox, translate, strings, services, caller, signal }) {
+    const { labels, nodeStates, common: shared } = strings
     const statusRequest = proxmox.clusterStatus({ signal })
     const [{ cluster, members }, join, qdeviceReading] = await Promise.all([
       statusRequest,

@@ -226,7 +226,7 @@ const findConfiguredHost = ({ services }: Context, host: string) => services.hos
 
 /** Plans the join of a host that is listed in quorum.yaml. Throws a `UserError` if the host isn't listed there. */
 async function planJoinByName(context: Context, host: string, viaOtherNodes: CallOptions): Promise<Plan> {
-  const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
+  const { args, proxmox, cluster, translate, strings, services, signal, userError } = context
   const { fingerprint, ...joinOptions } = args
 
   // Reject a name that could refer to two machines, or the job might log in as root on the wrong one. This hook is only
@@ -234,7 +234,7 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
   services.refuseAmbiguousHost?.(host, 'new-host')
   const configuredHost = findConfiguredHost(context, host)
   if (!configuredHost) {
-    const hosts = services.hosts.map(({ name }) => name).join(', ') || services.strings[caller.language].common.none
+    const hosts = services.hosts.map(({ name }) => name).join(', ') || strings.common.none
     throw new UserError('unknown-host', { given: host, hosts })
   }
   if (fingerprint !== undefined) throw userError('fingerprint-of-listed-host', { host })

@@ -83,9 +83,8 @@ export default defineCommand({
     ],
   },
   examples: [{ input: 'cluster shutdown', plans: 'cluster-shutdown' }],
-  async plan({ proxmox, cluster, services, caller, translate, signal }) {
+  async plan({ proxmox, cluster, strings, services, caller, translate, signal }) {
     const { power, powerDevices } = services
-    const strings = services.strings[caller.language]
     const labels = shutdownTexts[caller.language].strings
     const [resources, entries, options, ceph, ups, record, status] = await Promise.all([
       readResources(proxmox, signal),

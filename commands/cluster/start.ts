@@ -183,13 +183,13 @@ async function refuseAmbiguousDevices(
 }
 
 /** Builds the fields that show how each node will be powered on, and the order in which the guests will start. */
-function describeRecord({ nodes, guests }: ShutdownRecord, { translate, services, caller }: Context): Field[] {
+function describeRecord({ nodes, guests }: ShutdownRecord, { translate, strings, services }: Context): Field[] {
   // `commandedAtMs` is only set on the nodes that Quorum shut down.
   const shutDownNodes = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
   const nodeLabels = shutDownNodes.map(
     ({ name }) => `${name} (${translate(`by-${services.powerDevices.powerControl(name).restore}`)})`,
   )
-  const guestNames = joinGuestNames(groupByStartOrder(guests).flat(), services.strings[caller.language])
+  const guestNames = joinGuestNames(groupByStartOrder(guests).flat(), strings)
 
   return [
     ...optionalField(translate('nodes'), nodeLabels.join(', ')),

@@ -111,8 +111,7 @@ export default defineCommand({
   ],
   describeExisting: (context, typed) => describeExistingGuest(context, typed, 'lxc'),
   async plan(context) {
-    const { args, proxmox, translate, services, caller } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, translate, strings } = context
     const { name, privileged } = args
     // Choose the node, storage and network, and then find the template.
     const planned = await planNewGuest(context, 'lxc', args)

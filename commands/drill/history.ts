@@ -56,8 +56,7 @@ export default defineCommand({
     es: ['simulacros', 'cuándo fue el último simulacro'],
   },
   examples: [{ input: 'drill history', answers: true }],
-  async plan({ cluster, proxmox, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ cluster, proxmox, translate, strings, services, caller, signal }) {
     const { labels, results, trend: texts } = strings.ha.drill
     const { kinds } = strings.ha.impact
 

@@ -26,15 +26,13 @@ export default defineCommand({
     es: ['simulacros vencidos'],
   },
   examples: [{ input: 'drill overdue', answers: true }],
-  async plan({ proxmox, cluster, services, caller, signal }) {
-    const { drills, strings } = services
+  async plan({ proxmox, cluster, strings, services, caller, signal }) {
+    const { drills } = services
     const [groups, obstacles] = await Promise.all([
       readProvenGroups(proxmox, drills, { cluster, signal }),
       // Find the nodes on which we shouldn't suggest a drill, for example because the cluster would lose quorum.
       readObstacles(proxmox, services.power, { cluster, signal }),
     ])
-    return answer(
-      overdueCard(groups, drills.proofMaxAgeMs, { ...caller, strings: strings[caller.language] }, obstacles),
-    )
+    return answer(overdueCard(groups, drills.proofMaxAgeMs, { ...caller, strings }, obstacles))
   },
 })

@@ -85,8 +85,7 @@ export default defineCommand({
     { input: 'drill plan pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
-    const strings = services.strings[caller.language]
+    const { args, translate, strings } = context
     const { drill, impact: texts } = strings.ha
     const { order, plan } = await planTypedDrill(args, context)
     const { node, kind } = order

@@ -43,7 +43,7 @@ export default defineCommand({
     { input: 'drill report', refuses: 'no-report' },
     { input: 'drill report j-0000', refuses: 'unknown-drill' },
   ],
-  async plan({ args, cluster, services, caller, userError }) {
+  async plan({ args, cluster, strings, services, caller, userError }) {
     const reports = await services.drills.list(cluster)
     const report = args.drill === undefined ? reports[0] : chooseById(reports, args.drill, 'drill history')
     if (!report) {
@@ -51,7 +51,6 @@ export default defineCommand({
       throw userError('unknown-drill', { given: args.drill })
     }
 
-    const strings = services.strings[caller.language]
     const formatContext = { strings, ...caller }
     const card = reportCard(report, formatContext, reports)
     card.files = reportFiles(report, formatContext, reports)

@@ -133,8 +133,7 @@ export default defineCommand({
     { input: 'drill run pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, translate, services, caller, userError } = context
-    const strings = services.strings[caller.language]
+    const { args, translate, strings, caller, userError } = context
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)
     const { node, kind } = order
 

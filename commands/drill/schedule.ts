@@ -165,9 +165,8 @@ export default defineCommand({
     { input: 'drill schedule pve1 every monday 10:00', refuses: 'checks-failed' },
   ],
   async plan(context) {
-    const { args, translate, services, caller, userError } = context
+    const { args, translate, strings, services, caller, userError } = context
     const { when, notice, window, tz = caller.tz } = args
-    const strings = services.strings[caller.language]
 
     if (args.node === undefined || when === undefined) {
       const nameOf = (identity: string) => services.access.nameOf(identity)

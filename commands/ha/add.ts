@@ -153,8 +153,7 @@ export default defineCommand({
     { input: 'ha add db1 prefer:nothing', refuses: 'ha-no-rule' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, services, caller, signal, userError } = context
     const typedGuests = listTypedGuests(args)
     const [snapshot, guests, drafts, voters] = await Promise.all([
       readHa(proxmox, signal),
@@ -252,14 +251,14 @@ function requireGroupFailback(snapshot: HaSnapshot, group: NodeGroup | undefined
 
 /** Returns the warnings for a guest that is already under HA and only joins the group. */
 function warnOfJoin(
-  { translate, services, caller }: Context,
+  { translate, strings }: Context,
   join: Join,
   snapshot: HaSnapshot,
   changes: readonly HaChange[],
 ): string[] {
   if (join.isMember) return [translate('isMember')]
 
-  const moves = join.isStarted ? moveWarnings(snapshot, changes, join, services.strings[caller.language]) : []
+  const moves = join.isStarted ? moveWarnings(snapshot, changes, join, strings) : []
   return [translate('onlyJoins'), ...moves]
 }
 

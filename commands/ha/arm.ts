@@ -70,8 +70,8 @@ export default defineCommand({
     es: ['activar ha'],
   },
   examples: [{ input: 'ha arm', refuses: 'is-armed' }],
-  async plan({ proxmox, cluster, translate, services, caller, signal, userError }) {
-    const { ha } = services.strings[caller.language]
+  async plan({ proxmox, cluster, translate, strings, services, signal, userError }) {
+    const { ha } = strings
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
 

@@ -73,8 +73,8 @@ export default defineCommand({
     { input: 'ha disarm', plans: 'ha-arm' },
     { input: 'ha disarm mode:ignore', plans: 'ha-arm' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
-    const { ha, common: commonStrings } = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, signal, userError }) {
+    const { ha, common: commonStrings } = strings
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
 

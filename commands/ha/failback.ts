@@ -147,8 +147,7 @@ export default defineCommand({
     { input: 'ha failback pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, services, caller, signal, userError } = context
 
     const namedIncident = args.incident === undefined ? undefined : await findIncident(context, args.incident)
     if (namedIncident && namedIncident.cluster !== cluster) {
@@ -228,8 +227,7 @@ function addUndrainHints({ translate }: Context, card: Answer, drainedNodes: rea
 const reasonsWithoutStay: readonly FailbackReason[] = ['deleted', 'replaced', 'byItself']
 
 /** Builds the field that explains why a guest isn't moved back. */
-function describeSkippedGuest({ translate, services, caller }: Context, guest: LeftGuest, ha: HaSnapshot): Field {
-  const strings = services.strings[caller.language]
+function describeSkippedGuest({ translate, strings }: Context, guest: LeftGuest, ha: HaSnapshot): Field {
   const { sid, name, home } = guest
   if ('stay' in guest) return describeStay(guest.stay, home, strings)
 

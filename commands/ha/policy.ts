@@ -68,8 +68,8 @@ export default defineCommand({
     { input: 'ha policy migrate', plans: 'ha-policy' },
     { input: 'ha policy conditional', refuses: 'ha-nothing-to-change' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
-    const { ha } = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, signal }) {
+    const { ha } = strings
     const { shutdownPolicy: currentPolicy = 'conditional' } = await proxmox.clusterOptions({ signal })
     if (args.to === undefined) {
       return answer({

@@ -119,8 +119,7 @@ export default defineCommand({
       throw new UserError('ha-bad-nodes', { given: args.order, rule, order: 'NODE:2 NODE:1' })
   },
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, services, signal, userError } = context
     const typedName = parseRuleName(args.name)
     const typedNodes = parseNodes(args.order)
     const snapshot = await readHa(proxmox, signal)

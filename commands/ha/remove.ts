@@ -85,8 +85,7 @@ export default defineCommand({
     { input: 'ha remove ha1 guests:ha2', plans: 'ha-config' },
     { input: 'ha remove web1', refuses: 'ha-not-under' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, services, signal }) {
     const snapshot = await readHa(proxmox, signal)
     refuseWithoutQuorum(snapshot, cluster)
     const guests = findGuestsToRemove(snapshot, listTypedGuests(args), cluster)

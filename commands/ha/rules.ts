@@ -55,8 +55,7 @@ export default defineCommand({
     es: ['reglas de ha'],
   },
   examples: [{ input: 'ha rules', answers: true }],
-  async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ proxmox, cluster, translate, strings, services, signal }) {
     const { ha, labels, common } = strings
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
 

@@ -115,8 +115,7 @@ export default defineCommand({
     { input: 'ha set db1 state:stopped', refuses: 'ha-not-under' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, services, signal } = context
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
     refuseWithoutQuorum(snapshot, cluster)
 

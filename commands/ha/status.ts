@@ -179,7 +179,7 @@ export default defineCommand({
     es: ['alta disponibilidad', 'qué máquinas tienen ha'],
   },
   examples: [{ input: 'ha status', answers: true }],
-  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ proxmox, cluster, translate, strings, services, caller, signal }) {
     const [snapshot, spares, options] = await Promise.all([
       readHa(proxmox, signal),
       readSpareNodes({ proxmox, services, cluster, signal }),
@@ -191,7 +191,6 @@ export default defineCommand({
       ...warnOfLeftIgnored(await services.power.readShutdown(cluster), status.haGuests, caller.language),
     )
 
-    const strings = services.strings[caller.language]
     const texts: Texts = { strings, translate }
     const shutdownPolicy = options.isKnown ? (options.value.shutdownPolicy ?? 'conditional') : strings.common.unknown
     const card: Answer = {

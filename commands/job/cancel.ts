@@ -60,13 +60,13 @@ export default defineCommand({
     es: ['cancela el trabajo', 'cancela el (reinicio|apagado)'],
   },
   examples: [{ input: 'job cancel j-4f2a9c', refuses: 'unknown-job' }],
-  async plan({ args, channel, caller, translate, services, path }) {
+  async plan({ args, channel, caller, translate, strings, services, path }) {
     const lookup = { services, caller, channel }
     const job = await findJob(lookup, args.job)
     await requireJobOperator(lookup, job, path)
     if (job.endedAt !== undefined) throw new UserError('already-ended', { job: job.id })
 
-    const { common } = services.strings[caller.language]
+    const { common } = strings
     const title = translate('title', { title: job.title })
     const stoppableUpids = services.catalogue.worker(job.worker)?.unstoppable ? [] : job.upids
     // Extract the node and type from each Proxmox task ID, whose format is

@@ -90,8 +90,8 @@ export default defineCommand({
     { input: 'job list live:true', answers: true },
     { input: 'job list scheduled:true', answers: true },
   ],
-  async plan({ args, cluster, channel, caller, translate, services }) {
-    const { labels, jobStates, common } = services.strings[caller.language]
+  async plan({ args, cluster, channel, caller, translate, strings, services }) {
+    const { labels, jobStates, common } = strings
     const lookup = { services, caller, channel }
     const filter = { live: args.live, limit: maxJobs }
     // Load the regular and the scheduled jobs. An empty `cluster` means all clusters.

@@ -33,8 +33,8 @@ export default defineCommand({
     es: ['registro del trabajo'],
   },
   examples: [{ input: 'job log j-4f2a9c', refuses: 'unknown-job' }],
-  async plan({ args, channel, caller, services }) {
-    const { common } = services.strings[caller.language]
+  async plan({ args, channel, caller, strings, services }) {
+    const { common } = strings
     const job = await findJob({ services, caller, channel }, args.job)
     const log = await services.jobs.log(job.id, args.lines)
     const title = interpolate(common.logTitle, { title: `${job.title} (${shortJobId(job.id)})` })

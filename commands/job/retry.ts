@@ -54,7 +54,7 @@ export default defineCommand({
     es: ['reintenta el trabajo'],
   },
   examples: [{ input: 'job retry j-4f2a9c', refuses: 'unknown-job' }],
-  async plan({ args, channel, caller, translate, services, path, userError }) {
+  async plan({ args, channel, caller, translate, strings, services, path, userError }) {
     const lookup = { services, caller, channel }
     const job = await findJob(lookup, args.job)
     await requireJobOperator(lookup, job, path)
@@ -65,7 +65,7 @@ export default defineCommand({
     const title = translate('title', { title: job.title })
     return planAction({
       title,
-      fields: [{ name: services.strings[caller.language].common.job, value: job.id, short: shortJobId(job.id) }],
+      fields: [{ name: strings.common.job, value: job.id, short: shortJobId(job.id) }],
       explain: { shell: [], clicks: [] },
       async act() {
         // `retry` returns `undefined` unless the job failed or was cancelled.

@@ -83,8 +83,7 @@ export default defineCommand({
     { input: 'job show j-4f2a9c', refuses: 'unknown-job' },
     { input: 'job show', refuses: 'unknown-job' },
   ],
-  async plan({ args, channel, caller, translate, services }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, channel, caller, translate, strings, services }) {
     const job = await findJob({ services, caller, channel }, args.job)
 
     // Lock names start with the cluster's name and a separator, which we leave out.

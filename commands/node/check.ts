@@ -71,7 +71,7 @@ export default defineCommand({
     { input: 'node check pve1', answers: true },
     { input: 'node check pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, strings, services, signal }) {
     const { nodes } = await proxmox.resources({ signal })
     const configuredNames = services.hosts.map(({ name }) => name)
     const standaloneNames = configuredNames.filter((name) => !nodes.some((node) => node.name === name))
@@ -106,14 +106,14 @@ export default defineCommand({
           ? translate('title', { cluster, ...counts })
           : translate('titleOne', { node: selectedNode, ...counts }),
       state: chooseCardState(counts),
-      table: tabulateTopics(findings, standaloneNames, services.strings[caller.language]),
+      table: tabulateTopics(findings, standaloneNames, strings),
     }
-    if (spares.length > 0) card.fields = listSpareFields(spares, services.strings[caller.language])
+    if (spares.length > 0) card.fields = listSpareFields(spares, strings)
     if (standaloneNames.length > 0) card.text = translate('outside', { names: standaloneNames.join(', ') })
     if (findings.length === allFindings.length) return answer(withTextForPrograms(card))
 
     // The chat shows the filtered table, but scripts still get all rows.
-    const table = tabulateTopics(allFindings, standaloneNames, services.strings[caller.language])
+    const table = tabulateTopics(allFindings, standaloneNames, strings)
     return answer({ ...withTextForPrograms(card), table })
   },
 })

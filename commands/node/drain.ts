@@ -108,8 +108,7 @@ export default defineCommand({
     { input: 'node drain pve1 local:true', plans: 'node-drain' },
     { input: 'node drain pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, services, signal, userError }) {
     // Start fetching the data that `readMigrationFacts` needs below.
     readPlacementAhead(proxmox, signal)
     const [{ nodes }, { version }] = await Promise.all([

@@ -44,8 +44,7 @@ export default defineCommand({
     es: ['(nodos|servidores)', 'qué nodo tiene más memoria libre'],
   },
   examples: [{ input: 'node list', answers: true }],
-  async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ proxmox, cluster, translate, strings, services, signal }) {
     const { labels } = strings
     const [{ nodes, guests }, drains, spares] = await Promise.all([
       readResources(proxmox, signal),

@@ -177,7 +177,7 @@ export default defineCommand({
     { input: 'node network pve3 vmbr0 mtu:9000', refuses: 'network-carries' },
     { input: 'node network pve3 vmbr7', refuses: 'network-type' },
   ],
-  async plan({ args, proxmox, cluster, translate, caller, services, signal, userError }) {
+  async plan({ args, proxmox, cluster, translate, caller, strings, signal, userError }) {
     const { iface, remove } = args
     const ha = await readHa(proxmox, signal)
     const nodes =
@@ -189,7 +189,7 @@ export default defineCommand({
     )
     // Without an interface name, only list the interfaces. Warn if our API token can't see all bridges.
     if (iface === undefined) {
-      const card = listNetworks(networks, translate, services.strings[caller.language])
+      const card = listNetworks(networks, translate, strings)
       const [hiddenField] = await describeHiddenEntries({ proxmox, caller, signal }, ['bridges'])
       return answer(hiddenField ? withField(card, hiddenField) : card)
     }

@@ -112,7 +112,7 @@ export default defineCommand({
     { input: 'node recover pve3', answers: true },
     { input: 'node recover pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, strings, services, caller, signal }) {
     const [snapshot, status, incidents] = await Promise.all([
       readHa(proxmox, signal),
       proxmox.clusterStatus({ signal }),
@@ -149,7 +149,7 @@ export default defineCommand({
     const stuckGuests = haGuests.filter(staysDown)
     const recoverable = haGuests.filter((guest) => !staysDown(guest))
     const uncertain = recoverable.filter(({ recovery }) => recovery?.outcome === 'unknown')
-    const context = { strings: services.strings[caller.language], language: caller.language }
+    const context = { strings, language: caller.language }
 
     const steps: Field[] = []
     if (respondingNode)

@@ -136,7 +136,7 @@ export default defineCommand({
     es: ['rescatar las máquinas de {node}'],
   },
   examples: [{ input: 'node rescue pve1', refuses: 'rescue-online' }],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
+  async plan({ args, proxmox, cluster, translate, strings, services, caller, signal, userError }) {
     const [snapshot, status, drains] = await Promise.all([
       readHa(proxmox, signal),
       proxmox.clusterStatus({ signal }),
@@ -191,10 +191,7 @@ export default defineCommand({
     if (movable.length === 0 && stayingValues) throw userError('rescue-no-disks', stayingValues)
 
     const guests = movable.slice(0, maxGuestCount)
-    const warnings = [
-      translate('risk', { node }),
-      ...warnOfClosedNode(target, closed, services.strings[caller.language]),
-    ]
+    const warnings = [translate('risk', { node }), ...warnOfClosedNode(target, closed, strings)]
     if (stayingValues && unread.size === 0) warnings.push(translate('noDisks', stayingValues))
     if (stayingValues && unread.size > 0)
       warnings.push(translate('disksUnread', { ...stayingValues, storages: [...unread.keys()].sort().join(', ') }))
@@ -219,7 +216,7 @@ export default defineCommand({
       warnings,
       explain: {
         shell: guests.map((guest) => moveConfigLine(guest, node, target)),
-        clicks: [services.strings[caller.language].ha.clicks.noClicks],
+        clicks: [strings.ha.clicks.noClicks],
       },
     })
   },

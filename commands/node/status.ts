@@ -98,12 +98,11 @@ export default defineCommand({
     { input: 'node status pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, strings, services, caller, signal } = context
     if (args.node === undefined) {
       return list.plan({ ...context, translate: createTranslate(list.text[caller.language].strings) })
     }
 
-    const strings = services.strings[caller.language]
     const [resources, voters, haEntries, drains, spares] = await Promise.all([
       readResources(proxmox, signal),
       readVoters(proxmox, { signal }),

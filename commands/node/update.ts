@@ -142,8 +142,7 @@ export default defineCommand({
     { input: 'node update pve3', plans: 'node-update' },
     { input: 'node update pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, services, caller, signal, userError }) {
     const [{ members }, spares] = await Promise.all([
       proxmox.clusterStatus({ signal }),
       readSpareNodes({ proxmox, services, cluster, signal }),

@@ -237,7 +237,7 @@ const isNamed = (guest: Guest, given: string): boolean =>
  * if there are any.
  */
 function listWindows(
-  { translate, caller, cluster, services }: Context,
+  { translate, caller, cluster, strings }: Context,
   openWindows: readonly OncallMaintenanceWindow[],
 ): Plan {
   const title = translate('list', { count: openWindows.length })
@@ -248,7 +248,7 @@ function listWindows(
   if (hasGuests) columns.push(translate('guest'))
 
   const rows = openWindows.map(({ id, node, guest, until, why = '' }) => {
-    const end = describeWindowEnd({ until }, caller, services.strings[caller.language])
+    const end = describeWindowEnd({ until }, caller, strings)
     const row = [id, guest ? '' : (node ?? cluster), end, why]
     return hasGuests ? [...row, guest?.title ?? ''] : row
   })
@@ -276,7 +276,7 @@ function draftWindow({ args, services, caller, cluster, translate, userError }: 
 }
 
 function planNodeWindow(context: Context, node: string, { nodes }: Resources): Plan {
-  const { args, translate, services, caller } = context
+  const { args, translate, strings, services, caller } = context
   const { window, fields } = draftWindow(context)
 
   // With `until-back`, the window ends when the node returns. If the node is already off, there is no time limit.
@@ -285,7 +285,7 @@ function planNodeWindow(context: Context, node: string, { nodes }: Resources): P
     window.endsOnReturn = true
     if (isOff) window.until = openEndMs
 
-    const end = describeWindowEnd(window, caller, services.strings[caller.language])
+    const end = describeWindowEnd(window, caller, strings)
     fields[0] = { name: translate('until'), value: isOff ? end : translate('onceOff', { time: end }) }
   }
 

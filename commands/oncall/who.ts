@@ -60,7 +60,7 @@ export default defineCommand({
     es: ['a quién (despierto|le aviso)', 'quién está de guardia'],
   },
   examples: [{ input: 'oncall who', answers: true }],
-  async plan({ caller, translate, services: { oncall, strings } }) {
+  async plan({ caller, translate, strings, services: { oncall } }) {
     const { plan } = oncall
     const now = oncall.now()
     const formatTime = (at: number) => timestampMarkup(at, caller)
@@ -78,7 +78,7 @@ export default defineCommand({
       translate('window', {
         id: window.id,
         what: nameWindowSubject(window),
-        until: describeWindowEnd(window, caller, strings[caller.language]),
+        until: describeWindowEnd(window, caller, strings),
       }),
     )
 

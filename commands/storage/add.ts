@@ -249,7 +249,7 @@ export default defineCommand({
     if (!isStorageId(id)) throw userError('bad-id', { id, type })
   },
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
+    const { args, proxmox, cluster, translate, strings, services, signal, userError } = context
     const { id, type, base } = args
     if (!isStorageId(id)) throw userError('bad-id', { id, type })
     const unsupportedArgs = dependentStorageArgs(type).hidden.filter((name) => args[name] !== undefined)
@@ -297,12 +297,12 @@ export default defineCommand({
     const paramFields = Object.entries(sentParams).map(([name, value]) => ({ name, value: String(value) }))
     const fields: Field[] = paramFields.filter(({ name }) => name !== 'base' && name !== 'nodes')
     fields.push({
-      name: services.strings[caller.language].labels.node,
+      name: strings.labels.node,
       value: settings.nodes?.join(', ') ?? translate('everyNode'),
     })
     if (lun) {
       const values = { size: formatSize(lun.size), lun: lun.volid, vg }
-      const { groupKept } = services.strings[caller.language].storage
+      const { groupKept } = strings.storage
       fields.push({ name: 'LUN', value: wipesLun ? translate('lunWiped', values) : interpolate(groupKept, values) })
     }
     if (secret) fields.push({ name: secret, value: translate('secret') })
@@ -369,7 +369,7 @@ function warnOfLimits(
 
 /** Returns warnings about disks that aren't redundant. Where Proxmox can't tell, it suggests a command to check. */
 async function warnOfMissingRedundancy(
-  { proxmox, translate, services, caller, signal }: Context,
+  { proxmox, translate, strings, signal }: Context,
   { id, type, params, allowedNodes, lun }: NewStorage,
 ): Promise<string[]> {
   if (lun) return []
@@ -379,7 +379,7 @@ async function warnOfMissingRedundancy(
   const risks = await redundancyRisks(proxmox, [section], allowedNodes, signal)
   // `unlooked` means that we couldn't inspect the disks.
   const knownRisks = risks.filter(({ code }) => code !== 'unlooked')
-  const warnings = knownRisks.map((risk) => describeRisk(risk, services.strings[caller.language]))
+  const warnings = knownRisks.map((risk) => describeRisk(risk, strings))
 
   // Only ZFS reports its redundancy. LVM and directories may sit on a RAID that Proxmox can't see.
   const isReported = type === 'zfspool' && knownRisks.length === risks.length

@@ -95,8 +95,8 @@ export default defineCommand({
     { input: 'storage contents local node:pve2', answers: true },
     { input: 'storage contents NASAcess', refuses: 'no-storage-near' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
-    const { labels } = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, services, caller, signal }) {
+    const { labels } = strings
     const [{ storages, nodes }, spares] = await Promise.all([
       proxmox.resources({ signal }),
       readSpareNodes({ proxmox, services, cluster, signal }),

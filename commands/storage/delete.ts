@@ -103,8 +103,8 @@ export default defineCommand({
     { input: 'storage delete NASAccess:iso/nothing-of-the-kind', refuses: 'no-volume' },
   ],
   async plan(context) {
-    const { args, proxmox, translate, services, caller, signal } = context
-    const { labels } = services.strings[caller.language]
+    const { args, proxmox, translate, strings, signal } = context
+    const { labels } = strings
     const { volume, name, storage, node } = await locateVolume(context)
     const { volid, vmid, content, size } = volume
 

@@ -201,8 +201,8 @@ export default defineCommand({
     if (args.checksum !== undefined) requireChecksum(args.checksum, args.url)
   },
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const { labels } = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, signal, userError } = context
+    const { labels } = strings
     const { storages, nodes } = await proxmox.resources({ signal })
     const namedNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
     const onlineNode = pickOnlineNode(nodes)

@@ -66,8 +66,7 @@ export default defineCommand({
     { input: 'storage list node:pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, signal } = context
     const { labels } = strings
     const [snapshot, sections, spares] = await Promise.all([
       readHa(proxmox, signal),
@@ -120,10 +119,10 @@ function groupSharedStorages(entries: readonly StorageOnNode[]): StorageOnNode[]
 }
 
 function buildRow(
-  { translate, services, caller }: WithStrings<'cannotRead', 'node'>,
+  { translate, strings }: WithStrings<'cannotRead', 'node'>,
   group: StorageOnNode[],
 ): (string | Cell)[] {
-  const { yes, no, unknown } = services.strings[caller.language].common
+  const { yes, no, unknown } = strings.common
   const { storage, type, content, shared } = group[0]!
 
   const withUsage = group.find(hasUsage)

@@ -66,7 +66,7 @@ export default defineCommand({
     { input: 'storage remove NASAcess', refuses: 'no-storage-near' },
     { input: 'storage remove local-lvm', refuses: 'storage-used' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
+  async plan({ args, proxmox, cluster, translate, strings, caller, signal, userError }) {
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
     const section = findStorage(sections, args.storage, cluster)
     const { storage: id, type, options } = section
@@ -74,7 +74,6 @@ export default defineCommand({
     const dependent = sections.find((other) => isOnLunOf(id, other))
     if (dependent) throw userError('is-base', { storage: id, used: dependent.storage })
     await refuseUsedStorage(proxmox, id, { signal })
-    const strings = services.strings[caller.language]
     // Warn about backup jobs that use this storage, and about LVM storages that may sit on it without declaring a base.
     const jobWarnings = await warnOfBackupJobs(
       proxmox,

@@ -63,8 +63,7 @@ export default defineCommand({
     { input: 'storage show local-lvm', answers: true },
     { input: 'storage show NASAcess', refuses: 'no-storage-near' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, services, signal }) {
     const [snapshot, sections, spares] = await Promise.all([
       readHa(proxmox, signal),
       proxmox.storageConfig({ signal }),

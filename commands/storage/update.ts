@@ -114,8 +114,7 @@ export default defineCommand({
     { input: 'storage update NASAcess disabled:true', refuses: 'no-storage-near' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, caller, signal, userError } = context
     const [sections, snapshot] = await Promise.all([proxmox.storageConfig({ signal }), readHa(proxmox, signal)])
     const current = findStorage(sections, args.storage, cluster)
     const { storage, type } = current
@@ -176,11 +175,11 @@ interface DescribedChange {
 }
 
 function describeChanges(
-  { translate, services, caller }: WithStrings<'all'>,
+  { translate, strings }: WithStrings<'all'>,
   current: StorageConfig,
   { content, nodes, shared, disabled }: ChangedSettings,
 ): DescribedChange[] {
-  const { yes, no } = services.strings[caller.language].common
+  const { yes, no } = strings.common
   const describeSwitch = (isOn: boolean) => (isOn ? yes : no)
   const describeList = (names: readonly string[] | null | undefined) => names?.join(', ') || translate('all', {})
 

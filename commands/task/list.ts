@@ -114,8 +114,7 @@ export default defineCommand({
     { input: 'task list node:pve2 type:vzdump failed:true', answers: true },
     { input: 'task list node:pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, services, caller, signal }) {
     const [resources, spares] = await Promise.all([
       readResources(proxmox, signal),
       readSpareNodes({ proxmox, services, cluster, signal }),

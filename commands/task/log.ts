@@ -96,8 +96,7 @@ export default defineCommand({
     { input: 'task log web1', answers: true },
     { input: 'task log pve1-6b2e238d-107b', refuses: 'unknown-task' },
   ],
-  async plan({ args, proxmox, translate, services, caller, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, proxmox, translate, strings, caller, signal }) {
     const resources = await readResources(proxmox, signal)
     const task = await chooseTask(proxmox, resources, args.task)
     const { lines, total } = await readLastLines(proxmox, task, args.lines, signal)

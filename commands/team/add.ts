@@ -102,7 +102,7 @@ export default defineCommand({
     { input: 'team add web:marta operator', answers: true },
     { input: 'team add web:admin viewer', refuses: 'granted-in-file' },
   ],
-  async plan({ args, caller, channel, translate, services }) {
+  async plan({ args, caller, channel, translate, strings, services }) {
     const colleague = await findColleague(args.person, channel, services)
     const request = { colleague, role: args.role, name: args.name, by: caller.identity }
     const { member, before, accounts, roleBefore, roleAfter, kind, needsApproval } = await planMember(request, services)
@@ -116,7 +116,7 @@ export default defineCommand({
     }
 
     const fields: Field[] = [{ name: translate('accounts'), value: accounts.join(', ') }]
-    if (roleAfter) fields.push({ name: services.strings[caller.language].labels.role, value: roleAfter })
+    if (roleAfter) fields.push({ name: strings.labels.role, value: roleAfter })
     if (roleBefore && roleBefore !== roleAfter) fields.push({ name: translate('roleBefore'), value: roleBefore })
 
     const warnings: string[] = []

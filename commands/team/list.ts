@@ -53,7 +53,7 @@ export default defineCommand({
     es: ['quién está en el equipo', 'quiénes pueden usar el bot'],
   },
   examples: [{ input: 'team list', answers: true }],
-  plan({ caller, translate, services: { access, team, strings } }) {
+  plan({ translate, strings, services: { access, team } }) {
     const describeRole = (grant: Grant): string => {
       const { role, clusters = [], channels = [], pools = [] } = grant
       const places = [...clusters, ...channels, ...pools.map((pool) => `pool ${pool}`)].join(', ')
@@ -80,12 +80,7 @@ export default defineCommand({
       rows.push([person.name, translate('noRole'), person.ids.join(', '), source])
     }
 
-    const columns = [
-      translate('person'),
-      strings[caller.language].labels.role,
-      translate('accounts'),
-      translate('source'),
-    ]
+    const columns = [translate('person'), strings.labels.role, translate('accounts'), translate('source')]
     return answer({ title: translate('title'), text: translate('howToAdd'), table: { columns, rows } })
   },
 })

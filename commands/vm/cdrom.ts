@@ -154,8 +154,8 @@ export default defineCommand({
     { input: 'vm cdrom db1', asks: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const { labels, guestStates } = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, signal, userError } = context
+    const { labels, guestStates } = strings
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, config, state } = facts
     const { name, vmid, node } = guest

@@ -128,7 +128,7 @@ export default defineCommand({
   ],
   describeExisting: (context, typed) => describeExistingGuest(context, typed),
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, strings, signal } = context
     const source = await readGuest(proxmox, args.source, cluster, signal, args.node)
     const { guest } = source
     // Proxmox can't copy a container or a TPM's state while the guest is running.
@@ -143,7 +143,7 @@ export default defineCommand({
     // Warn about fixed IP addresses that the clone inherits, and about network interfaces that can't connect on its
     // node.
     plan.fields.push(
-      ...warnOfInheritedAddresses(parseFixedAddresses(source.config), services.strings[caller.language]),
+      ...warnOfInheritedAddresses(parseFixedAddresses(source.config), strings),
       ...(await warnOfUnfitCards(context, order.node, parseConfig(source.config).nics)),
     )
 

@@ -346,12 +346,12 @@ async function planEmptyVm(context: Context, planned: PlannedGuest): Promise<Pla
 
 /** Returns warnings about the VM's installation media and about Windows requirements that it doesn't meet. */
 function collectWarnings(
-  { translate, services, caller }: Context,
+  { translate, strings }: Context,
   { node, storages, iso }: PlannedGuest,
   { name, preset, storage, storageType, version, cores, memoryMiB, diskGiB }: VmSpec,
   drivers: Iso | undefined,
 ): string[] {
-  const warnings = warnOfWindowsImage({ iso: iso?.volid, preset }, services.strings[caller.language])
+  const warnings = warnOfWindowsImage({ iso: iso?.volid, preset }, strings)
 
   // Snapshots on file-based storage require every volume to be qcow2, but before Proxmox VE 9.1 the TPM state is always
   // stored in raw format.

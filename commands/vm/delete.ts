@@ -109,8 +109,8 @@ export default defineCommand({
     { input: 'vm delete web1', refuses: 'is-running' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const { labels } = services.strings[caller.language]
+    const { args, proxmox, cluster, translate, strings, services, signal, userError } = context
+    const { labels } = strings
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, state, config, tool, called } = facts
     const { name, vmid, node, kind } = guest

@@ -70,8 +70,7 @@ export default defineCommand({
     { input: 'vm keep web1 for:3d', plans: 'guest-keep' },
   ],
   async plan(context) {
-    const { args, proxmox, translate, services, caller, signal } = context
-    const strings = services.strings[caller.language]
+    const { args, proxmox, translate, strings, signal } = context
     const { snapshot, for: lifetime } = args
     const options = { snapshot, lifetime }
 

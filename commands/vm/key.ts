@@ -100,7 +100,7 @@ export default defineCommand({
     { input: 'vm key web1 hello', refuses: 'bad-argument' },
   ],
   async plan(context) {
-    const { args, services, caller, translate, userError } = context
+    const { args, strings, translate, userError } = context
     const { key } = args
     const facts = await readVmWithScreen(context)
     const { guest, state } = facts
@@ -109,7 +109,7 @@ export default defineCommand({
     // Proxmox accepts a key press even if the VM isn't executing, so check that ourselves.
     if (judgeGuest(state) === 'paused') throw userError('key-paused', { vmid })
     if (!isWorking(state)) {
-      throw userError('key-lost', { vmid, status: describeStatus(state.status, services.strings[caller.language]) })
+      throw userError('key-lost', { vmid, status: describeStatus(state.status, strings) })
     }
 
     const plan: Omit<ActPlan, 'kind'> = {

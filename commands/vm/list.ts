@@ -152,8 +152,7 @@ export default defineCommand({
     { input: 'ct list', answers: true },
     { input: 'vm list node:pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, path, signal }) {
-    const strings = services.strings[caller.language]
+  async plan({ args, proxmox, cluster, translate, strings, caller, path, signal }) {
     const { labels } = strings
     const { guests, nodes } = await readResources(proxmox, signal)
     const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name

@@ -256,7 +256,7 @@ export default defineCommand({
     { input: 'vm migrate web1 pve1', answers: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
+    const { args, proxmox, cluster, translate, strings, services, caller, signal, userError } = context
     // Start fetching the data that `readMigrationFacts` needs below.
     readPlacementAhead(proxmox, signal)
     const facts = await readUnlockedGuest(context, args.guest)
@@ -334,12 +334,12 @@ export default defineCommand({
     const warnings: string[] = []
     if (lacksMemory)
       warnings.push(translate('tight', { node, free: formatSize(freeBytes), memory: formatSize(guest.maxMemory) }))
-    warnings.push(...warnOfClosedNode(node, closed, services.strings[caller.language]))
+    warnings.push(...warnOfClosedNode(node, closed, strings))
 
     const plan = await planGuestJob(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
       values: { node },
       fields: [
-        { name: services.strings[caller.language].labels.node, value: `${guest.node} → ${node}` },
+        { name: strings.labels.node, value: `${guest.node} → ${node}` },
         { name: translate('mode'), value: translate(mode) },
         ...optionalField(
           translate('copied'),

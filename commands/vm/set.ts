@@ -183,7 +183,7 @@ export default defineCommand({
   ],
   checkValues: ({ args }) => checkSettingFormats(args),
   async plan(context) {
-    const { args, translate, services, caller } = context
+    const { args, translate, strings } = context
     const facts = await readUnlockedGuest(context, args.guest)
 
     const settingChanges = await planSettingChanges(context, facts, args)
@@ -208,15 +208,14 @@ export default defineCommand({
     if (plan.kind !== 'run' || args.name === undefined) return plan
 
     const guests = facts.guests.filter(({ vmid }) => vmid !== facts.guest.vmid)
-    return warnOfNamesakes(plan, { name: args.name, guests }, services.strings[caller.language])
+    return warnOfNamesakes(plan, { name: args.name, guests }, strings)
   },
 })
 
 function collectWarnings(
-  { args, translate, services, caller }: WithStrings<'lessMemory', never, Settings>,
+  { args, translate, strings }: WithStrings<'lessMemory', never, Settings>,
   { guest, config, state }: GuestFacts,
 ): string[] {
-  const strings = services.strings[caller.language]
   const { memoryMiB, cloudInit } = parseConfig(config)
   const warnings: string[] = []
 

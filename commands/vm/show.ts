@@ -145,8 +145,7 @@ export default defineCommand({
 
 /** Builds the message for a guest. Also returns the guest itself, unless its node isn't responding. */
 export async function showGuest(context: Context): Promise<{ card: Answer; guest?: Guest }> {
-  const { args, proxmox, cluster, translate, services, caller, signal } = context
-  const strings = services.strings[caller.language]
+  const { args, proxmox, cluster, translate, strings, services, caller, signal } = context
   const backups = bestEffort(readBackupsEarly(context), '`readGuest` fails in the same way')
   let facts: GuestFacts
   try {
@@ -245,7 +244,7 @@ type Details = Awaited<ReturnType<typeof readDetails>>
 
 /** Reads the optional parts of the message. A part that can't be read in time is `undefined` or marked as unknown. */
 async function readDetails(
-  { proxmox, services, cluster, caller }: Context,
+  { proxmox, strings, services, cluster, caller }: Context,
   facts: GuestFacts,
   backupReading: ReturnType<typeof readBackupsEarly>,
 ) {
@@ -258,7 +257,7 @@ async function readDetails(
     if (!samples) return undefined
 
     const hasRun = isRunning || samples.some(({ cpu }) => cpu !== undefined)
-    const labels = services.strings[caller.language].guests.chart
+    const labels = strings.guests.chart
     return hasRun
       ? tryWithin(chartTimeoutMs, (signal) => draw({ kind: 'usage', period: 'day', samples, labels }, signal))
       : undefined
@@ -312,11 +311,10 @@ function listActions(facts: GuestFacts): Parameters<typeof guestButton>[0][] {
  */
 export const guestPageUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webUrl}/#v1:0:=${kind}%2F${vmid}`
 
-function buildTitle({ translate, services, caller }: Context, facts: GuestFacts): string {
+function buildTitle({ translate, strings }: Context, facts: GuestFacts): string {
   const { guest, state } = facts
   const isStopped = isSwitchedOff(state) && !guest.template
   const stoppedText = translate(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
-  const strings = services.strings[caller.language]
   const current = toCurrentGuest(facts)
   let stateText = isStopped ? stoppedText : guestStateCell(current, strings).text
   if (judgeGuest(current) === 'in-backup') stateText = interpolate(strings.ha.outlook.inBackup, { state: stateText })
@@ -326,8 +324,7 @@ function buildTitle({ translate, services, caller }: Context, facts: GuestFacts)
 }
 
 function describeState(context: Context, facts: GuestFacts, details: Details): Field[] {
-  const { translate, services, caller } = context
-  const strings = services.strings[caller.language]
+  const { translate, strings, caller } = context
   const { none, unknown } = strings.common
   const { guest, state, config } = facts
   const { snapshots, pending } = details
@@ -365,29 +362,29 @@ function describeConsole({ proxmox, translate, services }: Context, guest: Guest
 
 /** Builds the address and login fields. If the guest reports no address, the chat shows the configured one instead. */
 function describeAccess(context: Context, facts: GuestFacts, details: Details): Field[] {
-  const { services, caller } = context
+  const { strings, caller } = context
   const reported = details.addresses?.isKnown ? details.addresses.value : []
   const configuredFields = describeConfiguredLogin(facts, reported, caller.language)
   if (!isWorking(toCurrentGuest(facts))) return configuredFields
 
-  const name = services.strings[caller.language].guests.address
+  const name = strings.guests.address
   const reportedField: Field = { name, value: describeAddresses(context, facts.guest, details) }
   const isReplaced = reported.length === 0 && listConfiguredAddresses(facts).length > 0
   return [isReplaced ? forPrograms(reportedField) : reportedField, ...configuredFields]
 }
 
-function describeAddresses({ translate, services, caller }: Context, guest: Guest, { addresses }: Details): string {
-  const { unknown } = services.strings[caller.language].common
+function describeAddresses({ translate, strings }: Context, guest: Guest, { addresses }: Details): string {
+  const { unknown } = strings.common
   if (addresses?.isKnown) return addresses.value.slice(0, maxAddresses).join(', ') || unknown
   if (addresses?.reason.isTimeout) return translate('addressLate')
   return guest.kind === 'qemu' ? translate('needsAgent') : unknown
 }
 
-function describeLastBackup({ services, caller }: Context, { backups: list }: Details): string {
+function describeLastBackup({ strings, caller }: Context, { backups: list }: Details): string {
   const newest = list?.backups.find(({ isDamaged }) => !isDamaged)
   if (newest) return describeBackup(newest, caller)
 
-  const { none, unknown } = services.strings[caller.language].common
+  const { none, unknown } = strings.common
   const isListComplete = list?.unread.length === 0
   return isListComplete ? none : unknown
 }

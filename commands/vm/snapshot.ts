@@ -111,8 +111,7 @@ export default defineCommand({
     { input: 'vm snapshot app1 clean', refuses: 'snapshot-exists' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
-    const strings = services.strings[caller.language]
+    const { args, translate, strings } = context
     const { name: snapshot, keep: lifetime, description } = args
     const options = { snapshot, lifetime, description, withMemory: args.memory }
     const values = { snapshot }

@@ -106,8 +106,7 @@ export default defineCommand({
 })
 
 async function listForGuest(context: Context, typedGuest: string): Promise<Answer> {
-  const { args, proxmox, cluster, translate, services, caller, signal } = context
-  const strings = services.strings[caller.language]
+  const { args, proxmox, cluster, translate, strings, signal } = context
 
   const { guest } = await readGuest(proxmox, typedGuest, cluster, signal)
   let snapshots = (await proxmox.snapshots(guest, { signal })).toReversed()
@@ -144,8 +143,7 @@ async function listForGuest(context: Context, typedGuest: string): Promise<Answe
 }
 
 async function listForAllGuests(context: Context): Promise<Answer> {
-  const { args, proxmox, cluster, translate, services, caller, path, signal } = context
-  const strings = services.strings[caller.language]
+  const { args, proxmox, cluster, translate, strings, path, signal } = context
 
   const { guests: allGuests, nodes } = await readResources(proxmox, signal)
   const isForContainers = path.startsWith('ct')

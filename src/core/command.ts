@@ -21,7 +21,7 @@ import {
 import type { Field, Message } from './message.ts'
 import type { DrillTargets, GuestPlacement, Order } from './order.ts'
 import type { Permission } from './permissions.ts'
-import type { ProxmoxPort } from './ports.ts'
+import type { ProxmoxPort, Strings } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
@@ -260,6 +260,8 @@ export interface PlanContext<A, E extends CommandStrings> {
   path: string
   /** Returns one of the command's own texts in the caller's language. */
   translate: Translate<E['strings']>
+  /** The texts that all commands share, in the caller's language. */
+  strings: Strings
   /** Creates one of the command's own errors. */
   userError: UserErrorFactory<E['errors']>
   /** Access to jobs, users, and the data that Quorum stores about the cluster. */

@@ -157,6 +157,7 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
     plannedNodes: order.placement?.nodes,
     path,
     translate: createTranslate(command.text[language].strings as Record<string, string> | undefined),
+    strings: services.strings[language],
     userError: UserError.unchecked,
     services: clusterServices ? { ...services, ...clusterServices } : services,
     signal,

@@ -51,8 +51,8 @@ export default defineCommand({
     es: ['dominios de autenticación'],
   },
   examples: [{ input: 'access realm list', answers: true }],
-  async plan({ proxmox, translate, services, caller, signal }) {
-    const { labels } = services.strings[caller.language]
+  async plan({ proxmox, translate, strings, caller, signal }) {
+    const { labels } = strings
     // `hiddenFields` holds a warning if our API token can't see all users.
     const [realms, users, hiddenFields] = await Promise.all([
       proxmox.accessRealms({ signal }),

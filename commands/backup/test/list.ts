@@ -105,10 +105,9 @@ export default defineCommand({
 })
 
 function describeSchedule(
-  { services, caller, translate }: PlanContext<unknown, typeof text.en>,
+  { strings, services, caller, translate }: PlanContext<unknown, typeof text.en>,
   schedule: TestSchedule,
 ): Field {
-  const strings = services.strings[caller.language]
   const lines = [`${describeFilter(schedule, caller.language)}, ${schedule.when}`]
 
   const next = nextOpenRun(schedule, Date.now())

@@ -58,7 +58,7 @@ export default defineCommand({
   },
   examples: [{ input: 'backup test screen app1', refuses: 'no-test-screen' }],
   async plan(context) {
-    const { args, proxmox, cluster, services, caller, translate, userError, signal } = context
+    const { args, proxmox, cluster, strings, services, caller, translate, userError, signal } = context
     const { store } = services.restoreTests
     const resources = await readResources(proxmox, signal)
     const vmid = vmidOf(resources, args.guest, cluster)
@@ -77,7 +77,7 @@ export default defineCommand({
     const fields = [
       cellToField(restoreTestTexts[caller.language].result, datedResultCell(test, caller)),
       {
-        name: services.strings[caller.language].guests.backup,
+        name: strings.guests.backup,
         value: timestampMarkup(test.backupAtSeconds * 1000, caller),
       },
     ]

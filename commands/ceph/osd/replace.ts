@@ -103,7 +103,7 @@ export default defineCommand({
     { input: 'ceph osd replace 2', refuses: 'ceph-no-osds' },
     { input: 'ceph osd replace osd.2 disk:sdc', refuses: 'ceph-no-osds' },
   ],
-  async plan({ args, proxmox, cluster, caller, services, translate, signal }) {
+  async plan({ args, proxmox, cluster, caller, strings, services, translate, signal }) {
     const [replacement, hasRoot] = await Promise.all([
       planReplacement(proxmox, args, caller.language, { signal }),
       services.hasRootWorker(cluster),
@@ -114,7 +114,7 @@ export default defineCommand({
     const warnings = [translate(method, { node }), translate('overwrites')]
     if (deviceClass) warnings.push(translate('keepsClass', { deviceClass: deviceClass.name }))
     if (customBucket) warnings.push(translate('customBucket', { osdId, bucket: customBucket.name }))
-    if (!hasRoot) warnings.push(services.strings[caller.language].cephSetup.byPaste)
+    if (!hasRoot) warnings.push(strings.cephSetup.byPaste)
 
     const oldDiskText = oldDisk === 'not-detected' ? translate('notDetected') : describeDisk(oldDisk)
     const newDiskText =

@@ -109,8 +109,8 @@ export default defineCommand({
     { input: 'vm disk move app1 storage:Storage', refuses: 'has-snapshots' },
   ],
   async plan(context) {
-    const { args, translate, services, caller, userError } = context
-    const { labels } = services.strings[caller.language]
+    const { args, translate, strings, userError } = context
+    const { labels } = strings
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, storages } = facts
     const { vmid, kind, node } = guest

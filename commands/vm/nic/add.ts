@@ -50,10 +50,10 @@ export default defineCommand({
     { input: 'vm nic add web1 vmbr9', refuses: 'unknown-bridge' },
   ],
   async plan(context) {
-    const { args, proxmox, services, caller } = context
+    const { args, proxmox, strings } = context
     const facts = await readUnlockedGuest(context, args.guest)
     await requireBridge(proxmox, facts.guest.node, { ...args, bridge: args.bridge ?? defaultBridge })
-    const changes = nicChanges(facts, freeSlot(facts, 'net'), args, services.strings[caller.language])
+    const changes = nicChanges(facts, freeSlot(facts, 'net'), args, strings)
     const plan = await planConfigChanges(context, facts, guestConfig, { changes })
     // Check whether another guest already has the new IP address.
     return checkChangedAddresses(context, plan, facts, changes)

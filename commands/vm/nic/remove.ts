@@ -48,14 +48,12 @@ export default defineCommand({
     { input: 'vm nic remove db1 net5', refuses: 'which-nic' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
+    const { args, translate, strings } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const nic = findNic(facts, args.nic)
     return planConfigChanges(context, facts, guestConfig, {
       values: { nic },
-      changes: [
-        { key: nic, label: nic, before: describeNic(facts.config[nic], services.strings[caller.language]), after: '-' },
-      ],
+      changes: [{ key: nic, label: nic, before: describeNic(facts.config[nic], strings), after: '-' }],
       warnings: nicsOf(facts.config).length === 1 ? [translate('last')] : [],
     })
   },

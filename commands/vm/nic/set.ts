@@ -70,7 +70,7 @@ export default defineCommand({
     { input: 'vm nic set web1 ip:dhcp', refuses: 'no-cloud-init' },
   ],
   async plan(context) {
-    const { args, proxmox, translate, services, caller } = context
+    const { args, proxmox, translate, strings } = context
     const { guest, nic: typedNic, ...settings } = args
     if (Object.keys(settings).length === 0) throw new UserError('nothing-to-change')
 
@@ -79,7 +79,7 @@ export default defineCommand({
     await requireBridge(proxmox, facts.guest.node, args, facts.config[nic])
 
     const mayLoseConnection = facts.state.status !== 'stopped'
-    const changes = nicChanges(facts, nic, settings, services.strings[caller.language])
+    const changes = nicChanges(facts, nic, settings, strings)
     const plan = await planConfigChanges(context, facts, guestConfig, {
       values: { nic },
       changes,

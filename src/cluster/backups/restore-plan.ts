@@ -83,8 +83,7 @@ export interface RestorePlan extends ChosenBackup {
  * @throws UserError `backup-elsewhere`, `only-closed-node`, `not-of-day`, and those of find-backup.ts and `placeDisks`
  */
 export async function planRestore(context: Context, day: ChosenDay | undefined): Promise<RestorePlan> {
-  const { args, proxmox, services, caller, signal } = context
-  const strings = services.strings[caller.language]
+  const { args, proxmox, strings, caller, signal } = context
   const resources = await readResources(proxmox, signal)
 
   const chosen = await chooseBackup(context, resources, day)
@@ -119,8 +118,8 @@ export async function planRestore(context: Context, day: ChosenDay | undefined):
 
 /** Selects the named backup, or else the newest (on `day`, if given), and checks which guest it belongs to. */
 async function chooseBackup(context: Context, resources: Resources, day: ChosenDay | undefined): Promise<ChosenBackup> {
-  const { args, proxmox, cluster, services, caller, signal } = context
-  const { backups: texts } = services.strings[caller.language]
+  const { args, proxmox, cluster, strings, signal } = context
+  const { backups: texts } = strings
   const vmid = vmidOf(resources, args.guest, cluster)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
 
@@ -151,11 +150,10 @@ async function chooseBackup(context: Context, resources: Resources, day: ChosenD
 
 /** Returns warnings about unreadable storages, an unreadable configuration and failed verifications. */
 function warnOfDoubtfulBackup(
-  { args, services, caller }: Context,
+  { args, strings }: Context,
   { backups, unread }: GuestBackups,
   { backup, archived }: Pick<ChosenBackup, 'backup' | 'archived'>,
 ): string[] {
-  const strings = services.strings[caller.language]
   const warnings: string[] = []
   if (unread.length > 0) warnings.push(interpolate(strings.guests.backupsUnread, { storages: unread.join(', ') }))
   if (Object.keys(archived).length === 0) warnings.push(strings.backups.configUnread)

@@ -67,7 +67,7 @@ export async function planConfigChanges<Name extends string = never>(
   const changes = wantedChanges.filter((change) => !hasChange(config, change))
 
   if (changes.length === 0) {
-    const strings = context.services.strings[context.caller.language]
+    const { strings } = context
     const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
     const isPending = pending.some(({ key }) => wantedChanges.some((change) => change.key === key))
     const title = interpolate(strings.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })

@@ -76,9 +76,8 @@ const texts = defineTexts({
 
 type TranslateField = Translate<typeof texts.en>
 
-export function describeConfig({ services, caller }: CommonPlanContext, facts: GuestFacts): Field[] {
+export function describeConfig({ strings, caller }: CommonPlanContext, facts: GuestFacts): Field[] {
   const translate = createTranslate(texts[caller.language])
-  const strings = services.strings[caller.language]
   const { yes, no } = strings.common
   const { guest, config } = facts
   const { nics, drives, devices, startsOnBoot, isProtected, tags } = parseConfig(config)

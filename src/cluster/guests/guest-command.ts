@@ -76,14 +76,14 @@ export function mergeValues<SharedName extends string, Name extends string>(
  * Builds the plan for a job on one guest. A confirmation stays valid until the guest's state or configuration changes.
  */
 export function planGuestJob<Name extends string = never>(
-  { translate, services, caller }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>>,
+  { translate, strings }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>>,
   facts: GuestFacts,
   job: JobRequest,
   { values, fields = [], warnings = [], shell, risk, isCumulative }: GuestPlan<Name>,
 ): Plan {
   const { vmid, name, node } = facts.guest
   const placeholders = mergeValues<'guest', Name>({ guest: guestTitle(facts.guest) }, values)
-  const clickSelect = interpolate(services.strings[caller.language].guests.clickSelect, { vmid, name, node })
+  const clickSelect = interpolate(strings.guests.clickSelect, { vmid, name, node })
 
   const plan: PlanDetails = {
     title: translate('title', placeholders),

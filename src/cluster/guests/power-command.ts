@@ -184,7 +184,7 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
         plan.warnings.unshift(context.translate(warning, { name: facts.guest.name }))
 
         // Remove the status field, which would show the assumed state.
-        const { labels } = context.services.strings[context.caller.language]
+        const { labels } = context.strings
         plan.fields = plan.fields.filter(({ name }) => name !== labels.status)
       }
       return plan
@@ -228,12 +228,12 @@ async function planForSelection(context: PowerContext, { action, bulk, text }: P
 }
 
 function planForGuest(
-  { args, translate, services, caller }: PowerContext,
+  { args, translate, strings }: PowerContext,
   { action, text }: PowerCommand,
   facts: GuestFacts,
   worker: PowerWorker,
 ): Plan {
-  const { labels, guestStates, guests } = services.strings[caller.language]
+  const { labels, guestStates, guests } = strings
   const { guest, state } = facts
   const { name, vmid, node, kind } = guest
   const seconds = args.timeout

@@ -154,14 +154,13 @@ export type BulkPayload = z.output<typeof BulkPayload>
  * @param bulk the `guest-bulk` worker
  */
 export function planBulkJob<Name extends string = never>(
-  { args, translate, services, caller }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>, SelectionArgs>,
+  { args, translate, strings }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>, SelectionArgs>,
   selected: Resources,
   bulk: { job(order: BulkPayload): JobRequest },
   plan: Pick<BulkPayload, 'worker' | 'options'> & Omit<GuestPlan<Name>, 'shell'> & { shell(guest: Guest): string },
 ): Plan {
   const { guests } = selected
   const { worker, options, fields = [], warnings = [] } = plan
-  const strings = services.strings[caller.language]
 
   const node = args.node && spellNodeName(selected.nodes, args.node)
   // Truncate the filters to 60 characters for the title.

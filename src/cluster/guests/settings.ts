@@ -107,7 +107,7 @@ const parseBootDevices = (list: string) => [...new Set(parseList(list.toLowerCas
  * @throws UserError if the guest doesn't support a setting, or couldn't start with it
  */
 export async function planSettingChanges(
-  { proxmox, signal, services, caller }: CommonPlanContext,
+  { proxmox, signal, strings, caller }: CommonPlanContext,
   facts: GuestFacts,
   settings: Settings,
 ): Promise<SettingChange[]> {
@@ -120,7 +120,7 @@ export async function planSettingChanges(
   refuseUnknownBootDevice(facts, settings)
 
   const storedTags = await formatTags(proxmox, settings.tags, signal)
-  const formats = createFormats(facts, storedTags, services.strings[caller.language], caller.language)
+  const formats = createFormats(facts, storedTags, strings, caller.language)
 
   const changes: SettingChange[] = []
   for (const setting of Object.keys(formats) as (keyof Settings)[]) {

@@ -34,7 +34,10 @@ const texts = defineTexts({
   },
 })
 
-type Context = Pick<PlanContext<unknown, CommandStrings>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
+type Context = Pick<
+  PlanContext<unknown, CommandStrings>,
+  'proxmox' | 'cluster' | 'strings' | 'services' | 'caller' | 'signal'
+>
 
 interface CheckOptions {
   snapshot: HaSnapshot
@@ -59,11 +62,10 @@ export function warnOfTooFewNodes(
  * @throws UserError if the guest couldn't start on one of the other nodes that HA may choose for it
  */
 export async function checkNewGuest(
-  { proxmox, cluster, services, caller, signal }: Context,
+  { proxmox, cluster, strings, services, caller, signal }: Context,
   facts: GuestFacts,
   { snapshot, changes, startFacts, failback, anyway }: CheckOptions,
 ): Promise<string[]> {
-  const strings = services.strings[caller.language]
   const { guest, sid, config } = facts
   const { name, vmid, node } = guest
 

@@ -69,9 +69,9 @@ export interface GroupFacts extends Context {
 }
 
 export async function readGroupFacts(context: Context): Promise<GroupFacts> {
-  const { proxmox, signal, services, cluster, caller } = context
+  const { proxmox, signal, strings, services, cluster } = context
   const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
-  return { ...context, snapshot, groups: listGroups(snapshot, drafts), strings: services.strings[caller.language] }
+  return { ...context, snapshot, groups: listGroups(snapshot, drafts), strings }
 }
 
 /** The arguments as the user typed them. An omitted setting keeps its current value. */

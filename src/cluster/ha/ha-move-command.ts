@@ -102,8 +102,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
     phrases,
     examples,
 
-    async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
-      const strings = services.strings[caller.language]
+    async plan({ args, proxmox, cluster, translate, strings, caller, signal }) {
       const localization = { strings, language: caller.language }
       const snapshot = await readHa(proxmox, signal)
       refuseWithoutQuorum(snapshot, cluster)

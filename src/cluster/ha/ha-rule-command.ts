@@ -75,7 +75,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     examples,
 
     async plan(context) {
-      const { args, proxmox, cluster, translate, services, caller, signal } = context
+      const { args, proxmox, cluster, translate, strings, signal } = context
       const [snapshot, { version }] = await Promise.all([readHa(proxmox, signal), proxmox.capabilities({ signal })])
       refuseWithoutQuorum(snapshot, cluster)
       // The cluster only has rules once all its nodes run version 9 and Proxmox has converted the old HA groups.
@@ -90,7 +90,6 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
       if (kind === 'apart') refuseIfManagerKnowsTooFewNodes(snapshot, sids.length)
       refuseConflicts(snapshot, changes, rule)
 
-      const strings = services.strings[caller.language]
       const plan = planChanges(snapshot, changes, strings, [translate('effect')])
       const jobPlan = planJob(worker.job({ changes }), {
         title: translate('title', { sids: sids.join(', ') }),

@@ -77,7 +77,7 @@ export async function checkNewMembers(
 ): Promise<string[]> {
   if (members.length === 0) return []
 
-  const { proxmox, signal, snapshot, services, caller } = context
+  const { proxmox, signal, snapshot, strings, caller } = context
   const configs = members.map(({ config }) => config)
   const [startFacts, voters] = await Promise.all([
     readStartFacts(proxmox, configs, signal),
@@ -86,7 +86,7 @@ export async function checkNewMembers(
   const checkOptions = { snapshot, changes, startFacts, failback: !group.nofailback }
   const warningsPerGuest = await requestEach(members, (member) => checkNewGuest(context, member, checkOptions))
 
-  const { ha } = services.strings[caller.language]
+  const { ha } = strings
   const warnings = [
     interpolate(ha.groups.addsToHa, { guests: members.map(({ guest }) => guest.name).join(', ') }),
     ...nameWarnings(members, warningsPerGuest),

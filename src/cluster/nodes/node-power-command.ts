@@ -101,8 +101,7 @@ export function nodePowerCommand(
       { input: `node ${action} pve3`, plans: 'node-power' },
       { input: `node ${action} pve9`, refuses: 'unknown-node' },
     ],
-    async plan({ args, proxmox, cluster, services, caller, signal }) {
-      const strings = services.strings[caller.language]
+    async plan({ args, proxmox, cluster, strings, services, caller, signal }) {
       const { power } = strings.hosts
       // Start the requests that the prediction needs now, so that they run while we look up the node.
       readPlacementAhead(proxmox, signal)

@@ -104,8 +104,9 @@ export async function planScheduledTest(
   const { cluster, requester: identity, target: channel, language, tz } = job
   const caller = { identity, role: undefined, language, tz }
   const args = { guest: String(vmid) }
+  const strings = services.strings[language]
   const plan = await planRestore(
-    { args, proxmox, cluster, caller, channel, path: 'backup verify', services, signal },
+    { args, proxmox, cluster, caller, channel, path: 'backup verify', strings, services, signal },
     undefined,
   )
 
@@ -114,5 +115,5 @@ export async function planScheduledTest(
   if (backup.kind === 'qemu' && rootOnlyKeys.length > 0) {
     throw new UserError('restore-needs-root', { keys: rootOnlyKeys.join(', '), vmid, id: backupId(backup) })
   }
-  return createTestPayload(plan, restoreByToken(plan, services.strings[language]).order, { timeoutSeconds })
+  return createTestPayload(plan, restoreByToken(plan, strings).order, { timeoutSeconds })
 }

@@ -79,7 +79,7 @@ export function listNotesButton(vmid: number, config: GuestConfig | undefined, c
 export async function planNotes(context: CommonPlanContext<{ guest: string }>): Promise<Plan> {
   const { args, proxmox, services, cluster, channel, path, caller, signal } = context
   if (!mayReadNotes(caller)) {
-    const { none } = services.strings[caller.language].common
+    const { none } = context.strings.common
     const who = services.access.whoMay('operator', { cluster, channel }).join(', ') || none
     throw new UserError('not-allowed', {
       command: `${path} notes:true`,

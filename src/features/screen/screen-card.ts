@@ -75,11 +75,8 @@ export async function readVmWithScreen({ proxmox, args, cluster, signal }: Conte
 }
 
 /** Returns the steps to reach the console in the Proxmox web interface, for `--explain`. */
-export function listConsoleClicks(
-  { services, caller }: Context,
-  { guest: { vmid, name, node } }: GuestFacts,
-): string[] {
-  const translate = createTranslate({ select: services.strings[caller.language].guests.clickSelect })
+export function listConsoleClicks({ strings, caller }: Context, { guest: { vmid, name, node } }: GuestFacts): string[] {
+  const translate = createTranslate({ select: strings.guests.clickSelect })
   return [translate('select', { vmid, name, node }), screenTexts[caller.language].clickConsole]
 }
 
@@ -92,7 +89,7 @@ export async function visitAndShow(
   facts: GuestFacts,
   { id, key }: { id: string; key?: Key },
 ): Promise<Message> {
-  const { services, cluster, caller } = context
+  const { strings, services, cluster, caller } = context
   const { node, kind, vmid } = facts.guest
   const translate = createTranslate(screenTexts[caller.language])
 
@@ -115,7 +112,7 @@ export async function visitAndShow(
     const error = toUserError(picture.failure)
     if (result.key === 'not-sent') throw error
 
-    const { says, hint } = toMessageError(services.strings[caller.language], screenErrors[caller.language], error)
+    const { says, hint } = toMessageError(strings, screenErrors[caller.language], error)
     const text = [...warnings, translate('noPicture', { says, hint })].join('\n')
     return { title, state: 'warning', text, actions: [again] }
   }
@@ -149,7 +146,7 @@ const toUserError = ({ code, values, raw }: ConsoleFailure): UserError => UserEr
  * and ignores keys, so the usual Wake button (which presses Shift) wouldn't help.
  */
 function describeCondition(
-  { services, caller }: Context,
+  { strings, caller }: Context,
   { guest: { vmid, backup }, state }: GuestFacts,
 ): { warning?: string; button: Action } {
   const translate = createTranslate(screenTexts[caller.language])
@@ -159,7 +156,7 @@ function describeCondition(
     return { warning: translate('paused', { vmid }), button: commandButton(`vm resume ${vmid}`, translate('resume')) }
   }
 
-  const status = describeGuestCondition({ ...state, backup }, services.strings[caller.language])
+  const status = describeGuestCondition({ ...state, backup }, strings)
   return { warning: translate('notWorking', { vmid, status }), button: commandButton(`why ${vmid}`, translate('why')) }
 }
 

@@ -58,12 +58,11 @@ interface PlannedClone {
  * @throws UserError if Proxmox wouldn't be able to create the clone
  */
 export async function planClone(
-  { proxmox, cluster, services, caller, signal, userError }: CloneContext,
+  { proxmox, cluster, strings, signal, userError }: CloneContext,
   source: GuestFacts,
   wanted: WantedClone,
   { closed, placement }: { closed: ClosedNodes; placement: Omit<GuestPlacement, 'name'> },
 ): Promise<PlannedClone> {
-  const strings = services.strings[caller.language]
   const { guest } = source
   const { name, vmid, pool } = wanted
 

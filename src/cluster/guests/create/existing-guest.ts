@@ -49,7 +49,7 @@ export async function describeExistingGuest(
   typed: Order['values'],
   kind?: Guest['kind'],
 ): Promise<string | undefined> {
-  const { args, proxmox, services, caller, signal } = context
+  const { args, proxmox, strings, caller, signal } = context
   const { guests } = await readResources(proxmox, signal)
   const vmids = findVmidsByName(guests, args.name)
   const guest = vmids.length === 1 ? guests.find(({ vmid }) => vmid === vmids[0]) : undefined
@@ -64,7 +64,7 @@ export async function describeExistingGuest(
   const facts = interpolate(exists, {
     guest: guestTitle(guest),
     node: guest.node,
-    status: describeStatus(guest.status, services.strings[caller.language]),
+    status: describeStatus(guest.status, strings),
     cores: guest.cpus,
     memory: formatSize(guest.maxMemory),
   })

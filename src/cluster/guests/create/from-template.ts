@@ -101,7 +101,7 @@ export async function planFromTemplate(
   typedTemplate: string,
   worker: { job(order: TemplatePayload): JobRequest },
 ): Promise<Plan> {
-  const { args, proxmox, cluster, translate, services, caller, signal } = context
+  const { args, proxmox, cluster, translate, strings, signal } = context
   const template = await readGuest(proxmox, typedTemplate, cluster, signal, args.node)
   if (template.guest.kind !== 'qemu' || !template.guest.template) {
     throw templateError('not-a-vm-template', { source: template.called, new: args.name })
@@ -141,7 +141,6 @@ export async function planFromTemplate(
   if (order.nic) config[order.nic.key] = printOptions({ bridge: order.nic.bridge, tag: order.nic.vlan })
   const addresses = parseFixedAddresses(config)
   const inherited = addresses.filter(({ cidr }) => cidr !== args.ip)
-  const strings = services.strings[caller.language]
   const fields = [
     ...clone.plan.fields,
     ...describeOrder(order, template, strings),

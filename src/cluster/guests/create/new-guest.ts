@@ -95,8 +95,7 @@ type Context = WithStrings<'title' | 'running', 'name' | 'node', NewGuestArgs>
  * @throws UserError if no node can host the guest, or if its VMID, bridge or SSH key can't be used
  */
 export async function planNewGuest(context: Context, kind: GuestRef['kind'], wanted: Hardware): Promise<PlannedGuest> {
-  const { args, proxmox, translate, services, caller, signal } = context
-  const strings = services.strings[caller.language]
+  const { args, proxmox, translate, strings, signal } = context
   const { name } = args
 
   const sshKeys = args.key && parseSshKeys(args.key)
@@ -154,8 +153,7 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
 
 /** Chooses the guest's node and a storage on that node, and returns them with warnings about any drawbacks. */
 async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores, memory, disk, iso, nodes }: Hardware) {
-  const { args, proxmox, cluster, services, caller, signal } = context
-  const strings = services.strings[caller.language]
+  const { args, proxmox, cluster, strings, signal } = context
 
   // Prefetch data that we'll need later. This only saves round trips and doesn't affect the result. The `memo` cache
   // only exists on the clients that are used for planning.

@@ -34,7 +34,7 @@ export async function warnOfUnfitCards(
   node: string,
   cards: readonly Nic[],
 ): Promise<Field[]> {
-  const strings = context.services.strings[context.caller.language]
+  const { strings } = context
   const networks = cards.length > 0 ? await readNetworks(context, node) : []
   const unfit = cards.filter((card) => !canConnect(networks, card))
   if (networks.length === 0 || unfit.length === 0) return []

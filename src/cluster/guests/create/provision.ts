@@ -110,7 +110,7 @@ export async function planFromImage(
   image: SystemImage,
   worker: { job(order: ProvisionOrder & { params: Params; diskBytes: number }): JobRequest },
 ): Promise<Plan> {
-  const { args, proxmox, translate, services, caller } = context
+  const { args, proxmox, translate, strings } = context
   const { storage, sshKeys, diskGiB } = planned
   const { version } = await proxmox.capabilities()
   const file = await locateImage(proxmox, planned, image)
@@ -134,12 +134,7 @@ export async function planFromImage(
     sshkeys: sshKeys && encodeURIComponent(sshKeys),
   }
 
-  const { order, fields, warnings } = planProvisioning(
-    args,
-    planned,
-    { ...file, user },
-    services.strings[caller.language],
-  )
+  const { order, fields, warnings } = planProvisioning(args, planned, { ...file, user }, strings)
   if (!official) warnings.push(translate('unknownImage', { volid: file.volid }))
   else if (!official.hasAgent && !order.address) warnings.push(translate('noAgent', { volid: file.volid }))
 

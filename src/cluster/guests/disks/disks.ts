@@ -86,7 +86,7 @@ export async function growDisk(
 
 /** Returns a warning that the user must confirm if this drive value would stop HA from starting the guest elsewhere. */
 export async function readFailoverRisk(
-  { proxmox, signal, services, caller }: CommonPlanContext,
+  { proxmox, signal, strings }: CommonPlanContext,
   { guest, state, nodes }: GuestFacts,
   { key, value }: { key: string; value: string },
 ): Promise<Pick<GuestPlan, 'warnings' | 'risk'>> {
@@ -98,7 +98,7 @@ export async function readFailoverRisk(
   const [blocker] = findStartBlockers(guest, config, startFacts, nodeNames)
   if (!blocker) return {}
 
-  const { guests, errors } = services.strings[caller.language]
+  const { guests, errors } = strings
   const text = blocker.code === 'ha-local-disk' ? guests.notShared : errors[blocker.code].says
   return { warnings: [interpolate(text, { ...blocker.values, name: guest.name })], risk: 'endangers' }
 }

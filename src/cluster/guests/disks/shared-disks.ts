@@ -32,7 +32,7 @@ function mayHaveOtherUser(drive: VolumeDrive, vmid: number): boolean {
  * @throws UserError `disk-used-elsewhere`, `list-hidden`
  */
 export async function checkOtherUsers(
-  { proxmox, services, caller, signal }: Pick<CommonPlanContext, 'proxmox' | 'services' | 'caller' | 'signal'>,
+  { proxmox, strings, signal }: Pick<CommonPlanContext, 'proxmox' | 'strings' | 'signal'>,
   { guest: { vmid } }: GuestFacts,
   deletedDrives: readonly VolumeDrive[],
 ): Promise<string[]> {
@@ -56,5 +56,5 @@ export async function checkOtherUsers(
 
   if (unread.length === 0) return []
   const disks = possiblySharedDrives.map(({ key }) => key).join(', ')
-  return [interpolate(services.strings[caller.language].guests.unreadDiskUsers, { count: unread.length, disks })]
+  return [interpolate(strings.guests.unreadDiskUsers, { count: unread.length, disks })]
 }

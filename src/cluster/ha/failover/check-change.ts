@@ -31,7 +31,7 @@ const maxConfigs = 20
 
 const ConfigPayload = z.object({ changes: z.array(HaChange) })
 
-type Context = Pick<CommonPlanContext, 'proxmox' | 'services' | 'caller' | 'signal'>
+type Context = Pick<CommonPlanContext, 'proxmox' | 'strings' | 'services' | 'caller' | 'signal'>
 
 /**
  * Adds the warnings of both checks to the plan of an `ha-config` job, and requires confirmation if a migration has an
@@ -40,13 +40,12 @@ type Context = Pick<CommonPlanContext, 'proxmox' | 'services' | 'caller' | 'sign
  *   block a migration, so only a CPU mismatch still needs confirmation.
  */
 export async function withFailoverCheck(
-  { proxmox, services, caller, signal }: Context,
+  { proxmox, strings, signal }: Context,
   plan: Plan,
   { anyway }: { anyway?: boolean | undefined } = {},
 ): Promise<Plan> {
   if (plan.kind !== 'run') return plan
 
-  const strings = services.strings[caller.language]
   const { changes } = ConfigPayload.parse(plan.job.payload)
   const snapshot = await readHa(proxmox, signal)
   const sids = listStartedSids(snapshot, changes, changes)

@@ -30,7 +30,7 @@ import { explainRejoin } from './reinstalled-node.ts'
 
 type Context = Pick<
   PlanContext<unknown, CommandStrings>,
-  'proxmox' | 'services' | 'caller' | 'cluster' | 'channel' | 'path' | 'signal'
+  'proxmox' | 'strings' | 'services' | 'caller' | 'cluster' | 'channel' | 'path' | 'signal'
 >
 
 interface Request {
@@ -83,11 +83,11 @@ export async function inspectNewHost(
  * Throws unless the caller is allowed to make Quorum connect to this address.
  * @throws UserError `not-allowed`, `join-not-simulated`
  */
-function assertMayConnect({ caller, cluster, channel, path, services }: Context, origin: string): void {
+function assertMayConnect({ caller, cluster, channel, path, strings, services }: Context, origin: string): void {
   // Check the role again, because a command can be planned later, such as when its form is submitted, and the user may
   // have lost the role by then.
   if (caller.role !== 'admin') {
-    const { none } = services.strings[caller.language].common
+    const { none } = strings.common
     const who = services.access.whoMay('admin', { cluster, channel }).join(', ') || none
     throw new UserError('not-allowed', { command: path, needs: 'admin', have: caller.role ?? none, who })
   }
