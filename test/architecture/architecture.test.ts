@@ -133,6 +133,11 @@ const broken: Record<string, Project[]> = {
     { 'commands/vm/list.ts': `export const list = 1` },
     { 'workers/vm-create.ts': `export const create = 1` },
   ],
+  'only src/proxmox searches the text of an error from Proxmox': [
+    { 'src/features/health/zfs.ts': `if (error.text.includes('not installed')) skip()` },
+    { 'src/cluster/guests/own.ts': `const isGone = /does not exist/.test(error.text)` },
+  ],
+  'a comment line has at most 120 characters': [{ 'src/core/long.ts': `// ${'a'.repeat(118)}` }],
   'two files export no common name': [
     { 'src/cluster/ha/drain.ts': 'export interface Step {}', 'src/core/steps.ts': 'export type Step = string' },
     { 'src/chat/slack/post.ts': 'export const cut = 1', 'src/chat/slack/texts.ts': 'export function cut() {}' },

@@ -186,6 +186,8 @@ export interface Rule {
  */
 const droppedError =
   /\.catch\(\s*(?:unknown|\(\w*\)(?:: [^=]+)? =>\s*(?:undefined|null|true|false|\d+|\[\]|\(\{\}\)|'[^']*'(?: as const)?)),?\s*\)/
+/** Matches `error.text.includes(…)`, `pattern.test(error.text)` and the like. */
+const errorTextSearch = /[eE]rror\.text\.(?:includes|startsWith|endsWith|match)\(|\.(?:test|exec)\(\w*[eE]rror\.text\b/
 const nodeStatusComparison = /\bstatus [!=]== '(?:online|offline)'/
 /**
  * Matches waits that are timed with the wall clock, such as `deadline = Date.now()`. A private field or a deadline
@@ -244,11 +246,22 @@ export const rules: readonly Rule[] = [
   { says: 'a wait inside a process is measured with steadyNow', faults: findInProduct(wallClockWait) },
   { says: 'a limit for Proxmox is a named kind of wait', faults: findInProduct(adHocProxmoxTimeout) },
   { says: 'a table of texts is checked by defineTexts or defineTranslation', faults: findInProduct(annotatedTexts) },
+  {
+    says: 'only src/proxmox searches the text of an error from Proxmox',
+    faults: (modules) => findInProduct(errorTextSearch)(modules).filter((file) => !file.startsWith('src/proxmox/')),
+  },
+  { says: 'a comment line has at most 120 characters', faults: (modules) => modules.flatMap(longCommentLines) },
   { says: 'two files export no common name', faults: sharedNames },
   { says: 'our files import each other in no circle', faults: findImportCycles },
 ]
 
 const pathOf = (module: Module): string => module.path
+
+/** The formatter doesn't wrap comments, so this check does. A line with a URL may be longer. */
+function longCommentLines({ path, source }: Module): string[] {
+  const longLines = source.match(/^(?= *(?:\/\/|\/?\*)).{121,}$/gm) ?? []
+  return longLines.filter((line) => !line.includes('://')).map((line) => `${path}: wrap "${line.trim().slice(0, 40)}…"`)
+}
 
 function forbiddenImports(module: Module): string[] {
   const layer = layers.find(({ files }) => files.test(module.path))

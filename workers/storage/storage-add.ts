@@ -26,6 +26,7 @@ import { defineStep } from '../../src/core/steps.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { PveError } from '../../src/proxmox/errors/errors.ts'
+import { readStorageAddStage } from '../../src/proxmox/errors/faults.ts'
 
 const text = defineTexts({
   en: {
@@ -154,20 +155,17 @@ export default defineWorker({
   },
 })
 
-/** Matches the errors that Proxmox raises before it writes to the LUN. */
-const errorBeforeWritePattern =
-  /already used by volume group|already defined|got lock request timeout|no quorum|is not online/
-
 /**
  * Works out from a failed request's error message what Proxmox had already done, if anything. Proxmox mounts a share
  * before it creates directories on it, and clears a LUN's first sector before it runs `pvcreate` and `vgcreate`.
  */
 function findSideEffect(error: unknown, lun: Lun | undefined): SideEffect | undefined {
   if (!(error instanceof PveError) || error.status !== 500) return undefined
-  if (/(?:content directory '|mkdir )\/mnt\/pve\//.test(error.text)) return 'mounted'
 
-  if (lun?.holds !== 'unproved' || errorBeforeWritePattern.test(error.text)) return undefined
-  return /\b(?:pvcreate|vgcreate) /.test(error.text) ? 'overwritten' : 'perhapsOverwritten'
+  const stage = readStorageAddStage(error)
+  if (stage === 'after-mount') return 'mounted'
+  if (lun?.holds !== 'unproved' || stage === 'before-lun-write') return undefined
+  return stage === 'after-lun-write' ? 'overwritten' : 'perhapsOverwritten'
 }
 
 interface PlannedVolumeGroup {

@@ -15,6 +15,7 @@ import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
+import { isMissingGuestConfig } from '../../proxmox/errors/faults.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import { isOnLunOf } from '../storage/lun.ts'
@@ -89,7 +90,7 @@ export async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Pr
     try {
       return await readListedConfigs(proxmox, signal)
     } catch (error) {
-      const hasLeftNode = error instanceof PveError && /^Configuration file .* does not exist/.test(error.text)
+      const hasLeftNode = isMissingGuestConfig(error)
       if (!hasLeftNode || attemptCount === maxReadAttempts) throw error
       await delay(retryDelayMs)
       // Clear the cached responses, so that the next attempt gets a fresh list.

@@ -5,12 +5,14 @@
  * have no grounds to report either "failed" or "started". So we retry the job, which repeats only its unfinished steps.
  * If the final check keeps failing, the job finishes with a warning that its result is unknown.
  */
+
 import { Unavailable } from '../../core/errors.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import { describeReason, unobservedAfter } from '../../core/observed.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Outcome, WorkerStrings } from '../../core/worker.ts'
 import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors/errors.ts'
+import { isMissingObject } from '../../proxmox/errors/faults.ts'
 import { maxJobAttempts } from './job-state.ts'
 import { listWrites } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
@@ -23,7 +25,7 @@ function isFailedRead(error: unknown): error is Error {
   if (error instanceof Unreachable || error instanceof TruncatedReply) return true
   if (!(error instanceof PveError) || error.method !== 'GET') return false
 
-  return error.status >= 500 && error.status !== 501 && !/does not exist/.test(error.text)
+  return error.status >= 500 && error.status !== 501 && !isMissingObject(error)
 }
 
 /** Returns whether `step` is the worker's last step and only verifies the result (it is named `check` or `reach`). */

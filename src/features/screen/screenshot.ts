@@ -4,10 +4,11 @@
  * Proxmox opens a console even for a VM without a display, and then either closes it without giving a reason or shows
  * an empty terminal. Callers should therefore check the display with `requireDisplay` first.
  */
+
 import { consolePrivilege, describeConsoleGrant } from '../../cluster/access/console.ts'
 import { parseOptions } from '../../cluster/guests/config/grammar.ts'
 import { UserError } from '../../core/errors.ts'
-import { PveError } from '../../proxmox/errors/errors.ts'
+import { isMissingPrivilege } from '../../proxmox/errors/faults.ts'
 import { ScreenError } from '../../proxmox/errors/screen-error.ts'
 import type { GuestRef, Proxmox, ProxmoxWriter, Screen } from '../../proxmox/port.ts'
 import { encodePng } from '../png/encode-png.ts'
@@ -68,7 +69,7 @@ export async function requireDisplay(proxmox: Proxmox, guest: GuestRef, signal?:
 export function explainConsoleError(error: unknown, { identity }: Proxmox, { vmid }: GuestRef): UserError | undefined {
   if (error instanceof ScreenError) return explainScreenError(error, vmid)
 
-  const lacksPrivilege = error instanceof PveError && error.status === 403 && error.text.includes(consolePrivilege)
+  const lacksPrivilege = isMissingPrivilege(error, consolePrivilege)
   if (!lacksPrivilege) return undefined
 
   const lines = describeConsoleGrant(identity).split('\n')

@@ -6,12 +6,13 @@
  * writes a marker (`Quorum job <job ID>`) into the guest's description. Proxmox writes the description last, so a guest
  * that is still being created has no marker yet and can only be recognized by its lock and its running task.
  */
+
 import { UserError } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { defineStep } from '../../../core/steps.ts'
 import { firstJobOf } from '../../../engine/jobs/runs.ts'
 import type { TaskFilter } from '../../../proxmox/calls/task.ts'
-import { PveError } from '../../../proxmox/errors/errors.ts'
+import { isMissingGuestConfig } from '../../../proxmox/errors/faults.ts'
 import type { GuestConfig, GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
 import { isUnnamed, nameKey } from '../guest.ts'
 import type { WithSteps } from '../guest-job.ts'
@@ -149,7 +150,7 @@ export async function readConfig(proxmox: Proxmox, guest: GuestRef): Promise<Gue
   try {
     return await proxmox.guestConfig(guest)
   } catch (error) {
-    if (error instanceof PveError && /^Configuration file .* does not exist/.test(error.text)) return undefined
+    if (isMissingGuestConfig(error)) return undefined
     throw error
   }
 }

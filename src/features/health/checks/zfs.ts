@@ -4,8 +4,9 @@
  * Proxmox's pool list only has a one-word health for each pool, and `ONLINE` can hide damaged data or a failing disk.
  * So we also fetch the details of each online pool, which correspond to the output of `zpool status`.
  */
+
 import { quote } from '../../../core/observed.ts'
-import { PveError } from '../../../proxmox/errors/errors.ts'
+import { isMissingProgram } from '../../../proxmox/errors/faults.ts'
 import type { ZfsDetails, ZfsRow } from '../../../proxmox/replies/health.ts'
 import { type Check, defineFindingKind, type Finding, finding, type Result } from '../check.ts'
 import { unknown, unknownAfter } from '../unknown.ts'
@@ -59,7 +60,7 @@ export const zfs: Check = {
   kinds: [unhealthy, dataErrors, diskFaults, statusMessage],
   async checkNode({ proxmox }, node) {
     const pools = await proxmox.zfsPools(node).catch((error) => {
-      if (error instanceof PveError && error.text.includes('not installed')) return []
+      if (isMissingProgram(error)) return []
       throw error
     })
 

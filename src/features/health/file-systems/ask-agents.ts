@@ -10,10 +10,12 @@
  *
  * If we get no figures for a VM, we record the reason in its `gap` field.
  */
+
 import { guestAgentPermission } from '../../../cluster/guests/network.ts'
 import { isTimeout } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { BadReply, PveError } from '../../../proxmox/errors/errors.ts'
+import { readAgentFault } from '../../../proxmox/errors/faults.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { CheckContext } from '../check.ts'
@@ -127,7 +129,7 @@ async function askAgent(
 
     // Many VMs have the agent enabled in Proxmox but not installed. Proxmox returns the same error for an agent that
     // has stopped, so we assume that it isn't installed if it has never responded.
-    const isNotRunning = error instanceof PveError && error.text.startsWith('QEMU guest agent is not running')
+    const isNotRunning = readAgentFault(error) === 'agent-not-running'
     const isNotInstalled = isNotRunning && reading.readAtMs === 0
     return { ...failed, hasNothingToRead: isNotInstalled ? true : undefined }
   }
@@ -136,10 +138,9 @@ async function askAgent(
 function classifyFailure(error: unknown): Gap {
   if (isTimeout(error)) return 'late'
   if (error instanceof BadReply) return 'no-figures'
-  if (!(error instanceof PveError)) return 'silent-agent'
+  if (error instanceof PveError && error.nodeUnreachable) return 'unread-node'
 
-  if (error.nodeUnreachable) return 'unread-node'
-  if (error.status === 403) return error.text.includes('VM.Monitor') ? 'old-proxmox' : 'privilege'
-  if (error.text.startsWith('No QEMU guest agent configured')) return 'no-agent'
-  return /^VM \d+ is not running/.test(error.text) ? 'not-running' : 'silent-agent'
+  const fault = readAgentFault(error)
+  if (fault === 'vm-not-running') return 'not-running'
+  return fault === 'agent-not-running' || fault === 'other' ? 'silent-agent' : fault
 }

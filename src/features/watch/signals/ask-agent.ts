@@ -5,9 +5,10 @@
  * That limit matters because an unresponsive agent blocks one of its node's three API workers for 3 s. Before Proxmox
  * VE 9, a ping needs the `VM.Monitor` privilege, which Quorum doesn't have, so we don't ping the VMs on such nodes.
  */
+
 import { guestAgentPermission } from '../../../cluster/guests/network.ts'
 import { observe } from '../../../core/observed.ts'
-import { PveError } from '../../../proxmox/errors/errors.ts'
+import { readAgentFault } from '../../../proxmox/errors/faults.ts'
 import type { GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import type { SignalOutcome } from './signals.ts'
 
@@ -74,8 +75,7 @@ export class AgentAsker {
  * could just as well be caused by the node or the network.
  */
 function classifyFailure(error: unknown): SignalOutcome {
-  if (!(error instanceof PveError)) return 'api-error'
-  if (error.status === 403) return error.text.includes('VM.Monitor') ? 'old-proxmox' : 'privilege'
-  if (error.text.startsWith('No QEMU guest agent configured')) return 'no-agent'
-  return error.text.startsWith('QEMU guest agent is not running') ? 'miss' : 'api-error'
+  const fault = readAgentFault(error)
+  if (fault === 'agent-not-running') return 'miss'
+  return fault === 'vm-not-running' || fault === 'other' ? 'api-error' : fault
 }
