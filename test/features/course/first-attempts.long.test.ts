@@ -142,6 +142,9 @@ describe('the cards of a practice cluster', () => {
 
     expect(await read('status cluster:practice')).toMatch(/"title":"[^"]*lúster tienda/)
     expect(await read('node list')).toContain('Nodos de tienda')
+    const unknownHost = await read('cluster join pve9')
+    expect(unknownHost).toMatch(/Equipo desconocido: «pve9». Equipos: [^.]*pve3/)
+    expect(unknownHost).not.toContain('quorum.yaml')
     const shown = (await student.cards()).map(({ message: { title, fields } }) => JSON.stringify([title, fields]))
     expect(shown.filter((card) => /perdió el quórum|practice|127\.0\.0\.1/.test(card))).toEqual([])
   })

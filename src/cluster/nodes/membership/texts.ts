@@ -128,6 +128,10 @@ export const clusterErrorsEn = {
     says: 'Unknown host: "{given}". Hosts in quorum.yaml: {hosts}. Any other host joins by its address, such as 10.0.0.4.',
     hint: 'cluster join ADDRESS',
   },
+  'unknown-practice-host': {
+    says: 'Unknown host: "{given}". Hosts: {hosts}. Any other host joins by its address, such as 10.0.0.4.',
+    hint: 'cluster join ADDRESS',
+  },
   'root-password': {
     says: 'Wrong root password for {place}. Nothing was changed.',
     hint: 'Correct it under `hosts:` or `root:` in quorum.yaml, or remove it there: then you are asked for it.',
@@ -371,6 +375,10 @@ export const clusterErrorsEs = defineTranslation(clusterErrorsEn, {
   ...rootLoginErrorsEs,
   'unknown-host': {
     says: 'Equipo desconocido: «{given}». Equipos en quorum.yaml: {hosts}. Cualquier otro se une por su dirección, como 10.0.0.4.',
+    hint: 'cluster join DIRECCIÓN',
+  },
+  'unknown-practice-host': {
+    says: 'Equipo desconocido: «{given}». Equipos: {hosts}. Cualquier otro se une por su dirección, como 10.0.0.4.',
     hint: 'cluster join DIRECCIÓN',
   },
   'root-password': {

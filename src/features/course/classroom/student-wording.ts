@@ -98,10 +98,7 @@ export function wordForStudent(message: Message, language: Language, cardKey?: s
 
 function rewordError(error: MessageError, texts: Texts): MessageError {
   const wording = wordingByCode[error.code]
-  // `unknown-host` only mentions quorum.yaml as the source of its host list. Remove "in quorum.yaml" (in any language)
-  // so that the sentence with the list isn't replaced.
-  const baseSays = error.code === 'unknown-host' ? error.says.replace(/ \S+ quorum\.yaml/, '') : error.says
-  const says = wording?.says ? texts[wording.says] : replaceAdvice(baseSays, texts)
+  const says = wording?.says ? texts[wording.says] : replaceAdvice(error.says, texts)
   const hint = wording ? texts[wording.hint] : replaceAdvice(error.hint, texts)
   if (hint === error.hint) return { ...error, says }
 

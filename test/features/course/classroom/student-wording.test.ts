@@ -43,9 +43,3 @@ test('the request for a disk is replaced however it is worded', () => {
     'Put a new, empty disk in with `learn restore`. The job continues.',
   )
 })
-
-test.each(languages)('an unknown host is still answered with the list of hosts (%s)', (language) => {
-  const error = { ...strings[language].errors['unknown-host'], code: 'unknown-host' }
-  const shown = wordForStudent({ title: 'cluster join', state: 'refused', error }, language)
-  expect(shown.error?.says).toMatch(/\. \w+: \{hosts\}\./)
-})
