@@ -54,6 +54,12 @@ export const auditKinds = [
 ] as const
 export type AuditKind = (typeof auditKinds)[number]
 
+/** A guest with the name that it had at the time, because it may be renamed or deleted later. */
+export interface AuditedGuest {
+  vmid: number
+  name?: string | undefined
+}
+
 /** An event to record, in the form that callers pass to `WriteAudit`. */
 export interface AuditEntry {
   kind: AuditKind
@@ -69,6 +75,8 @@ export interface AuditEntry {
   /** The ID of the button that was clicked. */
   action?: string | undefined
   plan?: { title: string; hash: string; fields: readonly Field[] } | undefined
+  /** On an `ordered` entry, the guests that the job is about. Entries of earlier releases only have them in the title. */
+  guests?: readonly AuditedGuest[] | undefined
   approvals?: readonly Identity[] | undefined
   job?: string | undefined
   effect?: { step: string; node: string; types: readonly string[]; id?: string | undefined } | undefined

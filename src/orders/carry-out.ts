@@ -22,7 +22,7 @@ import { pinDay } from '../core/values/pin-day.ts'
 import { hashEssentials, planHash } from './agreed-plan.ts'
 import type { DispatchServices } from './events.ts'
 import { type Agreement, agreementField, planFields, showChange, showOnCard, toRequesterOnly } from './order-card.ts'
-import { readPlannedGuests } from './order-guests.ts'
+import { readAuditedGuests, readPlannedGuests } from './order-guests.ts'
 import { auditOrder } from './planning.ts'
 import { describeQueuedJob, dueFields } from './schedule.ts'
 
@@ -101,7 +101,8 @@ export async function withClaim(
 }
 
 async function queueJob(job: OrderedJob, order: Order, plan: RunPlan, services: DispatchServices): Promise<void> {
-  await auditOrder('ordered', order, services, { changePlan: plan, approvals: job.approvedBy, job: job.id })
+  const guests = await readAuditedGuests(order, plan.job, services)
+  await auditOrder('ordered', order, services, { changePlan: plan, guests, approvals: job.approvedBy, job: job.id })
   await services.observeChange?.(order, plan)
 
   // Show the card before queueing the job. If we crash in between, the message is redelivered and the job is queued

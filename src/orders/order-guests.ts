@@ -7,7 +7,8 @@
  * no code for this.
  */
 import { z } from 'zod'
-import { findVmidsByName, readResources } from '../core/guests/find.ts'
+import type { AuditedGuest } from '../core/audit.ts'
+import { findVmidsByName, type Guest, readResources } from '../core/guests/find.ts'
 import { findReplacedGuests, requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Order, OrderedJob, SeenGuests } from '../core/order.ts'
 import { describeArg } from '../core/values/args.ts'
@@ -39,18 +40,45 @@ function findSnapshotName(order: Order, services: DispatchServices, job?: JobReq
   return name ? order.values[name] : SnapshotPayload.safeParse(job?.payload).data?.snapshot
 }
 
-/** Resolves the order's guest arguments to the VMIDs of existing guests. References that match no guest are skipped. */
-export async function readNamedVmids(order: Order, services: DispatchServices): Promise<number[]> {
-  const names = [...listArgumentsOfKind(order, 'guest', services), 'guests', 'vmids']
-  const references = names.flatMap((name) => order.values[name]?.trim().split(/[,; ]+/) ?? [])
+/** Returns the existing guests that the order's arguments refer to by name or VMID. */
+async function readNamedGuests(order: Order, services: DispatchServices): Promise<Guest[]> {
+  const argumentNames = [...listArgumentsOfKind(order, 'guest', services), 'guests', 'vmids']
+  const references = argumentNames.flatMap((name) => order.values[name]?.trim().split(/[,; ]+/) ?? [])
   if (references.length === 0 || order.cluster === '') return []
 
   const { pools } = await requesterRights(order, services)
   const { guests } = await readResources(limitToPools(services.clusters.get(order.cluster), pools))
   return references.flatMap((reference) => {
-    const guestWithVmid = guests.find(({ vmid }) => String(vmid) === reference.replace(/^(?:vm|ct):/i, ''))
-    return guestWithVmid?.vmid ?? findVmidsByName(guests, reference)
+    const guestWithId = guests.find(({ vmid }) => String(vmid) === reference.replace(/^(?:vm|ct):/i, ''))
+    if (guestWithId) return [guestWithId]
+
+    const vmids = findVmidsByName(guests, reference)
+    return guests.filter(({ vmid }) => vmids.includes(vmid))
   })
+}
+
+export async function readNamedVmids(order: Order, services: DispatchServices): Promise<number[]> {
+  const guests = await readNamedGuests(order, services)
+  return guests.map(({ vmid }) => vmid)
+}
+
+/**
+ * Returns the guests to record in the audit trail for a job, which is where `recap` looks them up. A bulk job has none,
+ * because it may skip some of its guests or stop early. Its tasks show which guests it reached.
+ */
+export async function readAuditedGuests(
+  order: Order,
+  { payload }: JobRequest,
+  services: DispatchServices,
+): Promise<AuditedGuest[]> {
+  if (BulkPayload.safeParse(payload).success) return []
+
+  // The payload of a clone describes the copy, but `recap` reports which guest was cloned.
+  const payloadGuest = GuestPayload.safeParse(payload).data
+  if (payloadGuest && !order.path.endsWith(' clone')) return [payloadGuest]
+
+  const namedGuests = await readNamedGuests(order, services)
+  return namedGuests.map(({ vmid, name }) => ({ vmid, name }))
 }
 
 function listPayloadVmids({ worker, payload }: JobRequest): number[] {

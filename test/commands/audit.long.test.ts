@@ -91,6 +91,17 @@ test('a form leaves what was asked when it is sent', async () => {
   expect(written()[0]?.plan?.title).toContain('web7')
 })
 
+test.each([
+  ['vm start db1', [{ vmid: 101, name: 'db1' }]],
+  ['ha add web1', [{ vmid: 100, name: 'web1' }]],
+  ['vm clone db1 name:db2', [{ vmid: 101, name: 'db1' }]],
+  ['vm create web8 vmid:180', [{ vmid: 180, name: 'web8' }]],
+])('the order `%s` is stored with the guests that it is about', async (line, guests) => {
+  const card = await harness.say(line)
+  if (card.message.state === 'waiting') await harness.click(card.key, 'confirm')
+  expect(written().find(({ kind }) => kind === 'ordered')?.guests).toEqual(guests)
+})
+
 test('the list shows what somebody has changed, in the place where it stands', async () => {
   await harness.say('vm start db1')
   await harness.say('vm start db1')

@@ -151,8 +151,9 @@ function isChangeAbout({ atMs, vmids, nodes, deed, order }: Change, subject: Rec
   if (!hadVmidAt(subject, atMs)) return false
   if (vmids.includes(subject.vmid)) return true
 
-  // Jobs that change rules or schedules start no Proxmox task and have no VMID, so look for the guest's name in the
-  // job's title.
+  if (order?.guests) return false
+
+  // An audit entry of an earlier release stores no guests, and the title of a rule or schedule has only their names.
   const titleWords = order?.title?.split(/[\s,:()]+/) ?? []
   return deed.kind === 'command' && titleWords.includes(subject.name)
 }

@@ -5,15 +5,25 @@
  * to db1. So we identify a guest by its VMID plus the number of times that VMID was deleted before. Proxmox tasks don't
  * include guest names, so we collect them from incidents, the titles of Quorum's jobs and the current guest list.
  */
+
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import type { AuditedGuest } from '../../core/audit.ts'
 import { UserError } from '../../core/errors.ts'
 import { findGuest } from '../../core/guests/find.ts'
 import type { Guest } from '../../proxmox/port.ts'
 import type { Incident } from '../incidents/incidents.ts'
-import type { Change, RecapSubject } from './recap.ts'
+import type { Change, RecapSubject, RecordedOrder } from './recap.ts'
 
-/** Extracts the guests from a job's English or Spanish title, where they appear as `VM 100 (web1)` or `CT 101`. */
-export function listGuestsInTitle(title = ''): { vmid: number; name: string | undefined }[] {
+/**
+ * Returns the guests that a job was about. Audit entries of earlier releases don't store them, so for those we parse the
+ * plan's title, which has a guest as `VM 100 (web1)` or `CT 101`.
+ */
+export function listOrderedGuests({
+  guests,
+  title = '',
+}: Pick<RecordedOrder, 'guests' | 'title'>): readonly AuditedGuest[] {
+  if (guests) return guests
+
   const matches = [...title.matchAll(/\b(?:VM|CT|[Cc]ontainer|[Cc]ontenedor) (\d{3,9})\b(?: \(([\w.-]+)\))?/g)]
   return matches.map(([, vmid, name]) => ({ vmid: Number(vmid), name }))
 }
@@ -44,7 +54,7 @@ export class GuestHistory {
       for (const { guest, name } of affected) this.#recordName(vmidOfSid(guest), name, Date.parse(openedAt))
     }
     for (const { order, atMs } of changes) {
-      for (const { vmid, name } of listGuestsInTitle(order?.title)) this.#recordName(vmid, name, atMs)
+      for (const { vmid, name } of listOrderedGuests(order ?? {})) this.#recordName(vmid, name, atMs)
     }
     for (const { vmid, name } of guests) this.#recordName(vmid, name, Number.POSITIVE_INFINITY)
   }

@@ -15,7 +15,7 @@ import { hasFailed } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { isUpid, parseUpid } from '../../proxmox/replies/upid.ts'
 import { endOfTaskMs } from './failed-backups.ts'
-import { listGuestsInTitle } from './guest-history.ts'
+import { listOrderedGuests } from './guest-history.ts'
 import type { Sources } from './read-sources.ts'
 import { type Change, type ChangeAction, type Ending, type GuestVerb, guestVerbs, type NodeVerb } from './recap.ts'
 
@@ -177,7 +177,7 @@ function toClusterMs({ at }: AuditRecord, { clockReadings }: Lookups): number {
 function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | undefined, lookups: Lookups): Change[] {
   if (!records.some(({ kind }) => queuedJobKinds.includes(kind))) return []
 
-  const { path = '', line, plan, approvals = [] } = orderRecord ?? records[0]!
+  const { path = '', line, plan, guests, approvals = [] } = orderRecord ?? records[0]!
   const end = records.findLast(({ kind }) => kind === 'ended' || kind === 'cancelled')
 
   // Skip `asked` entries and cancellations when looking for the requester. The latter name the user who cancelled.
@@ -191,13 +191,13 @@ function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | un
   const startedTasks = upids.map(parseUpid)
   const tasks = upids.flatMap((upid) => lookups.tasksByUpid.get(upid) ?? [])
 
-  const titledVmids = listGuestsInTitle(plan?.title).map(({ vmid }) => vmid)
+  const orderedVmids = listOrderedGuests({ guests, title: plan?.title }).map(({ vmid }) => vmid)
   const taskVmids = startedTasks.flatMap((task) => vmidOfTask(task) ?? [])
-  const vmids = [...new Set([...titledVmids, ...taskVmids, ...listHaVmids(records)])]
+  const vmids = [...new Set([...orderedVmids, ...taskVmids, ...listHaVmids(records)])]
   const typedNodes = findNodes(line, lookups)
   const titledNodes = findNodes(plan?.title, lookups)
 
-  const outcome = lookups.failedDrills.has(end?.job ?? '') ? 'failed' : toOutcome(end, titledVmids)
+  const outcome = lookups.failedDrills.has(end?.job ?? '') ? 'failed' : toOutcome(end, orderedVmids)
   const deed = chooseDeed({ path, outcome, vmids, typedNodes, titledNodes })
   const hasSentNothing = orderRecord !== undefined && !records.some(({ kind }) => kind === 'effect' || kind === 'upid')
   if (deed.kind === 'guests' && outcome === 'done' && hasSentNothing) return []
@@ -215,7 +215,7 @@ function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | un
     vmids,
     nodes: [...new Set([...typedNodes, ...titledNodes, ...startedTasks.map(({ node }) => node)])],
     approvers: approvals,
-    order: { path, title: plan?.title, upids },
+    order: { path, title: plan?.title, guests, upids },
   }
   if (outcome === 'cancelled') change.cancelledBy = end?.who
   return [change]
@@ -260,13 +260,13 @@ function findNodes(text: string | undefined, { nodesByWord }: Lookups): string[]
   return [...new Set(words.flatMap((word) => nodesByWord.get(word) ?? []))]
 }
 
-function toOutcome(end: AuditRecord | undefined, titledVmids: readonly number[]): Ending {
+function toOutcome(end: AuditRecord | undefined, orderedVmids: readonly number[]): Ending {
   if (!end) return 'unconfirmed'
   if (end.kind === 'cancelled' || end.result === 'cancelled') return 'cancelled'
 
   // A job on a single guest has made its change despite a warning. For any other job, the warning may mean that it
   // failed for some of the guests.
-  if (end.result === 'warning') return titledVmids.length === 1 ? 'done' : 'mixed'
+  if (end.result === 'warning') return orderedVmids.length === 1 ? 'done' : 'mixed'
   return end.result === 'ok' ? 'done' : 'failed'
 }
 

@@ -3,7 +3,7 @@
  * recap combines incidents, changes made through Quorum or directly in Proxmox, and failed backups. All times are in
  * milliseconds on the cluster's clock.
  */
-import type { Who } from '../../core/audit.ts'
+import type { AuditedGuest, Who } from '../../core/audit.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import type { UnwatchedPeriod } from '../watch/unwatched.ts'
 
@@ -83,6 +83,8 @@ export interface RecordedOrder {
   path: string
   /** The title of the planned change, in the language of the request. */
   title?: string | undefined
+  /** Undefined if the audit entry doesn't store the guests. Use `listOrderedGuests` to read them. */
+  guests?: readonly AuditedGuest[] | undefined
   /** The IDs of the Proxmox tasks that the job started. */
   upids: string[]
 }

@@ -35,6 +35,24 @@ describe('changes', () => {
     },
   )
 
+  test('a job belongs to the guests that its entry stores, whatever its title says', () => {
+    const night = new ExamScenario()
+    const guests = [{ vmid: 101, name: 'db' }]
+    night.job('02:14', 'ha add db', 'Protect the database of VM 100 (web1)', [], { guests })
+
+    expect(night.lines('db')).toHaveLength(1)
+    expect(night.lines('web1')).toEqual([])
+  })
+
+  test('a VM made from a template is not reported as the creation of the template', () => {
+    const night = new ExamScenario()
+    const task = night.task('02:14', 'qmclone 101', byQuorum)
+    const guests = [{ vmid: 100, name: 'web1' }]
+    night.job('02:14', 'vm create web1 template:db', 'Create VM web1 on pve1', [task], { guests })
+
+    expect(night.lines('web1')).toEqual([expect.stringContaining('Create VM web1 on pve1')])
+  })
+
   test('an abort of the countdown is told, unless it came too late', () => {
     const night = new ExamScenario()
     const abort = { path: 'cluster shutdown', line: 'abort cluster shutdown' }
