@@ -98,7 +98,7 @@ test.each([
   ['vm create web8 vmid:180', [{ vmid: 180, name: 'web8' }]],
 ])('the order `%s` is stored with the guests that it is about', async (line, guests) => {
   const card = await harness.say(line)
-  if (card.message.state === 'waiting') await harness.click(card.key, 'confirm')
+  if (card.state === 'waiting') await harness.click(card.key, 'confirm')
   expect(written().find(({ kind }) => kind === 'ordered')?.guests).toEqual(guests)
 })
 

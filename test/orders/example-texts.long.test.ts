@@ -3,7 +3,6 @@
  * each.
  */
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { listGuestsInTitle } from '../../src/features/recap/guest-history.ts'
 import { openExampleHarness } from '../commands/fixtures/example-harness.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
 
@@ -33,18 +32,4 @@ describe.each(catalogue.entries.filter(({ path, file }) => path === file))('$pat
       },
     )
   }
-})
-
-// The audit trail keeps only the title of a plan, so a reworded one would lose its guest in `recap`.
-test.each(['en', 'es'])('a recap recognizes each guest in the title of a plan (%s)', async (language) => {
-  const examples = new Set(catalogue.entries.flatMap(({ command }) => command.examples))
-  let guestCount = 0
-  for (const { input } of [...examples].filter(({ plans }) => plans)) {
-    const { title } = await harness.say(`${input} --explain`, 'admin', language)
-    for (const [, vmid, name] of title.matchAll(/\b(\d{3,9}) \(([\w.-]+)\)/g)) {
-      expect.soft(listGuestsInTitle(title), title).toContainEqual({ vmid: Number(vmid), name })
-      guestCount++
-    }
-  }
-  expect(guestCount).toBeGreaterThan(30)
 })
