@@ -2,8 +2,8 @@
  * Converts a parsed YAML document into plain values. We use this instead of the library's `toJS` because it also:
  * - records the position of every key and value for error messages;
  * - counts values while expanding aliases, so that a small file can't grow without limit;
- * - keeps a scalar as a string if converting it would change it. For example, the password `007` stays `'007'`, and an
- *   18-digit Discord ID isn't rounded.
+ * - keeps a scalar other than null as a string if converting it would change it. For example, the password `007` stays
+ *   `'007'`, and an 18-digit Discord ID isn't rounded.
  */
 import {
   type Alias,

@@ -337,8 +337,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   /** Returns the guests that this job takes out of service. The plan warns if Quorum runs in one of them. */
   interrupts?(payload: z.output<S>): readonly Interruption[]
   /**
-   * Set if a started job must always restore what it changed before it ends. It is never interrupted, and polls
-   * `readStopRequest` to end early.
+   * Set if a started job must restore what it changed before it ends. A cancellation or a lost lock doesn't interrupt
+   * it, so it polls `readStopRequest` to end early. It still fails if it keeps crashing.
    */
   restores?: true
   /** Returns the names of the resources that the job needs exclusive access to, such as `guest:100` or `cluster`. */

@@ -99,7 +99,8 @@ export default defineWorker({
     const login = { host: actingNode, cluster: job.cluster }
     const password = await readRootPassword({ root, strings, secret }, 'password', login)
     const rootClient = await logInAsRoot(root, login, password, { host: node })
-    // Returns whether the node is missing from the member list, without querying the nodes in `avoid`.
+    // Returns whether the node is missing from the member list. Only asks the nodes in `avoid` if no other node
+    // responds.
     const isGone = async (avoid: string[]) => !(await proxmox.votes({ avoid })).some(({ name }) => name === node)
 
     try {

@@ -2,9 +2,8 @@
  * The worker for `cluster shutdown`, which shuts down the guests and then the nodes. The steps are implemented in
  * `runShutdown`.
  *
- * Each change is first written to a shutdown record, which `cluster start` later uses to restore everything. The job
- * reads all the facts it needs at run time, so Quorum's UPS monitoring can also queue it directly when the battery runs
- * low.
+ * Each change that `cluster start` must undo is first written to a shutdown record. The job reads all the facts it
+ * needs at run time, so Quorum's UPS monitoring can also queue it directly when the battery runs low.
  *
  * After a crash, the job resumes from its stored steps. If those are out of date, it ends early instead, and the UPS
  * monitoring queues a new shutdown if the power is still running out.

@@ -62,7 +62,7 @@ async function closeOpenCards({ queueRedis, prefix, cards, outbox }: Runtime): P
     const isOpen = openStates.includes(state) || actions.some(({ id }) => id === 'confirm')
     if (!isOpen) continue
 
-    // Keep the card's content, but not the fields that track its delivery.
+    // Drop the card's offer and the fields that track its delivery. Of its message, keep only the title.
     const { version, sent, posted, posting, wasThrottled, replaced, attached, offer, ...content } = card
     const text = strings[card.language ?? 'en'].common.labReset
     await outbox.put({ ...content, message: { title, state: 'warning', text } })

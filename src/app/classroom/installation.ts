@@ -48,7 +48,10 @@ export interface StudentInstallation {
   services: DispatchServices
   /** The language in which its incidents are posted. */
   language: Language
-  /** Stops the jobs and the cluster monitoring. `services` keeps working until `close` is called. */
+  /**
+   * Stops the jobs and the cluster monitoring. The services that only use stored records keep working until `close` is
+   * called.
+   */
   stopWorker(): Promise<void>
   /** Marks the cards of unfinished jobs and open incidents as ended. Call this before deleting the cluster. */
   endCards(reason: string): Promise<void>

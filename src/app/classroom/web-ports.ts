@@ -2,8 +2,8 @@
  * Adds the course to the functions (`WebPorts`) through which the web chat talks to the bot: a private channel for each
  * student, the panel for their simulated cluster, and the teacher's roster and gradebook.
  *
- * Only the bot that hosts the class has the students in memory. Other bots respond to these requests with the error
- * `class-elsewhere`.
+ * Only the bot that hosts the class has the students in memory. Other bots respond to requests for a panel, the roster,
+ * the gradebook or a student's chat with the error `class-elsewhere`.
  */
 import { ApiFault } from '../../chat/web/api-fault.ts'
 import type { ClassroomPorts } from '../../chat/web/classroom.ts'

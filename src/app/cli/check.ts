@@ -2,7 +2,8 @@
  * The `quorum check ADDRESS` command, which inspects a cluster once, before Quorum is installed. It needs no Redis,
  * chat or configuration file, and only sends the login and read requests.
  *
- * The report goes to stdout, while prompts, progress and errors go to stderr.
+ * The report goes to stdout, while prompts, progress and errors go to stderr. With `--json`, a failure is also printed
+ * to stdout.
  */
 import type { Command } from 'commander'
 import { exitCodes } from '../check/result.ts'

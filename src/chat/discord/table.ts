@@ -83,7 +83,7 @@ export function tableText(table: Table, maxLength: number, language: Language): 
 
 /**
  * Returns the aligned lines, or `undefined` if they wouldn't stay aligned on a phone, because they are too long or
- * contain dots or bars, which differ in width from letters.
+ * contain emoji (such as status dots) or bars, which differ in width from letters.
  */
 function alignForPhone(columns: string[], rows: Cell[][]): string[] | undefined {
   const hasSymbols = rows.some((row) => row.some((cell) => /[\p{Extended_Pictographic}▰▱█░]/u.test(cellText(cell))))

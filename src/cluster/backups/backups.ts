@@ -93,7 +93,8 @@ export async function readBackups(
 }
 
 /**
- * Resolves a guest argument to a VMID. A number is accepted as is, since a deleted guest may still have backups.
+ * Resolves a guest argument to a VMID. A number of 3 to 9 digits is accepted as is, since a deleted guest may still
+ * have backups.
  * @throws UserError if `findGuest` can't resolve the name
  */
 export const vmidOf = ({ guests }: Resources, typedGuest: string, cluster: string): number =>

@@ -80,7 +80,8 @@ export interface RestorePlan extends ChosenBackup {
 
 /**
  * Finds the backup that the user asked for, and chooses a node and storages for it (by default, the original's).
- * @throws UserError `backup-elsewhere`, `only-closed-node`, `not-of-day`, and those of find-backup.ts and `placeDisks`
+ * @throws UserError `backup-elsewhere`, `only-closed-node`, `not-of-day`, and those of `findGuest`, `findNode`,
+ *   find-backup.ts and `placeDisks`
  */
 export async function planRestore(context: Context, day: ChosenDay | undefined): Promise<RestorePlan> {
   const { args, proxmox, strings, caller, signal } = context

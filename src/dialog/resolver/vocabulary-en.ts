@@ -59,7 +59,7 @@ export const english = {
     need: 'need, needs, can i get a, can i get an, can i have a, could i get a, time for, want, wants, wanna, id like, would like, could use, give me, gimme, get me',
     /** Starts a question at the beginning of a clause, and marks a statement anywhere else. */
     be: 'is, are, am, does, do, has, have, got, seems, looks, keeps, any, anything, hows, how is, how are, how, can, isit',
-    /** Marks what follows as a statement. */
+    /** Marks what follows as a statement, unless a question, order or request has already begun. */
     subject: 'i, we, he, she, they, you, u, im, youre, theyre',
     /** Starts a clause that gives a reason. */
     because: `because, cause, cuz, since, before, after, but, so that, so i, so we, so it, for my, for our, for the, while,

@@ -54,7 +54,7 @@ export interface Summary {
   active: ListedFinding[]
   snoozed: ListedFinding[]
   snoozes: Snoozes
-  /** What couldn't be checked, and why. */
+  /** What couldn't be checked, and why. Empty on the cards that announce new findings. */
   unknowns: Reading['unknowns']
   /** The latest result for each guest. Not every guest is read in every run, and `readAtMs` is 0 if it never was. */
   guestReadings: Reading[]

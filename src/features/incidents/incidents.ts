@@ -120,7 +120,7 @@ export interface Failover {
   recovery?: PredictedRecovery | undefined
 }
 
-/** A guest that was running before the incident, and its current state. */
+/** A guest that was running before the incident or that one of its events is about, and its current state. */
 export interface AffectedGuest {
   /** The guest's HA service ID, such as `vm:100`. */
   guest: string
@@ -130,9 +130,12 @@ export interface AffectedGuest {
    * nothing restarts it on another node.
    */
   haState?: string | undefined
-  /** `down` means stopped or in an unknown state. `off` means stopped on request, or deleted. */
+  /**
+   * `down` means stopped, not working, on a lost node or in an unknown state. `off` means stopped on request, deleted,
+   * or already off when it joined the incident.
+   */
   state: 'down' | 'running' | 'off'
-  /** When it last went down, on Proxmox's clock. Not set if that was at the start of the incident, or never. */
+  /** When it last went down, on Proxmox's clock. If it isn't set, readers use the start of the incident. */
   downSince?: string | undefined
   failover?: Failover | undefined
   /** Whether HA can't start the guest on another node. Only set in incidents from Quorum 0.5.0 or earlier. */

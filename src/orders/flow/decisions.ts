@@ -2,8 +2,8 @@
  * Handles clicks on a pending order: form submissions, confirmations, approvals and cancellations.
  *
  * The cluster can change while users decide. So each confirmation or approval first waits for related work that was
- * started in the meantime, and then plans the order again. It only takes effect if that work succeeded and the plan
- * still matches the one on the card. Otherwise the card asks again.
+ * started in the meantime, and then plans the order again. The card asks again if the plan no longer matches, or if
+ * that work ended badly (see second-thoughts.ts).
  *
  * Two users can click at the same time, and a click can be redelivered after a crash. So a pending order has a version
  * number, and a write only succeeds for the next version. We remove the order only after its job is queued. A repeated

@@ -120,7 +120,7 @@ function pinningSettings(trust: TlsTrust): { rejectUnauthorized: boolean; maxCac
 }
 
 /**
- * Matches the codes of all errors with which Node rejects a certificate. See
+ * Matches the codes with which Node rejects a certificate, except some for revocation lists, which we don't use. See
  * https://nodejs.org/api/tls.html#x509-certificate-error-codes
  */
 const certificateErrors = /CERT|SIGNATURE|ISSUER|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH/

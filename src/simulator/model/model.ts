@@ -264,7 +264,7 @@ export interface SimCluster {
   random: Random
   /**
    * The random generator for shuffling API responses, which imitates the order of Perl's hashes. If omitted, `random`
-   * is used, and then every GET request affects the MAC addresses that are generated for later guests.
+   * is used, and then GET requests affect the MAC addresses that are generated for later guests.
    */
   hashOrder?: Random
   nodes: SimNode[]

@@ -15,7 +15,7 @@ export type StepContext<Step extends string> = Omit<
   'translate'
 >
 
-/** How long a daemon may take to join the cluster after its task has finished. */
+/** The timeout for short Ceph waits, such as for a daemon to join the cluster after its task has finished. */
 export const startTimeoutMs = 180_000
 /** How long we poll every second before slowing down to every 5 seconds. */
 const quickPhaseMs = 60_000

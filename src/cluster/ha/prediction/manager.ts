@@ -200,7 +200,10 @@ export class ManagerSimulation {
     if (target !== undefined) this.#startMove(service, target)
   }
 
-  /** Starts a move if the rules want the guest elsewhere, or if it can return to the node it left for maintenance. */
+  /**
+   * Starts a move if the rules want the guest elsewhere, or if it can return to the node it left for maintenance.
+   * Without `failback`, it stays on any acceptable node.
+   */
   #moveIfMisplaced(service: PlayedService, selector: NodeSelector): void {
     const { sid, node, maintenanceNode } = service
     if (!this.#managedBySid.get(sid)!.failback && selector.isAcceptable(sid, node)) return

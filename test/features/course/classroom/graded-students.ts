@@ -10,7 +10,7 @@ export function studentWith(name: string, progress: Transcript, identity = `web:
   return { identity, name, chatLanguage: 'en', progress, clusterId: newClusterId(), startingState }
 }
 
-/** Returns a passed lesson whose grade is 10, minus 2 for each hint. */
+/** Returns a passed lesson whose grade is 10, minus 2 for each hint, but at least 3. */
 export const gradedResult = (hintCount: number, minutes: number): LessonResult => ({
   passedAt,
   checkCount: 2,
