@@ -75,7 +75,9 @@ export interface AuditEntry {
   /** The ID of the button that was clicked. */
   action?: string | undefined
   plan?: { title: string; hash: string; fields: readonly Field[] } | undefined
-  /** On an `ordered` entry, the guests that the job is about. Entries of earlier releases only have them in the title. */
+  /**
+   * On an `ordered` entry, the guests that the job is about. Entries of earlier releases only have them in the title.
+   */
   guests?: readonly AuditedGuest[] | undefined
   approvals?: readonly Identity[] | undefined
   job?: string | undefined

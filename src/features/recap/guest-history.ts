@@ -15,8 +15,8 @@ import type { Incident } from '../incidents/incidents.ts'
 import type { Change, RecapSubject, RecordedOrder } from './recap.ts'
 
 /**
- * Returns the guests that a job was about. Audit entries of earlier releases don't store them, so for those we parse the
- * plan's title, which has a guest as `VM 100 (web1)` or `CT 101`.
+ * Returns the guests that a job was about. Audit entries of earlier releases don't store them, so for those we parse
+ * the plan's title, which has a guest as `VM 100 (web1)` or `CT 101`.
  */
 export function listOrderedGuests({
   guests,
