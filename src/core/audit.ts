@@ -21,6 +21,7 @@ import type { Services } from './services.ts'
  * - `effect`: a call to Proxmox is about to be sent. `unsent` means that it wasn't sent after all.
  * - `upid`: records the ID (UPID) of a Proxmox task that a job started.
  * - `acknowledged`, `noted`, `resolved`: a user acted on an incident.
+ * - `migrated`, `restored`: Quorum's own data was converted to a newer format, or restored from a backup.
  * - `forged`: Redis contained data that this installation hadn't signed.
  * - `lost`: a record in Redis was missing, or older than a version that we had already seen.
  * - `trimmed`: a host deleted its oldest entries because their retention time had passed.
@@ -81,6 +82,10 @@ export interface AuditEntry {
   guests?: readonly AuditedGuest[] | undefined
   approvals?: readonly Identity[] | undefined
   job?: string | undefined
+  /**
+   * The call that a job's step sends. `types` holds the possible task types, such as `qmstart`, or the request itself
+   * if it starts no task. `id` is what it acts on.
+   */
   effect?: { step: string; node: string; types: readonly string[]; id?: string | undefined } | undefined
   upids?: readonly string[] | undefined
   /** The ID of a web chat session or sign-in link that is no longer valid. The ID isn't secret. */
@@ -124,6 +129,14 @@ export interface AuditRange {
 
 /** A problem found while verifying the trail, and the range of entries that it affects. */
 export interface AuditFault extends AuditRange {
+  /**
+   * What is wrong with the entries. The less obvious codes are:
+   *
+   * - `other-key`: no entry has a valid signature, so the trail was probably signed with another key.
+   * - `unlinked`: the entry's `prev` isn't the MAC of the entry before it.
+   * - `cut`: a saved head is newer than the last entry, so the end of the trail was removed.
+   * - `rewritten`: the entries don't match a saved head.
+   */
   code: 'other-key' | 'changed' | 'missing' | 'moved' | 'inserted' | 'unlinked' | 'cut' | 'rewritten' | 'damaged'
   /**
    * The file or folder in `QUORUM_DATA`, if the problem is on disk instead of in Redis. A `damaged` file has no range,

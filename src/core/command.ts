@@ -348,9 +348,15 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
    * arguments. This decides which other work it waits for. See work/subjects.ts.
    */
   subjects?: { changes?: readonly string[]; uses?: readonly string[] }
-  /** An argument without which the command only shows the current state, and so doesn't wait for other work. */
+  /**
+   * An argument without which the command only shows the current state, and so doesn't wait for other work. For
+   * example, `ha policy` only shows the policy unless `to` is given.
+   */
   readsWithout?: keyof z.output<S> & string
-  /** The commands that this one doesn't wait for, because it overrides them or helps them finish. */
+  /**
+   * The commands that this one doesn't wait for, because it overrides them or helps them finish. For example, `vm stop`
+   * overtakes `vm shutdown`.
+   */
   overtakes?: readonly string[]
   /** The only commands that this one waits for. Meant for commands that are urgent or don't change the cluster. */
   waitsOnlyFor?: readonly string[]

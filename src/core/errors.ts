@@ -27,7 +27,10 @@ interface UserErrorOptions {
 export interface MetGoal {
   /** The arguments that the existing item doesn't match. The goal isn't met if the user specified any of them. */
   differsIn?: readonly string[]
-  /** Set if the existing item is a copy of a guest's data, such as a snapshot, that predates the command. */
+  /**
+   * Set if the existing item is an earlier copy of a guest's data, such as a snapshot. The goal then isn't met if a
+   * later command in the block may destroy data, because the copy lacks the latest changes.
+   */
   isOldCopy?: boolean
   /** When the existing item was created. */
   madeAtMs?: number
@@ -134,7 +137,7 @@ export type UserErrorFactory<Table> = <Code extends keyof Table & string>(
 
 /**
  * Creates an error factory for code that has no command or worker context. Every command or worker that calls such code
- * must include the table in its `errors`.
+ * must include the table in its `errors`. The `_table` argument only supplies the types.
  */
 export function createErrorFactory<Table>(_table: Table): UserErrorFactory<Table> {
   return UserError.unchecked as UserErrorFactory<Table>

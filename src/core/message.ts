@@ -91,6 +91,7 @@ export function withTextForPrograms(card: Message): Message {
 
   // Don't copy the buttons to `abridged`, or the chat wouldn't show any that are added to the card later.
   const { actions: _actions, ...parts } = card
+  // Rewriting the texts to themselves just picks the card's fields and table, so the chat shows those without `text`.
   return { ...card, text: card.title, abridged: rewriteParts(parts, (text) => text) }
 }
 
@@ -391,6 +392,7 @@ export const listChosen = ({ value, isMultiple }: FormField): string[] => {
  */
 export function joinChosen(values: readonly string[]): string {
   const ascending = values.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  // The map keeps the last value for each name, which is the one with the highest priority.
   return [...new Map(ascending.map((value) => [value.split(':')[0], value])).values()].join(',')
 }
 
