@@ -63,6 +63,7 @@ export async function observe<T>(request: Promise<T>): Promise<Observed<T>> {
 export function unobservedAfter(error: unknown): Unobserved {
   if (isTimeout(error)) return lateAnswer
 
+  // Proxmox's error class (proxmox/errors/errors.ts) provides the unknown result through its `reading` getter.
   const hasOwnReason = error instanceof Error && 'reading' in error
   return hasOwnReason ? (error.reading as Unobserved) : unobserved('no-answer')
 }

@@ -261,7 +261,9 @@ export interface OrderedJob extends Order, Approved {
  */
 export const noNode = ''
 
-/** Returns the ID of an order's job, such as `j-1`. Retries get their own IDs: `j-1-r1`, `j-1-r2`. */
+/**
+ * Returns the ID of an order's job, such as `j-1` for the card `c-1`. Retries get their own IDs: `j-1-r1`, `j-1-r2`.
+ */
 export const jobIdOf = ({ card, run = 0 }: Pick<Order, 'card' | 'run'>): string =>
   `j-${card.replace(/^[a-z]-/, '')}${run === 0 ? '' : `-r${run}`}`
 

@@ -1,5 +1,7 @@
 /**
- * Collects the leftovers of a failed or cancelled job that consists of parts (child jobs).
+ * Collects the leftovers of a failed or cancelled job that consists of parts (child jobs). A leftover is either a note
+ * for the job's card about what remains on the cluster, or an entry such as `{ undone: 'create' }`, which says that
+ * nothing remains of that step's changes.
  *
  * The steps of each part are stored with a prefix, such as `2/create` for part 2. We pass each part's worker its own
  * results without that prefix, as if the part had run as a separate job.

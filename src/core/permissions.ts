@@ -60,6 +60,7 @@ export const needsAccessToken = (permission: Permission): boolean =>
   'path' in permission && permission.token === 'access'
 
 interface NarrowedWorker extends Pick<Worker, 'permissions'> {
+  /** The original worker, whose permissions these replace. */
   narrows: Pick<Worker, 'permissions'>
 }
 

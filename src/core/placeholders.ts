@@ -85,6 +85,10 @@ export type Translation<En> = En extends string
 /**
  * The type that the Spanish table `Es` must be assignable to in order to match the English table `En`. A text with
  * different placeholders causes a compile error that lists the expected ones.
+ *
+ * The branches handle, in order: a text, a list of texts, a function, a record with arbitrary keys (not checked), an
+ * error whose Spanish version is a plain string, and a nested table. The brackets in `[En] extends […]` stop TypeScript
+ * from checking each member of a union separately.
  */
 export type Matching<En, Es> = [En] extends [string]
   ? HasSamePlaceholders<En, Es> extends true

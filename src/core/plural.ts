@@ -60,6 +60,7 @@ const invariableWords = new Set(['more', 'open', 'other', 'recent', 'HA', 'ISO',
  * placeholders themselves are left as they are.
  */
 export function agreeWithCounts(template: string, values: Readonly<Record<string, unknown>>): string {
+  // Match each placeholder together with the run of words that follows it.
   return template.replace(/\{(\w+)\}((?: \p{L}+)+)/gu, (match, key: string, following: string) =>
     values[key] === 1 ? `{${key}} ${toSingular(following.trimStart())}` : match,
   )

@@ -73,7 +73,8 @@ const secretPatterns: readonly [RegExp, string][] = [
   ],
   // --password VALUE, including the en or em dash that phones substitute for the two hyphens.
   [new RegExp(String.raw`((?:--|\u2014|\u2013)${secretName}\s+)${secretValue}`, 'giu'), `$1${redactedPlaceholder}`],
-  // "password VALUE" and "the password is VALUE". Plain words are kept, as in "password authentication failed".
+  // "password VALUE" and "the password is VALUE". The lookahead requires a digit, or a symbol before a letter, so that
+  // plain words are kept, as in "password authentication failed".
   [
     new RegExp(
       String.raw`((?:^|\s)(?:password|passwd|passphrase|contraseña|clave)\s+(?:(?:is|es)\s+)?)(?=\S*(?:\d|[^\p{L}\s]\p{L}))${secretValue}`,

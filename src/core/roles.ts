@@ -205,6 +205,8 @@ export class Access {
    * on who can enter a channel, so in a direct message such a grant only applies to verified users.
    */
   #grantsAt({ cluster, channel, caller }: RoleScope): readonly Grant[] {
+    // Work out whose direct message this could be: the channel itself if it is a known person's account, or else the
+    // caller.
     const identity = this.person(channel) ? channel : (caller ?? '')
     if (!isDirectMessage({ identity, target: channel })) return this.grants
 
@@ -215,6 +217,7 @@ export class Access {
       who: grant.who.filter((who) => isVerifiedUser || !who.endsWith(':*')),
     })
 
+    // Copy the grants for the cluster's channels, and point the copies at this direct message.
     const channelGrants = this.grants
       .filter(({ channels }) => channels?.some((granted) => clusterChannels.includes(granted)))
       .map((grant) => ({ ...restrictWildcards(grant), channels: [channel] }))
@@ -232,7 +235,7 @@ export class Access {
   async roleOf(identity: Identity, scope: RoleScope): Promise<Role | undefined> {
     const names = await this.#readNames(identity)
     const heldRoles = this.#grantsAt({ ...scope, caller: identity })
-      .filter((grant) => grant.who.some((who) => names.has(who)) && covers(grant, scope))
+      .filter((grant) => grant.who.some((who) => names.has(who)) && grantAppliesIn(grant, scope))
       .map(({ role }) => role)
     return roles.findLast((role) => heldRoles.includes(role))
   }
@@ -258,7 +261,7 @@ export class Access {
     if (!this.knowsPools) return []
     const names = await this.#readNames(identity)
     const pools = this.#grantsAt({ ...scope, caller: identity }).flatMap((grant) => {
-      const isSufficient = isRoleAtLeast(grant.role, role) && covers({ ...grant, pools: undefined }, scope)
+      const isSufficient = isRoleAtLeast(grant.role, role) && grantAppliesIn({ ...grant, pools: undefined }, scope)
       return isSufficient && grant.who.some((who) => names.has(who)) ? (grant.pools ?? []) : []
     })
     return [...new Set(pools)]
@@ -270,7 +273,7 @@ export class Access {
    */
   whoMay(role: RequiredRole, scope: RoleScope, except?: Identity): string[] {
     const names = this.#grantsAt(scope)
-      .filter((grant) => isRoleAtLeast(grant.role, role) && covers(grant, scope))
+      .filter((grant) => isRoleAtLeast(grant.role, role) && grantAppliesIn(grant, scope))
       .flatMap((grant) => grant.who)
 
     const person = except === undefined ? undefined : this.person(except)
@@ -280,7 +283,7 @@ export class Access {
 }
 
 /** Returns whether a grant's cluster, channel and pool limits allow it to apply in `scope`. */
-function covers(grant: Grant, scope: RoleScope): boolean {
+function grantAppliesIn(grant: Grant, scope: RoleScope): boolean {
   if (scope.everything) return isUnlimited(grant)
 
   // A grant that is limited to clusters still applies to commands that need no cluster, such as `help`.
