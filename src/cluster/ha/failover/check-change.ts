@@ -48,29 +48,31 @@ export async function withFailoverCheck(
 
   const { changes } = ConfigPayload.parse(plan.job.payload)
   const snapshot = await readHa(proxmox, signal)
+  // Get the HA IDs (`vm:100`) of the affected guests that should run. The last argument is the unwritten changes: all.
   const sids = listStartedSids(snapshot, changes, changes)
   if (sids.size === 0) return plan
 
   // Find the guests that HA will migrate because of the changes. Their configurations are fetched first.
   const movingSids = new Set(findNewMoves(snapshot, sids, changes).map(({ sid }) => sid))
   const readSids = limitConfigReads([...movingSids, ...sids])
-  const facts = await observe(readMigrationFacts(proxmox, (guest) => readSids.has(sidOf(guest)), signal))
-  if (!facts.isKnown)
-    return { ...plan, warnings: [...plan.warnings, describeFailedRead(snapshot, sids, facts.reason, strings)] }
+  const migrationFacts = await observe(readMigrationFacts(proxmox, (guest) => readSids.has(sidOf(guest)), signal))
+  if (!migrationFacts.isKnown)
+    return { ...plan, warnings: [...plan.warnings, describeFailedRead(snapshot, sids, migrationFacts.reason, strings)] }
 
   // Model the cluster twice: before HA's migrations, to check those, and after them, to check failover.
-  const beforeMigrations = modelChanges(facts.value, changes, readSids)
+  const beforeMigrations = modelChanges(migrationFacts.value, changes, readSids)
   const moves = predictMoves(beforeMigrations, [...movingSids]).filter(({ sid }) => movingSids.has(sid))
-  const migrationNotice = checkMigrations(facts.value, moves, strings)
+  const migrationNotice = checkMigrations(migrationFacts.value, moves, strings)
 
   const model = settleCluster(beforeMigrations)
   // Don't repeat that HA is disarmed. A plan that adds or starts a guest already has that warning.
   const hasDisarmedWarning = plan.warnings.includes(strings.ha.warnings.disarmed)
   const gaps = findFailoverGaps(model, sids).filter(({ code }) => code !== 'disarmed' || !hasDisarmedWarning)
-  const gapNotice = describeGaps(gaps, { model, facts: facts.value }, strings)
+  const gapNotice = describeGaps(gaps, { model, facts: migrationFacts.value }, strings)
 
   const checked: RunPlan = { ...plan, warnings: [...migrationNotice.warnings, ...plan.warnings, ...gapNotice.warnings] }
   const needsConfirmation = migrationNotice.obstacles.some((why) => why === 'cpu' || !anyway)
+  // A plan with the risk `endangers` only runs after the user has confirmed it.
   if (needsConfirmation) checked.risk ??= 'endangers'
   return checked
 }
@@ -84,6 +86,7 @@ export async function checkWrittenChanges(
   snapshot: HaSnapshot,
   changes: readonly HaChange[],
 ): Promise<GapNotice> {
+  // The snapshot already includes the changes, so the list of unwritten ones is empty.
   const sids = listStartedSids(snapshot, changes, [])
   if (sids.size === 0) return { warnings: [], actions: [] }
   if (disarmedState(snapshot) !== undefined) return { warnings: [strings.ha.warnings.disarmed], actions: [] }
@@ -97,6 +100,7 @@ export async function checkWrittenChanges(
   return describeGaps(findFailoverGaps(model, sids), { model, facts: facts.value }, strings)
 }
 
+/** Picks the guests whose configuration we fetch: the first `maxConfigs` distinct ones. */
 const limitConfigReads = (sids: readonly string[]): Set<string> => new Set([...new Set(sids)].slice(0, maxConfigs))
 
 /** Returns the migrations that the changes would cause, without those that HA is already trying to make. */

@@ -51,7 +51,9 @@ export function checkMigrations(
 
       const sameKind = obstacles.filter((obstacle) => obstacle.why === why)
       const blockedTargets = [...new Set(sameKind.map(({ target }) => target))].join(` ${strings.ha.warnings.or} `)
+      // `key` is the configuration entry that is in the way, such as `scsi0` or `hostpci0`.
       const values = { name: guest.name, guest: vmidOfSid(sid), key: sameKind[0]!.key, node, targets: blockedTargets }
+      // A CPU mismatch only puts a live migration at risk. Every other obstacle makes it fail.
       const warning =
         why === 'cpu'
           ? interpolate(texts.riskyMigration, values)

@@ -32,6 +32,7 @@ export function describeGaps(
 ): GapNotice {
   const language = getLanguage(strings)
   const texts = failoverTexts[language]
+  // `describePrediction` returns two texts: what happens to the guest, and why. We only need the second.
   const explain = (gap: FailoverGap): string => describePrediction(gap, strings)[1]
   const joinNames = (subset: readonly FailoverGap[]): string =>
     joinInSentence(
@@ -46,6 +47,7 @@ export function describeGaps(
     const gap = sameCause[0]!
     const names = joinNames(sameCause)
     const reason = explain(gap)
+    // Say who is affected, and why. If the reasons differ in detail, give the first guest's as an example.
     const sentences: string[] = []
 
     if (gap.outcome === 'unknown') sentences.push(interpolate(texts.mayStayDown, { names }))

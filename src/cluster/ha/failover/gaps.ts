@@ -38,6 +38,7 @@ export function findLastingGaps(ha: Omit<HaSnapshot, 'entries'>, sids: ReadonlyS
   // simplest scheduler, which keeps this fast in a large cluster.
   const linkedSids = new Set(listLinkedSids(toAffinities(ha), sids))
   const guests = ha.guests.filter((guest) => linkedSids.has(sidOf(guest)))
+  // Model the guests as able to start on any node, and then make the nodes and the HA states healthy.
   const model = modelHa({ ...ha, guests, entries: [] }, (guest) => ({ ...modelUnreadGuest(guest), startBlockers: [] }))
   const nodeBySid = new Map(model.guests.map(({ sid, node }) => [sid, node]))
 
@@ -52,6 +53,7 @@ export function findLastingGaps(ha: Omit<HaSnapshot, 'entries'>, sids: ReadonlyS
       return { sid, wanted, failback, maxRelocate, node, state: isStartedState(wanted) ? 'started' : 'stopped' }
     }),
   }
+  // `kept` assumes that the cluster keeps quorum, whichever node fails.
   return predictGaps(healthyModel, sids, () => 'kept')
 }
 
@@ -65,10 +67,13 @@ function predictGaps(
   const startedSids = new Set([...sids].filter((sid) => isStartedState(managedBySid.get(sid)?.wanted ?? '')))
   const nodes = new Set([...startedSids].flatMap((sid) => guestBySid.get(sid)?.node ?? []))
 
-  return [...nodes]
-    .flatMap((node) => predictGuests(model, { node, kind: 'power', quorum: predictQuorumWithout(node) }))
-    .filter(({ sid, outcome }) => startedSids.has(sid) && ['down', 'waits', 'unknown'].includes(outcome))
-    .map((prediction) => ({ ...prediction, cause: classifyCause(prediction) }))
+  return (
+    [...nodes]
+      .flatMap((node) => predictGuests(model, { node, kind: 'power', quorum: predictQuorumWithout(node) }))
+      // A guest that is `down` needs a person to act. One that `waits` stays down until its node is back.
+      .filter(({ sid, outcome }) => startedSids.has(sid) && ['down', 'waits', 'unknown'].includes(outcome))
+      .map((prediction) => ({ ...prediction, cause: classifyCause(prediction) }))
+  )
 }
 
 function classifyCause(prediction: Prediction): FailoverGap['cause'] {

@@ -142,6 +142,7 @@ function proposeGroupNodes(model: ClusterModel, guest: ModelGuest): Candidate[] 
   const keptNodes = group.nodes.filter(({ node }) => isInCluster(node) && !findBlocker(guest.startBlockers, node))
   const addableNodes = listUsableNodes(model, guest).filter((name) => !keptNodes.some(({ node }) => node === name))
 
+  // Try in this order: only dropping the unusable nodes, adding a single node, and adding all of them.
   const additions = addableNodes.slice(0, maxSingleNodes).map((node) => [node])
   if (addableNodes.length > 1) additions.push(addableNodes)
   const nodeLists = additions.flatMap((added) => [rankBelow(keptNodes, added), rankWithLowest(keptNodes, added)])
@@ -154,7 +155,10 @@ function proposeGroupNodes(model: ClusterModel, guest: ModelGuest): Candidate[] 
   }))
 }
 
-/** Adds nodes with a lower priority than all current ones, so that the group still prefers its current nodes. */
+/**
+ * Adds nodes with a lower priority than all current ones, so that the group still prefers its current nodes. The lowest
+ * priority is 0, so adding pve3 to `pve1:1,pve2:0` gives `pve1:2,pve2:1,pve3:0`.
+ */
 function rankBelow(nodes: readonly RankedNode[], added: readonly string[]): RankedNode[] {
   const raise = nodes.some(({ priority }) => priority === 0) ? 1 : 0
   const raised = nodes.map(({ node, priority }) => ({ node, priority: priority + raise }))
@@ -229,6 +233,7 @@ function proposeUnrestrictedGroup(model: ClusterModel, { sid }: ModelGuest): Can
   return [{ lines, model: withNodeAffinity(model, { ...group, strict: false }), rule: group }]
 }
 
+/** Proposes taking the guest out of its group, unless it only inherits the group through a together rule. */
 function proposeLeavingGroup(model: ClusterModel, { sid }: ModelGuest): Candidate[] {
   const group = findAppliedAffinity(model.affinities, sid)
   if (!group?.sids.includes(sid) || group.unknownKeys.length > 0) return []

@@ -74,6 +74,7 @@ export function anyNodeImpactCard(
     .map((loss) => rateLoss(loss, context))
     .sort((a, b) => rankByState[a.state] - rankByState[b.state] || b.harmedCount - a.harmedCount)
   const worst = rated[0]!
+  // All predictions share the same kind of loss and the same cluster data, so take these from the first.
   const { stop, facts } = losses[0]!
   const { kind } = stop.impact
 
@@ -105,7 +106,10 @@ export function anyNodeImpactCard(
   return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: strings.survives }
 }
 
-/** Rates the loss of one node, and builds its card field, its results for the title and its sort key `harmedCount`. */
+/**
+ * Rates the loss of one node. Returns its field for the full card, its sort key `harmedCount`, and the clauses
+ * (`results` and `warnings`) from which the title and the short card are built.
+ */
 function rateLoss({ stop, facts }: PredictedLoss, context: OutlookContext) {
   const strings = texts[context.language]
   const { node, predictions } = stop.impact
@@ -122,6 +126,7 @@ function rateLoss({ stop, facts }: PredictedLoss, context: OutlookContext) {
   // If our API token can't see all guests (`hidden`), we can't claim that no guest is affected.
   const verdicts = parts.join(', ') || (hidden ? context.strings.common.unknown : strings.nobody)
   const results = listNodeResults(stop, facts.placement.ha, context)
+  // The title and the short card list the same flaws, but say "would stop" instead of "stops".
   const warnings = flaws.map((flaw) => (flaw === strings.ownPart ? strings.ownWouldStop : flaw))
 
   const downGuests = predictions

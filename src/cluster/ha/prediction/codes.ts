@@ -24,10 +24,14 @@ export const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
 
 /** Returns whether HA finds no node at all for the guest, as opposed to picking one on which it can't run. */
 export const hasNoTarget = ({ code }: Pick<Prediction, 'code'>): boolean =>
+  // A strict rule or an apart rule excludes the nodes, none is left, or the suitable ones are in maintenance mode.
   ['strict', 'apart', 'apart-on-preferred', 'no-node', 'in-maintenance'].includes(code)
 
 /** Returns whether a drive or device prevents, or may prevent, the guest from moving to the node that HA picks. */
 export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean {
+  // `codeByBlocker` includes these two, but they stand for the HA state `error` and for details that we couldn't read.
   if (code === 'in-error' || code === 'start-unknown') return false
+  // The first three mean that a mapped device prevents a live migration, that HA may pick a node where the guest can't
+  // start, and that HA has to copy a local disk first.
   return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)
 }

@@ -26,10 +26,12 @@ export function explainRecovery(
   targets: readonly string[],
   failure: NodeFailure,
 ): Pick<GuestResult, 'code' | 'values'> {
+  // HA picks a node without checking that the guest can start there, and only tries another after the start fails.
   const { firstChoices } = failure.afterLoss.get(sid)!
   const failsAtFirst = firstChoices.every((node) => findBlocker(startBlockers, node))
   if (failsAtFirst) return { code: 'after-failed-start', values: { first: firstChoices.join(', ') } }
 
+  // If a rebooting node is back within 60 s, the guest starts there again and HA doesn't move it.
   if (failure.kind === 'reboot') return { code: 'restarts-if-quick' }
   if (targets.length > 1) return { code: 'recovered-by-load' }
   return explainTarget(model, sid, targets[0]!, failure)
@@ -62,6 +64,7 @@ function explainTarget(
   if (affinity && priority !== lastResortPriority)
     return { code: 'recovered-preferred', values: { to, rule: affinity.name, priority } }
 
+  // We can't predict a load-based scheduler, so a single target means that no other node can take the guest.
   if (scoring === 'unpredictable') return { code: 'recovered-only' }
   if (affinity?.avoidsNodes && priorityOf(affinity, to) !== lastResortPriority)
     return { code: 'recovered-unavoided', values: { rule: affinity.name } }
@@ -97,6 +100,7 @@ export function predictWithoutTarget({ affinities }: ClusterModel, sid: string, 
   const occupiesBestNode = (otherSid: string) => listOccupiedNodes(otherSid).some((node) => bestNodes.includes(node))
   const apart = apartRules.find(({ sids }) => sids.some(occupiesBestNode)) ?? apartRules[0]
   if (!apart) return { outcome: 'waits', code: 'no-node' }
+  // Also blame the node affinity if it narrowed the choice, since HA doesn't fall back to nodes of a lower priority.
   if (!affinity || bestNodes.length === online.length)
     return { outcome: 'waits', code: 'apart', values: { rule: apart.name } }
 

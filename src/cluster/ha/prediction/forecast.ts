@@ -135,6 +135,7 @@ export function groupByForecast(facts: OutlookFacts): ForecastGroup[] {
   return [...groups.values()]
 }
 
+/** The forecasts for a guest whose node is online. `frozen` means that QEMU is waiting after a failed disk write. */
 const forecastByCondition: Partial<Record<GuestCondition, GuestForecast>> = {
   paused: 'paused',
   halted: 'hangs',
@@ -180,6 +181,7 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): GuestForecast |
   if (!hasQuorum) return undefined
   if (isHaDisarmed) return 'disarmed'
   if (node.isBooting) return 'startsAfterBoot'
+  // HA freezes a guest while its node reboots or its HA services restart, and no other node takes it over.
   if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
 
   if (isOnline) {
@@ -198,13 +200,16 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): GuestForecast |
   return isRestartPending && secondsToRecovery(node).to === 0 ? 'overdue' : forecast
 }
 
+/** The forecast for each reason why a restart isn't certain. `toForecast` handles drives and devices separately. */
 const forecastByCode: Partial<Record<PredictionCode, GuestForecast>> = {
   'in-error': 'error',
   disarmed: 'disarmed',
   'no-manager': 'noManager',
+  // HA may pick a node whose LRM isn't working.
   'dead-lrm': 'deadTarget',
   'is-frozen': 'frozen',
   'in-maintenance': 'maintenance',
+  // The guest's group allows none of the remaining nodes.
   strict: 'barred',
   apart: 'keptApart',
   'apart-on-preferred': 'keptApart',
@@ -223,7 +228,8 @@ function toForecast(recovery: PredictedRecovery | undefined): GuestForecast {
   const forecast = forecastByCode[recovery.code]
   if (forecast !== undefined) return forecast
   if (!isBlockedByHardware(recovery)) return 'haUnknown'
-  // A drive or device is in the way. `unfitNodes` is set if it only rules out particular nodes.
+  // A drive or device is in the way. It either ties the guest to its node, or is missing on the nodes that HA tries
+  // (`unfitNodes`).
   return recovery.unfitNodes === undefined ? 'tied' : 'startFails'
 }
 

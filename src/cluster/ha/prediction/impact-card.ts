@@ -59,7 +59,10 @@ const maxTitleLength = 145
 /** The problems that make a node's loss a failure for the whole cluster, whatever happens to its guests. */
 const seriousObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'ceph-unsafe']
 
-/** Builds the card that shows what would happen if a node failed or was shut down. */
+/**
+ * Builds the card that shows what would happen if a node failed or was shut down.
+ * @param stop the predicted loss: its effect on votes and guests (`impact`), on Ceph, and the objections to it
+ */
 export function nodeImpactCard(stop: NodeStop, facts: ImpactFacts, context: OutlookContext): Answer {
   const { strings } = context
   const { card: labels, titles } = strings.ha.impact
@@ -122,7 +125,8 @@ function abridgeNodeCard(card: Answer, stop: NodeStop, { own }: ImpactFacts, con
   if (!isSafeLoss(cephLoss)) sentences.push(impactCaveats[language])
   if (objections.includes('only-node')) sentences.push(strings.ha.onlyNode)
 
-  // If quorum is certain to hold and there is no caveat, replace the quorum field with a short sentence.
+  // If quorum is certain to hold and there is no caveat, replace the quorum field with a short sentence. `margin` is
+  // the number of spare votes.
   const areVotesCertain =
     !before.unread && !hasLoweredVotes(before) && !after.assumedNodes && after.margin !== undefined
   if (areVotesCertain && after.quorate && sentences.length === 0) {
@@ -232,6 +236,7 @@ function listNodeFields(
 ): Field[] {
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
+  // First, the effects on the cluster: quorum, Ceph, the HA manager and the downtime.
   const quorum: Field = { name: labels.quorum, value: describeQuorumAfter(stop, strings) }
   // With only one node, the quorum field says nothing new, so only API clients get it.
   const fields = [stop.objections.includes('only-node') ? forPrograms(quorum) : quorum]
@@ -253,6 +258,7 @@ function listNodeFields(
     fields.push({ name: labels.downtime, value: interpolate(labels.downtimeIs, downtime) })
   }
 
+  // Then warn if the bot or its Redis would stop, or if we don't know where the bot runs.
   for (const part of listStoppedParts(own, impact)) {
     fields.push({ name: labels.lives, value: part === 'bot' ? labels.livesBot : labels.livesRedis, tone: 'bad' })
   }
@@ -261,6 +267,7 @@ function listNodeFields(
     fields.push({ name: strings.common.warning, value, tone: 'unknown' })
   }
 
+  // Finally, show the memory of each node that would receive guests.
   for (const nodeMemory of impact.memory) {
     if (nodeMemory.after > nodeMemory.before) fields.push(describeMemory(nodeMemory, strings))
   }
@@ -365,6 +372,7 @@ export function storageImpactCard(
     return isHanging ? [{ name: strings.common.warning, value: labels.livesBot, tone: 'bad' }] : []
   }
 
+  // Only one node loses the storage.
   if (node !== undefined) {
     const { predictions } = storageImpact(model, { storage, gone: lostStorages, node })
     const card: Answer = {
@@ -381,6 +389,7 @@ export function storageImpactCard(
     return { ...card, abridged: abridge(card, { predictions }, [], context) }
   }
 
+  // All nodes lose the storage.
   const allPredictions = predictStorageLoss(model, { storage, gone: lostStorages })
   // Hide the guests that have nothing on the lost storages.
   const predictions = allPredictions.filter(({ code }) => code !== 'elsewhere' && code !== 'is-off')
@@ -400,6 +409,7 @@ export function storageImpactCard(
   return { ...card, abridged: abridge(card, { predictions }, [], context) }
 }
 
+/** Returns the rating of a storage's loss, and the table of the guests that it affects. */
 function describeGuests(
   predictions: readonly Prediction[],
   { ha }: PlacementFacts,

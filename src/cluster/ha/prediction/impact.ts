@@ -18,7 +18,8 @@ import { toRecovery } from './recovery.ts'
 import type { impactEn } from './texts.ts'
 
 /**
- * The ways a node can fail or be shut down. After a network cut, it resets itself and is fenced, as after a power loss.
+ * The ways a node can fail or be shut down. `migrate` is a shutdown during which HA migrates the guests away. After a
+ * `network` cut, the node resets itself and is fenced, as after a `power` loss.
  */
 export const lossKinds = ['shutdown', 'migrate', 'reboot', 'power', 'network'] as const
 export type LossKind = (typeof lossKinds)[number]
@@ -154,6 +155,7 @@ function predictDowntime(kind: LossKind, { isMaster }: { isMaster: boolean }): R
 export function toOutlookGuests(prediction: Prediction): OutlookGuest[] {
   const { sid, name, to: target, outcome, code } = prediction
   if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken' || code === 'dead-lrm') return []
+  // A guest without `haState` is treated as one that HA doesn't manage.
   if (code === 'not-ha' || code === 'not-ha-boots' || code === 'ignored') return [{ guest: sid, name }]
 
   const haState = code === 'in-error' ? 'error' : 'started'
