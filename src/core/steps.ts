@@ -7,7 +7,7 @@
  * its type.
  *
  * @example
- *     const rememberNode = defineStep('noout', 3).returning<string>()
+ *     const rememberNode = defineStep('noout', 3).returning<string>() // stored as `noout#3`
  *     await runStep(rememberNode, async () => 'pve2')
  *     results.get(rememberNode) // 'pve2', or undefined if the step has not finished
  */

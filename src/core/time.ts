@@ -41,7 +41,10 @@ const units = [
   ['s', 1],
 ] as const
 
-/** Formats a duration with up to two units, such as `3 d 4 h` or `2 min 4 s`, regardless of language. */
+/**
+ * Formats a duration with up to two adjacent units, such as `3 d 4 h` or `2 min 4 s`, regardless of language. The rest
+ * is dropped, so 3 days and 5 minutes is just `3 d`.
+ */
 export function formatDuration(seconds: number): string {
   let remainingSeconds = Math.max(0, Math.round(seconds))
   const parts: string[] = []

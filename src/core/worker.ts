@@ -307,7 +307,10 @@ export type Leftover = string | Undone
 /** The result of one part in `runChildren`. A result that couldn't be verified is reported in `warnings`. */
 export type PartResult = Pick<Outcome, 'warnings' | 'isSkipped'> & { error?: MessageError }
 
-/** How a job takes a guest out of service. With `restarts`, Proxmox brings the guest back without Quorum's help. */
+/**
+ * How a job takes a guest out of service. With `restarts`, Proxmox brings the guest back without Quorum's help.
+ * `expires` gives the guest an expiry date, and `erases` deletes or overwrites its data.
+ */
 export interface Interruption {
   vmid: number
   effect: 'stops' | 'restarts' | 'expires' | 'erases'

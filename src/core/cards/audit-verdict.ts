@@ -17,6 +17,8 @@ export function describeAuditVerdict(
   const { audit } = strings
   const notes = [
     ...absent.map(({ from, to }) => interpolate(audit.absent, { from, to })),
+    // `held` says how many saved heads were compared. `unheld` warns that there were none, so a truncated end can't be
+    // detected.
     heads > 0 ? interpolate(audit.held, { heads }) : audit.unheld,
   ]
   const faultLines = faults.map(({ code, from, to, file }) => {

@@ -34,15 +34,16 @@ const toSortedChoices = (values: readonly string[]): Choice[] => [...new Set(val
 
 /** Returns the values to offer for an argument, based on its kind. Most kinds, such as a size, have none. */
 export async function choices(
-  facts: ArgFacts,
+  argFacts: ArgFacts,
   proxmox: ProxmoxPort | undefined,
   ownNames?: OwnNames,
 ): Promise<Choice[]> {
-  if (facts.names === 'image') return [...(facts.options ?? []), ...(await listDiskImages(proxmox))].map(toChoice)
-  if (facts.kind === 'boolean' || facts.kind === 'choice') return (facts.options ?? []).map(toChoice)
-  if (!proxmox) return facts.names === 'host' ? (ownNames?.hosts ?? []).map(({ name }) => toChoice(name)) : []
+  if (argFacts.names === 'image') return [...(argFacts.options ?? []), ...(await listDiskImages(proxmox))].map(toChoice)
+  if (argFacts.kind === 'boolean' || argFacts.kind === 'choice') return (argFacts.options ?? []).map(toChoice)
+  if (!proxmox) return argFacts.names === 'host' ? (ownNames?.hosts ?? []).map(({ name }) => toChoice(name)) : []
 
-  switch (facts.names ?? facts.kind) {
+  // `names` marks an argument that refers to an HA group or a host, and takes precedence over its kind.
+  switch (argFacts.names ?? argFacts.kind) {
     case 'group':
       return ownNames ? toSortedChoices((await listHaGroups(proxmox, ownNames)).map(({ name }) => name)) : []
     case 'host': {
@@ -50,11 +51,11 @@ export async function choices(
       return listHostsToJoin(proxmox.cluster, resources?.nodes ?? [], ownNames).map(toChoice)
     }
     case 'guest':
-      return listGuests(await proxmox.resources(), facts.only)
+      return listGuests(await proxmox.resources(), argFacts.only)
     case 'node':
       return listOnlineNodes(await proxmox.resources()).map(toChoice)
     case 'storage':
-      return toSortedChoices(listStorages(await proxmox.resources(), facts.content ?? []))
+      return toSortedChoices(listStorages(await proxmox.resources(), argFacts.content ?? []))
     case 'pool':
       return toSortedChoices(listPools(await proxmox.resources()))
     case 'tag':
@@ -74,6 +75,7 @@ export async function choices(
  */
 export async function readNames(proxmox: ProxmoxPort, ownNames: OwnNames | undefined): Promise<Inventory & Resources> {
   const [resources, groups] = await Promise.all([
+    // Limit all of these reads together to the `urgent` timeout.
     proxmox.pace.within('urgent', (signal) => readResources(proxmox, signal)),
     ownNames && observe(listHaGroups(proxmox, ownNames)),
   ])
@@ -111,10 +113,12 @@ const listHostsToJoin = (cluster: string, members: Inventory['nodes'], ownNames:
 export async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): Promise<NamedGroup[]> {
   const options = { wait: 'urgent' } as const
   const { rules, groups = [] } = await proxmox.haAffinities(options)
+  // Before Proxmox VE 9 there are no rules, and each HA resource names its group.
   if (!rules) {
     const haResources = await proxmox.haResources(options)
-    const listSids = (name: string): string[] => haResources.filter(({ group }) => group === name).map(({ sid }) => sid)
-    return groups.map(({ group, nodes }) => ({ name: group, nodes, sids: listSids(group) }))
+    const listGuestIds = (name: string): string[] =>
+      haResources.filter(({ group }) => group === name).map(({ sid }) => sid)
+    return groups.map(({ group, nodes }) => ({ name: group, nodes, sids: listGuestIds(group) }))
   }
 
   const allDrafts = await drafts.list(proxmox.cluster)

@@ -19,6 +19,7 @@ const supersedingTask = /^(qm|vz)(start|reboot|resume|rollback|stop|shutdown|sus
 export function isFailedStart(task: TaskFacts): boolean {
   const { type, exit = '' } = task
   if (!hasFailed(task) || harmlessStartError.test(exit) || unrelatedError.test(exit)) return false
+  // `qm…` tasks act on VMs and `vz…` tasks on containers. Any other task counts if its error says that a start failed.
   return /^(qmstart|vzstart|vzreboot)$/.test(type) || exit.startsWith('start failed')
 }
 
