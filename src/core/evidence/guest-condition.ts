@@ -106,6 +106,7 @@ export function judgeGuest(guest: ConditionFacts & { signal: GuestSignal | undef
 export function judgeGuest(guest: ConditionFacts): GuestCondition
 export function judgeGuest(guest: ConditionFacts & { signal?: GuestSignal | undefined }): SignalledCondition {
   const { status, nodeLiveness, openStart, isStorageUnavailable, signal } = guest
+  // Check the node first, because the listed status is stale once the node is gone.
   if (nodeLiveness === 'powered-off') return 'stopped'
   if (nodeLiveness === 'not-in-cluster' || nodeLiveness === 'unknown') return 'unknown'
 
@@ -115,6 +116,7 @@ export function judgeGuest(guest: ConditionFacts & { signal?: GuestSignal | unde
   const condition = conditionByStatus.get(status) ?? 'unfamiliar'
   if (condition !== 'works') return condition
 
+  // The status is `running`, so look for evidence against it.
   if (isStorageUnavailable) return 'storage-unavailable'
   if (openStart === 'running') return 'starting'
   return openStart === 'failed' ? 'start-failed' : (signal ?? 'works')
@@ -125,6 +127,7 @@ export const isWorking = (guest: ConditionFacts): boolean => judgeGuest(guest) =
 /** Returns whether the guest is off or paused as part of a backup, including a stopped VM that looks `running`. */
 function isHeldByBackup({ status, lock, backup, wasStopped }: ConditionFacts): boolean {
   if (lock !== 'backup') return false
+  // A stopped VM looks `running` while the backup's QEMU process reads its disks.
   if (status === 'running') return wasStopped === true
   if (!backup) return false
   return status === 'paused' ? !backup.hasOtherPause : isSwitchedOff({ status, lock })

@@ -18,6 +18,10 @@ interface HaStatusEntry {
   timestamp?: number
   quorate?: boolean
   sid?: string
+  /**
+   * A guest's overall state. `crmState` is the state that the manager holds for it, and `requestState` the one that its
+   * HA configuration asks for.
+   */
   state?: string
   crmState?: string
   requestState?: string
@@ -42,7 +46,10 @@ export type ManagerVerdict = { verdict: 'active' | 'idle' | 'missing' | 'offline
 
 export type LrmVerdict = { verdict: 'alive' | 'dead' } | UnknownVerdict
 
-/** A reason why HA can't start or recover a guest. */
+/**
+ * A reason why HA can't start or recover a guest. `not-found` means that HA still manages a guest that no longer
+ * exists.
+ */
 export type HaGap = 'no-quorum' | 'error' | 'disarmed' | 'no-manager' | 'frozen' | 'dead-lrm' | 'not-found'
 
 /** Whether HA protects a guest. `pending` means that a working manager will pick it up in its next round. */
@@ -130,6 +137,7 @@ export function judgeManager(entries: readonly HaStatusEntry[], absentNodes: rea
 
   const status = parseStatus(master)
   const isAbsent = absentNodes.includes(master.node)
+  // An `idle` manager, or one whose status is out of date, isn't making decisions. That is fine if HA has no guests.
   const isStale = status === staleStatus || status === 'idle' || secondsSinceManagerUpdate(entries) > silentAfterSeconds
   if (status === 'active' && !isStale && !isAbsent) return { verdict: 'active' }
   if (!hasGuests) return { verdict: 'idle' }
@@ -185,6 +193,7 @@ function judgeService(entry: HaStatusEntry, clusterProtection: Protection, lrm: 
   if (unfamiliarState !== undefined) return toUnknownVerdict(unfamiliarState)
   if (!requestedStates.includes(requestState)) return toUnknownVerdict(requestState)
 
+  // Report the guest's own error first, then problems of the whole cluster, and only then those of its state or node.
   if (crmState === 'error') return unprotected('error')
   if (clusterProtection.verdict !== 'protected') return clusterProtection
 

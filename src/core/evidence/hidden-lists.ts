@@ -17,6 +17,7 @@ import { describeReason, type Observed, observe, type Reason } from '../observed
 import { readPermissions } from '../permissions.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
+/** The token's privileges by ACL path, such as `{ '/vms': { 'VM.Audit': true } }`. */
 type Permissions = Awaited<ReturnType<ProxmoxPort['permissions']>>
 type List = 'guests' | 'storages'
 

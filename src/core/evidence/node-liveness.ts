@@ -9,6 +9,10 @@
  */
 import { bootLimitMs } from './node-boot.ts'
 
+/**
+ * A node's state. `no-api` means that it is running but its API isn't responding, and `not-in-cluster` that it has left
+ * corosync.
+ */
 export type Liveness = 'up' | 'no-api' | 'not-in-cluster' | 'powered-off' | 'unknown'
 
 /** What we know about a node. A row from `/cluster/resources` or `/cluster/status` can be passed in directly. */
@@ -27,8 +31,7 @@ export interface LivenessFacts {
 }
 
 /**
- * Combines the available facts into one state. `no-api` means that the node is running but its API isn't responding. A
- * power reading of `off` is ignored if the node reacted to a request.
+ * Combines the available facts into one state. A power reading of `off` is ignored if the node reacted to a request.
  */
 export function judgeLiveness({ status, online, api, power }: LivenessFacts): Liveness {
   const showsLife = api === 'answers' || api === 'refuses'
@@ -39,6 +42,7 @@ export function judgeLiveness({ status, online, api, power }: LivenessFacts): Li
   if (api === 'answers') return 'up'
   if (api === 'refuses') return 'no-api'
 
+  // The node didn't respond, or we didn't ask it, so go by its cluster membership.
   const isMember = online ?? status === 'online'
   if (!isMember) return 'unknown'
   return api === 'silent' ? 'no-api' : 'up'

@@ -72,6 +72,7 @@ function findStalePowerStates({ guests, nodes }: Resources, tasks: readonly Task
   const online = new Set(listUpNodes(nodes))
   return guests.filter((guest) => {
     const task = lastTaskByVmid.get(guest.vmid)
+    // The listed state is stale if the guest runs after a stop task, or is stopped after a start task.
     return task !== undefined && online.has(guest.node) && isStopped(guest) !== stopTaskPattern.test(task.type)
   })
 }
@@ -93,6 +94,7 @@ function findStalePauseStates({ guests, nodes }: Resources, tasks: readonly Task
     if (pausedAt === undefined || !online.has(node)) return false
 
     const resumedAt = resumes.get(vmid) ?? 0
+    // Task times are in whole seconds, so a pause and a resume in the same second count as stale either way.
     return (status === 'running' && pausedAt >= resumedAt) || (status === 'paused' && resumedAt >= pausedAt)
   })
 }

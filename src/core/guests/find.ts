@@ -177,6 +177,7 @@ export function requireNodeOfGuest(
   cluster: string,
 ): void {
   if (isUp(findAnyNode(nodes, node, cluster))) return
+  // Show the text for a guest, but keep the general code that API clients expect.
   throw new UserError('guest-node-offline', { name, node }).withCode('node-offline')
 }
 

@@ -55,6 +55,7 @@ async function readSucceededTasks(
   const nodeOfGuest = guests.find(({ vmid }) => vmid === filter.vmid)?.node
   const online = nodes.filter((node) => !hasLeftCluster(node))
   const lists = await requestEach(online, ({ name, status }) => {
+    // The guest's own node must respond. The other nodes' lists are optional.
     if (name === nodeOfGuest && isUp({ status })) return proxmox.tasks(name, filter)
     return bestEffort(
       // Use a short timeout. A node that has just failed is still listed as online and mustn't delay the user's click.
@@ -104,8 +105,9 @@ async function readRestore(proxmox: ProxmoxPort, { upid, id, node, starttime: at
 }
 
 /**
- * Returns a number that identifies which of the VMID's successive guests existed at `atSeconds`. A restored guest gets
- * the same number as the guest that was backed up.
+ * Returns a number that identifies which of the VMID's successive guests existed at `atSeconds`. This is the number of
+ * events up to that time: 1 after a creation, and 3 after a deletion and another creation. A restored guest gets the
+ * same number as the guest that was backed up.
  */
 function findGeneration(events: readonly VmidEvent[], atSeconds: number): number {
   // Shift deletions by one second: if a guest was seen in the same second as its deletion, it was seen first.

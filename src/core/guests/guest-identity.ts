@@ -35,6 +35,7 @@ async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot 
     if (endtime >= atSeconds) recentCountByNode.set(node, (recentCountByNode.get(node) ?? 0) + 1)
   }
 
+  // We found no replacement, but a busy node may already have dropped that task from the list.
   return [...recentCountByNode.values()].some((count) => count >= truncationThreshold)
 }
 
