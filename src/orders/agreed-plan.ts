@@ -18,6 +18,8 @@ import type { DispatchServices } from './events.ts'
  */
 export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: DispatchServices): string {
   const risk = plan.risk === undefined ? {} : { risk: plan.risk }
+  // `state` holds the facts that the plan is based on. An `act` plan runs without a job, so it has no worker or
+  // payload.
   if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
   const { worker, payload } = plan.job
   return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state: plan.state, ...risk })

@@ -43,6 +43,7 @@ export function parseDay(input: string, language: Language = 'es'): Day | undefi
   const index = weekdays.indexOf(name === 'mar' ? 'tue' : name)
   if (index !== -1) return { kind: 'weekday', index, skipsToday: name !== text }
 
+  // Remove an ordinal suffix first, so that `24th of december` becomes `24 december`.
   const date = splitDate(text.replace(/(?<=\d)(?:st|nd|rd|th)\b(?: of)?/, ''), language)
   const exists = date && dateInYear(date, Number(date.year ?? leapYear)) !== undefined
   return exists ? { kind: 'date', date } : undefined

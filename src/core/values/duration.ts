@@ -11,7 +11,9 @@ const units: readonly { names: RegExp; ms: number }[] = [
   { names: /^(?:w|wks?|weeks?|sem|semanas?)$/, ms: 604_800_000 },
 ]
 
-/** Matches one number with its unit, such as `30 min`. */
+/**
+ * Matches one number with its unit, such as `30 min`. The sticky flag makes each match start where the last one ended.
+ */
 const partPattern = /([\d.,]+)\s*([a-z]+)\s*/gy
 
 /**
@@ -20,6 +22,7 @@ const partPattern = /([\d.,]+)\s*([a-z]+)\s*/gy
  */
 export function parseDurationMs(text: string): number | undefined {
   const normalized = normalizeWord(text.trim())
+  // The text must consist of nothing but such parts.
   if (normalized === '' || normalized.replace(partPattern, '') !== '') return undefined
   let totalMs = 0
   let previousUnitMs = Number.POSITIVE_INFINITY

@@ -76,6 +76,7 @@ function parseDelayMs(text: string): number | undefined {
   const duration = /^(?:in |en |dentro de |\+)(.+)$/.exec(text)?.[1]
   if (duration === undefined) return undefined
 
+  // Rewrite words as digits: `two hours and a half` becomes `2 hours 30min`, and `1h30` becomes `1h30min`.
   const inDigits = duration
     .replace(/^(?:half an hour|media hora)$/, '30min')
     .replace(/^(?:an?|one|una?) /, '1 ')
@@ -94,6 +95,8 @@ function parseDelayMs(text: string): number | undefined {
 }
 
 function parseDayAndTime(text: string): LaterTime | undefined {
+  // Split the text into the part of the day, the clock time and the day. `sat evening at 6` gives `afternoon`, 06:00
+  // and Saturday.
   const withoutUtcSuffix = text.replace(/(?: utc|(?<=\d)z)$/, '')
   const expanded = expandShorthands(withoutUtcSuffix)
   const [part, partPattern = /^$/] = dayPartPatterns.find(([, pattern]) => expanded.search(pattern) !== -1) ?? []
@@ -102,6 +105,7 @@ function parseDayAndTime(text: string): LaterTime | undefined {
   const day = parseDay(dayText)
   if (!day) return undefined
 
+  // Without a clock time, the text is either `tonight` or just a day.
   const isTonight = part === 'night' && day.kind === 'ahead' && day.days === 0
   if (minutes === undefined && isTonight) return { kind: 'tonight' }
   if (minutes === undefined) return day.kind === 'next' ? undefined : { kind: 'day-alone' }

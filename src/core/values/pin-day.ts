@@ -9,6 +9,7 @@ import { findDay } from './day.ts'
  * An invalid value is left unchanged, and is rejected later when the arguments are validated.
  */
 export function pinDay(order: Order): Order {
+  // The order also serves as the locale, since it has the user's language and time zone.
   const day = findDay(order.values.day ?? '', order.askedAt, order)
   return day === undefined ? order : { ...order, values: { ...order.values, day } }
 }

@@ -11,6 +11,7 @@ const maxBytes = 1000 * 1024 ** 5
  */
 export function parseSize(text: string, bare: 'M' | 'G'): number | undefined {
   const [, number = '', unit = bare] = sizePattern.exec(text.trim()) ?? []
+  // `K` is 1024 to the power of 1, `M` to the power of 2, and so on.
   const exponent = 'KMGTP'.indexOf(unit[0]!.toUpperCase()) + 1
   const bytes = parseDecimal(number) * 1024 ** exponent
   return bytes > 0 && bytes < maxBytes ? Math.round(bytes) : undefined

@@ -55,6 +55,7 @@ const weekdayGroup = `(${weekdays.join('|')})`
 export function normalizeCalendarEvent(text: string): string {
   // On its own, `2h` could be an interval or a time of day. Leave it unchanged, so that it is rejected later.
   if (/^\d+ ?h\w?s?$/i.test(text.trim())) return text
+  // Drop the words that Proxmox doesn't need, then write ranges of days as `mon..fri` and lists as `mon,fri`.
   return normalizeTimes(text)
     .replace(/\b(?:at|a las?) (?=\d)/, '')
     .replace(/^(?:daily|every day|diario|cada dia|todos los dias) (?=\d)/, '')

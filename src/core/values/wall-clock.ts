@@ -24,7 +24,7 @@ export function toWallClock(at: number, tz: string): number {
  */
 export function listMoments(wall: number, tz: string): number[] {
   // Try the UTC offsets of the day before and the day after, which differ if the clocks change in between.
-  const candidates = new Set([wall - offsetAt(wall - dayMs, tz), wall - offsetAt(wall + dayMs, tz)])
+  const candidates = new Set([wall - utcOffsetAt(wall - dayMs, tz), wall - utcOffsetAt(wall + dayMs, tz)])
   return [...candidates].filter((at) => toWallClock(at, tz) === wall).sort((a, b) => a - b)
 }
 
@@ -33,9 +33,9 @@ export function listMoments(wall: number, tz: string): number[] {
  * time skips it, converts it as if the clocks hadn't been put forward.
  */
 export const fromWallClock = (wall: number, tz: string): number =>
-  listMoments(wall, tz)[0] ?? wall - offsetAt(wall - dayMs, tz)
+  listMoments(wall, tz)[0] ?? wall - utcOffsetAt(wall - dayMs, tz)
 
-const offsetAt = (at: number, tz: string): number => toWallClock(at, tz) - at
+const utcOffsetAt = (at: number, tz: string): number => toWallClock(at, tz) - at
 
 /** Returns the number of minutes since midnight in `tz`. */
 export const minuteOfDay = (at: number, tz: string): number => {

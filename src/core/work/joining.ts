@@ -29,6 +29,7 @@ export async function refuseIfStillJoining(node: string, proxmox: ProxmoxPort, w
  * cluster's task list lags and may show one as running after its job has finished.
  */
 async function hasExternalJoinTask(node: string, proxmox: ProxmoxPort, work: OwnWork): Promise<boolean> {
+  // Ask another node, and treat a failed request as if no join were running.
   const tasks = await bestEffort(proxmox.clusterTasks({ avoid: [node] }), 'the certificate is missing either way', [])
   const join = tasks.find((task) => task.node === node && task.type === 'clusterjoin' && task.exit === undefined)
   return join !== undefined && (await work.findByTask(proxmox.cluster, join.upid)) === undefined

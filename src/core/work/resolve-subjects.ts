@@ -28,6 +28,7 @@ export function resolveSubjects(subjects: Subjects, resources: Resources): Subje
   const names = new Set(listNames([...changes, ...uses], 'guest'))
   const isNamed = ({ vmid, name }: Guest): boolean => names.has(String(vmid)) || names.has(name.toLowerCase())
 
+  // If guests are selected by node, tag or pool, any guest may be affected. Otherwise only the named ones are.
   for (const guest of changesSelection(subjects) ? resources.guests : resources.guests.filter(isNamed)) {
     const aliases = listAliases(guest)
     const selections = listSelections(guest)

@@ -121,10 +121,12 @@ function getArgumentPatterns(name: string, { args }: Command, values: Values): P
     case 'tags':
       return changesOrUses('tag')
     case 'address':
+      // `dhcp` has no digits and claims no address.
       return /\d/.test(values[name]!) ? changes('address') : {}
     case 'storage':
       return uses('storage')
     case 'disk':
+      // Only a value such as `nas:32G` names a storage.
       return values[name]!.includes(':') ? uses('storage') : {}
     case 'iso':
     case 'template':
@@ -188,6 +190,7 @@ export function listJobSubjects(job: OrderedJob, command: Command | undefined, l
 
   // Replace the node and storage wildcards with the destination from the job's payload.
   const { vmid, node = job.node, target = '*', storage = '*' } = Placement.safeParse(job.payload).data ?? {}
+  // A command that creates a guest uses `nextVmid`, and puts the guest on `node`. Other commands use `target`.
   const destination = line.uses.includes(nextVmid) ? node : target
   const chosen: Record<string, string> = { [anyNode]: `guests-on:${destination}`, 'storage:*': `storage:${storage}` }
   const uses = line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject)
