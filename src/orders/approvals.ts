@@ -72,6 +72,7 @@ export async function askToConfirm(
   if (question) pending.expiresAt = question.expiresAt
 
   const requesterName = describeRequest(order).by
+  // Some classroom commands go ahead after a countdown instead of waiting for a click, unless they need approval.
   const hasCountdown = services.countdowns?.paths.includes(order.path) && approvalsNeeded(order, plan, services) === 0
   const defaultText = hasCountdown
     ? describeCountdown(pending)
@@ -126,6 +127,7 @@ export function abridgeQuestion(order: Order, plan: ChangePlan, services: Dispat
 /** Builds the Confirm button. It carries the plan's hash, so that it confirms only this exact plan. */
 export function confirmButton(order: Order, plan: Summarized<ChangePlan>, services: DispatchServices): Action {
   const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
+  // Use the warning style if the plan destroys something, is a drill or changes access rights.
   const style = classes.some((approvalClass) => approvalClass !== 'endangers') ? 'danger' : 'primary'
   const label = plan.summary?.confirmLabel ?? services.strings[order.language].actions.confirm
   return { id: 'confirm', label, style, plan: planHash(order, plan, services) }
@@ -197,6 +199,7 @@ export async function askToApproveOffer(order: Order, plan: ChangePlan, services
   const [stored, decision] = await Promise.all([pendingOrders.find(order.card), pendingOrders.decisionOf(order.card)])
   if (decision || stored?.kind === 'confirm') return
 
+  // This version is never stored. It only lets `openApproval` produce version 1, which waits for approvals.
   const confirmed = {
     ...createPendingOrder('confirm', order, services),
     plan: planHash(order, plan, services),
@@ -229,6 +232,7 @@ export async function askForApproval(
 
   await showChange(order, { ...question, actions: [...question.actions, cancel] }, CardStage.waiting, services)
 
+  // Copy the question to the other channels, each in its own language, and then notify the approvers.
   const cards: ApprovalCard[] = [{ order, title: plan.title }]
   for (const copy of listCopies(pending, services)) {
     const translated = await planInLanguageOf(copy, order, plan, services)

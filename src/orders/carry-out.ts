@@ -42,6 +42,7 @@ export async function carryOutPlan(
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
     // `observeChange` is only set in a student's lab, where it records the change for the course.
     await services.observeChange?.(order, plan)
+    // Make the change, and add a button for the next setup step to its card where that applies.
     const message = { ...(await services.nextSteps.addToResult(await plan.act(order.card), order, services)) }
     // Hide the button that triggered the change. For jobs, this happens when the job is queued.
     if (order.pressed && hasMadeChange(order, message, services)) await services.outbox.hideButton?.(order.pressed)

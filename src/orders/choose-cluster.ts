@@ -84,6 +84,7 @@ export async function chooseCluster(
 ): Promise<string | undefined> {
   const { alerts, channels, clusterNames } = services
   const known = await knownClusters(conversation, services)
+  // A user who may not see any cluster gets none, even if they typed its name.
   if (known.length === 0 && clusterNames.length > 0) return undefined
 
   if (typedName !== undefined)

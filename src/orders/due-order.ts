@@ -65,7 +65,7 @@ export async function refuseUnlessItCanWait(order: Order, plan: Plan, services: 
 const needsPerson = ({ worker, payload }: JobRequest): boolean =>
   worker.needsPerson?.(payload) === true || (worker.parts?.(payload).some(needsPerson) ?? false)
 
-/** Returns the order's command line without `at:`, for use in error messages. */
+/** Returns the order's command line without `at:`, which error messages show as `{bare}`. */
 function formatLineWithoutTime({ path, values, cluster }: Order, { catalogue, clusters }: DispatchServices): string {
   const needsClusterArgument = cluster !== '' && clusters.names.length > 1
   return writeLine(catalogue.get(path)!, needsClusterArgument ? { ...values, cluster } : values)

@@ -136,6 +136,8 @@ export async function formCard(
     text: introduceForm(order, services),
     form: {
       id: order.card,
+      // A user whose role is limited to pools doesn't get the names that Quorum itself stores, so omit `services` for
+      // them.
       fields: await buildFormFields(entry, values, language, proxmox, pools ? undefined : services),
     },
     actions: [
@@ -206,14 +208,15 @@ export async function buildFormFields(
 
   const fields = await Promise.all(
     visibleArguments.map(async ([name, schema]): Promise<FormField> => {
-      const facts = await narrowToGuest(
+      // Work out which values to offer.
+      const argFacts = await narrowToGuest(
         describeArg(schema as z.ZodType),
         typedValues.guest ?? typedValues.source,
         proxmox,
       )
-      const listed = await listOptions(entry, facts, language, proxmox, ownNames)
+      const listed = await listOptions(entry, argFacts, language, proxmox, ownNames)
       // A select menu wouldn't let the user enter an address, so only list the known hosts in the hint.
-      const offered = facts.names === 'host' ? [] : listed
+      const offered = argFacts.names === 'host' ? [] : listed
       if (name === 'group' && offered.length > 0)
         offered.push({ value: 'none', label: labelOption(entry, 'none', language) })
 
@@ -221,16 +224,17 @@ export async function buildFormFields(
       const field: FormField = {
         name,
         label: labelField(entry, name, language),
-        hint: facts.names === 'host' ? withHostNames(hint, listed, language) : hint,
-        type: chooseFieldType(facts, offered),
-        required: facts.required || dependent?.required.includes(name) === true,
+        hint: argFacts.names === 'host' ? withHostNames(hint, listed, language) : hint,
+        type: chooseFieldType(argFacts, offered),
+        required: argFacts.required || dependent?.required.includes(name) === true,
       }
       if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
 
-      const initialValue = spellAsOption(typedValues[name] ?? facts.default, schema as z.ZodType)
-      const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
-      if (!facts.lists || !proxmox) return filled
-      return withListOptions(filled, facts.lists, language, { proxmox, own: ownNames, groupName: typedValues.name })
+      // Prefill the typed value or the default, and turn a list argument into a multi-select menu.
+      const initialValue = spellAsOption(typedValues[name] ?? argFacts.default, schema as z.ZodType)
+      const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, argFacts)
+      if (!argFacts.lists || !proxmox) return filled
+      return withListOptions(filled, argFacts.lists, language, { proxmox, own: ownNames, groupName: typedValues.name })
     }),
   )
 

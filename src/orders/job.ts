@@ -53,6 +53,7 @@ export async function findJob(lookup: Lookup, given: string | undefined): Promis
   if (given === undefined) {
     const [recent] = await visibleJobs(lookup, await jobs.list({ limit: maxSearchedJobs }))
     const scheduled = await visibleJobs(lookup, await listScheduledJobs(jobs))
+    // `recent` is the newest visible job that isn't scheduled, if any. A scheduled job may have been created after it.
     const newest = scheduled.reduce((a, b) => (a && a.createdAt > b.createdAt ? a : b), recent)
     if (!newest) throw new UserError('unknown-job', { given: '' })
     return newest

@@ -79,6 +79,7 @@ export async function withListOptions(
         )
       : offerGuests(resources.guests, list)
 
+  // Preselect the typed items, and add an option for each one that the cluster doesn't list.
   const chosen = typedItems.map((item) => findValue(item, offered))
   const options = offered.map(({ value, label }) => ({ value, label }))
   for (const value of chosen) {
