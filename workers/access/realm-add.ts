@@ -95,6 +95,7 @@ export default defineWorker({
       }
     }
 
+    // Sends the request only if `isAdded` is false, so a job that resumes after a crash doesn't add the realm twice.
     await applyOnce('add', { call: 'POST /access/domains', id: realm, isDone: isAdded, send: addRealm })
 
     return runStep('check', async () => {

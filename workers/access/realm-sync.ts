@@ -141,6 +141,7 @@ export default defineWorker({
     const version = await client.version()
 
     const dryRunUpid = await runTask('test')
+    // Parse the dry run's log, and refuse to go on if the changes are unsafe or aren't the ones that the user reviewed.
     const changes = await runStep('judge', async (): Promise<DryRunResult> => {
       const { lines } = await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })
       const groups = await client.accessGroups()
@@ -169,6 +170,7 @@ export default defineWorker({
       }
     }
 
+    // Run the real sync, then check that it added and removed the accounts that the dry run listed.
     await runTask('sync')
     return runStep('check', async () => {
       const [users, groups] = await Promise.all([client.users(), client.accessGroups()])
@@ -210,6 +212,7 @@ export default defineWorker({
     /** Throws `realm-ours` if the sync would remove one of Quorum's own accounts or its permissions. */
     function requireOwnAccountsKept({ removes, purges }: RealmChanges, groups: GroupMembers[]): void {
       const ownTokens = access.own(job.cluster)
+      // Strip the type from entries such as `user maria@school`. Only user names contain an `@`.
       const affectedNames = [...removes, ...purges].map((account) => account.split(' ')[1]!)
       const who = affectedNames.find((name) =>
         affectsQuorumItself({ type: name.includes('@') ? 'user' : 'group', who: name }, ownTokens, groups),

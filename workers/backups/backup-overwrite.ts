@@ -85,7 +85,8 @@ export default defineWorker({
       return guest
     })
 
-    // Write the expiry date back, because users may have changed or removed it since the backup was made.
+    // Write the expiry date back, because users may have changed or removed it since the backup was made. With
+    // `tidiesUp`, this happens even if the job has been cancelled.
     const keepExpiry = expiryChange(proxmox, guest, before.expiresAt)
     await applyOnce('expiry', { ...keepExpiry, tidiesUp: true })
 

@@ -24,6 +24,7 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 export default defineWorker({
+  // With `keepsMacs`, the copy keeps the original's MAC addresses instead of getting new ones.
   payload: RestorePayload.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
   permissions: restorePermissions,
   needsRoot,

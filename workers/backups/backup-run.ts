@@ -25,7 +25,10 @@ import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** The iteration of the `find` step that stores the guest's state. The first iteration stores its location. */
+/**
+ * `locateGuest` stores the guest's location as iteration 1 of the `find` step. The guest's state needs its own
+ * iteration, or `runStep` would return that stored location.
+ */
 const stateIteration = 2
 
 export default defineWorker({

@@ -122,6 +122,7 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, job, runStep, translate } = context
 
+    // Check for room, save the test as unfinished, then restore the backup and record how long that took.
     const initialTest = await runStep('prepare', () => beginTest(context))
     const { copy, task } = await restore(context, initialTest)
     const guest = { node: copy.node, kind: copy.kind, vmid: copy.vmid }
@@ -134,6 +135,7 @@ export default defineWorker({
       })
     })
 
+    // Try to boot the copy, and record how far it got. `reason: undefined` clears `unfinished` if the copy booted.
     const { result, warnings, reached } = await boot(context, guest, restoredTest)
     const test = await runStep('save', async () => {
       if (!restoredTest || !reached) return undefined
@@ -143,6 +145,7 @@ export default defineWorker({
       return updateTest(context, restoredTest, { reason: undefined, ...reached, screen })
     })
 
+    // Delete the copy, whatever the result. The `1` is the iteration of the stop and delete steps (`cleanUp` uses 0).
     if ((await deleteCopy(context, copy, 1)) === 'other-guest') throw new UserError('vmid-taken', { vmid: copy.vmid })
 
     const texts = restoreTestTexts[job.language]
@@ -265,6 +268,8 @@ async function boot(context: Context, guest: GuestRef, test: RestoreTest | undef
     send: async () => proxmox.updateGuest(guest, await readIsolationChanges()),
   })
 
+  // Confirm the isolation. `shared` lists the configuration keys through which the copy would still use something that
+  // belongs to the node or to another guest, such as a passed-through device.
   const { shared, canAnswer } = await runStep('start', async () => {
     if (!(await isIsolated())) throw new UserError('not-there-after', { what: 'link_down=1' })
     const config = await proxmox.guestConfig(guest)

@@ -31,6 +31,7 @@ export default defineWorker({
   async run(context) {
     const { payload, translate } = context
     const values = { vmid: payload.vmid }
+    // The `1` is the iteration under which the stop and delete steps are stored. This job only needs one.
     const state = await deleteCopy(context, payload, 1)
     return state === 'gone'
       ? { verified: known(state), values }

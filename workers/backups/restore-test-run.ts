@@ -117,7 +117,8 @@ export default defineWorker({
       const prepared = results.get(prepareTest.forIteration(n))
       if (typeof prepared !== 'object' || 'skipCode' in prepared) continue
 
-      // A test is only stored as finished after its copy has been deleted, so all of its changes are undone.
+      // A test is only stored as finished after its copy has been deleted, so all of its changes are undone. For an
+      // unfinished test, check the cluster as if this were its child job.
       const childContext = {
         ...context,
         payload: prepared,
@@ -129,7 +130,8 @@ export default defineWorker({
         : await describeLeftGuests(childContext)
       for (const entry of childLeftovers) {
         if (typeof entry === 'string') leftovers.push(entry)
-        // The steps of child job `n` are recorded with a prefix, as in `2/create`.
+        // The steps of child job `n` are recorded with a prefix, as in `2/create`. The entry without a prefix covers
+        // the stop and delete steps that this job runs itself after a failed test.
         else leftovers.push({ undone: `${n}/${entry.undone}` }, entry)
       }
     }
@@ -157,6 +159,7 @@ async function prepare(context: Context, vmid: number): Promise<TestPayload | Sk
 /** Waits briefly for the previous copy's memory to show as free. The test itself checks whether its copy fits. */
 async function waitForMemory({ proxmox, pollUntil }: Context, { node, test }: TestPayload): Promise<void> {
   const memoryBytes = test?.needed.memoryBytes ?? 0
+  // `requireMemory` throws if the memory isn't free, which `bestEffort` turns into `undefined`, so we keep polling.
   const hasMemory = () =>
     bestEffort(
       requireMemory(proxmox, node, memoryBytes, '').then(() => true),
@@ -189,6 +192,7 @@ async function testGuest(
     if (copy) await deleteCopy(context, copy, n)
   }
 
+  // The child job saves its record under its own job ID, unless it failed before the test began.
   const test = (await store.history(job.cluster, vmid)).tests.find(({ id }) => id === partJobId(job.id, n))
   if (test) return test
 
@@ -212,6 +216,7 @@ function describeRun(
     warnings.push(interpolate(strings.guests.backupsUnread, { storages: payload.unread.join(', ') }))
   if (booted < results.length) warnings.push(translate('unproved', { count: results.length - booted }))
 
+  // `results` is in the same order as `queue`, but is shorter if the time window ended.
   const rows = results.map((result, i) => {
     const { name, vmid } = payload.queue[i]!
     if ('skipCode' in result) return [`${name} (${vmid})`, skipCell(result.skipCode, language), '']

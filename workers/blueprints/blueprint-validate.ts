@@ -87,6 +87,7 @@ export default defineWorker({
     for (const [i, expected] of payload.drills.entries()) {
       const field = fields[i]!
       await addCardFields([{ ...field, value: translate('running') }])
+      // Run the drill. It saves its report under the child job's ID, where we look it up to get the verdict.
       await runChild({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill)).catch(async (error) => {
         await addCardFields([{ ...field, value: translate('unfinished') }])
         throw error

@@ -42,6 +42,8 @@ export default defineWorker({
     { rootOnly: 'DELETE /nodes/{node}/ceph/osd/{osdid}' },
     { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
   ],
+  // With `hasRoot`, the job logs in as root itself. It still needs a user if the new disk has yet to be inserted, or to
+  // paste the command that moves the new OSD into a `customBucket` (its place in Ceph's CRUSH hierarchy).
   needsRoot: ({ hasRoot }) => hasRoot,
   needsPerson: ({ hasRoot, customBucket, newDisk }) =>
     !hasRoot || customBucket !== undefined || newDisk === 'to-be-inserted',
@@ -105,6 +107,7 @@ export default defineWorker({
   async run(context) {
     const { payload, runStep, translate, postInThread, addCardFields } = context
     const { osdId, node, method, oldDisk, newDisk } = payload
+    // The note that the old disk can be taken out. It is only shown once the old OSD has been destroyed.
     const oldDiskFields: Field[] = []
     if (oldDisk !== 'not-detected')
       oldDiskFields.push({ name: translate('oldDisk'), value: translate('takeOut', { disk: describeDisk(oldDisk) }) })

@@ -60,6 +60,8 @@ export default defineWorker({
   ],
   needsRoot: ({ hasRoot }) => hasRoot,
   needsPerson: ({ hasRoot }) => !hasRoot,
+  // A cancel ends the job's waits until it has requested the pool. It never stops a running Proxmox task
+  // (`unstoppable`).
   interruptible: true,
   pointOfNoReturn: 'pool',
   // Lock the nodes too, so that no other job reboots one while we install its packages and create its OSDs.
@@ -115,8 +117,8 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, job, runStep, translate, signal } = context
     const { request, confirmedDisks, confirmedRelease } = payload
-    // `keptOsds` holds warnings about existing OSDs that are down. It is missing if an earlier release stored this
-    // step.
+    // Work out what is missing, and check that it only uses confirmed disks. `keptOsds` holds warnings about existing
+    // OSDs that are down, and is absent if an earlier release stored this step.
     const {
       layout,
       installOptions,
@@ -140,6 +142,7 @@ export default defineWorker({
     if (layout.monitorNodes.length > 0) await context.expectChanges([{ kinds: setupEvents }], { forMs: setupTimeoutMs })
     if (layout.needsInit) await initCeph(context, layout)
 
+    // Create the missing parts. `index + 1` is the step's iteration, which stores each item's progress separately.
     for (const [index, node] of layout.monitorNodes.entries()) await createMonitor(context, node, index + 1)
     for (const [index, node] of layout.managerNodes.entries()) await createManager(context, node, index + 1)
 

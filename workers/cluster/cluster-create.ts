@@ -127,6 +127,7 @@ export default defineWorker({
     // Fall back to the payload's links if an earlier release stored this step, whose result was just `true`.
     const links = hostCheck.links ?? { link0, link1 }
 
+    // Log in as root, with the configured password or one that the user enters.
     const root = payload.asksForPassword ? createLoginsByEnteredPassword(proxmox) : configuredRoot
     const login = { host: first, cluster: job.cluster }
     const password = await readRootPassword({ root, strings, secret }, 'password', login)
@@ -165,9 +166,11 @@ export default defineWorker({
 
       return await runStep('quorum', async () => {
         const isQuorate = await pollUntil(checkQuorum, { intervalMs: 1000, timeoutMs: quorumTimeoutMs })
+        // If the last poll got no response, we can't tell whether the cluster was created, so report it as unverified.
         if (status?.isKnown === false) return { verified: status }
         if (!isQuorate) throw userError('create-no-quorum', { name, first, seconds: quorumTimeoutMs / 1000 })
 
+        // The host has quorum. Now wait for the task to finish, and check its exit status.
         const readExit = async (): Promise<string | undefined> => {
           const task = await observe(proxmox.task(upid))
           return task.isKnown ? task.value.exit : undefined
