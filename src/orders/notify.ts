@@ -50,6 +50,7 @@ interface Notification {
 
 /** Posts a message that mentions the users in the thread of an order's card. Does nothing if none can be mentioned. */
 async function notify(order: Order, { reason, people, message }: Notification, outbox: Outbox): Promise<void> {
+  // Reply in the thread that the card is in, or else start one below the card.
   const { card, target, thread = card, language } = order
   const mentions = people.filter((identity) => canMention(identity, target))
   if (mentions.length === 0) return
@@ -173,6 +174,7 @@ export async function notifyOfResult(job: OrderedJob, result: Message, outbox: O
 
   await showDueNote(job, { ...message, text: message.text ?? result.text ?? '' }, CardStage.final, outbox)
 
+  // For a scheduled job, put the mention below the status message, since the job's own card may be days old.
   const newestCard = job.dueAtMs === undefined ? job.card : getDueNoteKey(job)
   const notification = { reason: `ended-${job.run ?? 0}`, people: [job.requester], message }
   await notify({ ...job, thread: job.thread ?? newestCard }, notification, outbox)

@@ -84,6 +84,7 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
     await refuseUnlessItCanWait(order, plan, services)
     if (plan.kind !== 'answer') return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
 
+    // For an answer, check whether any of its data came from a node without quorum since planning began.
     const nodeWithoutQuorum = client?.nodeReadWithoutQuorum?.(beganAtMs)
     if (nodeWithoutQuorum === undefined) return plan
     return { ...plan, answer: withViewpoint(plan.answer, nodeWithoutQuorum, services.strings[language]) }

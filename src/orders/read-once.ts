@@ -104,6 +104,7 @@ class ResponseCache {
       name,
       (...args) => this.#read(name, proxmox[name] as Read, args),
     ])
+    // Give plans two extra methods: `readAhead` takes requests that were started early, and `forget` empties the cache.
     const memo: NonNullable<ProxmoxPort['memo']> = {
       // The caller has already started these requests, so we only need to prevent unhandled rejections.
       readAhead: (...readings) => void Promise.allSettled(readings),

@@ -72,6 +72,7 @@ export async function replan(
     return { kind: 'replaced' }
   }
 
+  // Check that the job's guests haven't been replaced, and plan again. A single guest is looked up by its VMID.
   const seen = guestsOfJob(job, services.catalogue.worker(job.worker)!)
   await requireSameGuests(services.clusters.get(job.cluster), seen)
 
@@ -104,6 +105,7 @@ export async function replan(
     return { kind: 'replaced' }
   }
 
+  // The job isn't scheduled, so a changed plan only needs asking again if it is risky or Quorum proposed it.
   const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
   const needsConfirmation = approvalClasses(entry.command, plan).length > 0 || job.isProposed === true
   if (hasChanged && needsConfirmation) return replaceWithQuestion()

@@ -79,6 +79,7 @@ export async function requesterRights(
 ): Promise<Rights> {
   const place = toRoleScopeWithoutPools(order, order.target)
   const rights = await rightsFor(access, catalogue.commandAt(order.path), order.requester, place)
+  // For a role that is limited to pools, look the role up again for the pools that the order really acts on.
   if (rights.pools === undefined || order.within === undefined) return rights
 
   return { ...rights, role: await access.roleOf(order.requester, toRoleScope(order, order.target)) }
@@ -117,6 +118,7 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
     allowedPools,
   )
 
+  // Each pool argument names either a pool or a guest, whose pool we look up.
   const guests: PooledGuest[] = []
   const pools: string[] = []
   const values = { ...order.values }
@@ -266,5 +268,6 @@ export async function rightsFor(
 
   const pools = await access.poolsOf(identity, place, command.role)
   if (pools.length === 0) return { role }
+  // The user has a sufficient role in each of these pools, so the first one stands in for all of them.
   return { role: await access.roleOf(identity, { ...place, pools: pools.slice(0, 1) }), pools }
 }
