@@ -63,10 +63,12 @@ export default defineCommand({
     const nodes = snapshot.nodes.map(({ name }) => name)
     const managed = snapshot.managed.map(({ sid }) => sid)
     const hasNativeGroups = snapshot.groups !== undefined
+    // Before Proxmox VE 9 (`hasNativeGroups`), a group without guests is valid, so it doesn't count as a conflict.
     const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: hasNativeGroups, hasNativeGroups })
     const ignoredRules = (snapshot.rules ?? []).filter(({ errors: ruleErrors }) => Object.keys(ruleErrors).length > 0)
 
     const { nodeAffinities, resourceAffinities } = affinities
+    // Build a row for each rule, and for each draft that hasn't become a rule yet.
     const rules = [
       ...nodeAffinities.map((rule) => ({ ...rule, effect: describeNodeEffect(rule, strings) })),
       ...resourceAffinities.map((rule) => ({ ...rule, effect: ha.labels[rule.kind] })),

@@ -80,6 +80,8 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
+  // Wait for earlier work on HA or on any node's guests, since the guest may move to any node. `overtakes` makes an
+  // exception for `node reboot`, which this command doesn't wait for.
   subjects: { uses: ['ha', anyNode] },
   overtakes: ['node reboot'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
@@ -148,6 +150,7 @@ export default defineCommand({
     // `reconcileDrainHolds` removes that mark.
     const idsWithExplicitFailback = args.failback === undefined ? [] : [sid]
     const requestedChanges: HaChange[] = [
+      // Each change has an item's settings before (`was`) and after (`to`). A `resource` is a guest under HA.
       { what: 'resource', id: sid, was: oldSettings, to: newSettings },
       ...ruleChanges,
     ]
@@ -159,6 +162,8 @@ export default defineCommand({
 
     const isDisarmed = disarmedState(snapshot) !== undefined
     const payload: HaConfigPayload = { changes, savedDrafts: draftsAfter(groups, changes) }
+    // Make the job wait until the guest reaches the new state. While HA is disarmed (switched off), it wouldn't get
+    // there.
     if (args.state !== undefined && !isDisarmed) payload.awaits = { sid, name, state: args.state }
 
     const warnings: string[] = []

@@ -71,6 +71,7 @@ interface HaStatus {
   liveGuests: Map<number, Guest>
   quorum: HaEntry | undefined
   master: HaEntry | undefined
+  /** Our assessment of the HA manager, of each node's LRM, and of whether HA protects each guest. */
   ha: HaVerdict
   /** Problems to warn about in addition to the guest states in the table. */
   faults: HaFault[]
@@ -282,6 +283,7 @@ function rateStatus(status: HaStatus, texts: Texts): State {
   const hasGuestInError = listGuestsWithGap(ha, 'error').length > 0
   if (!quorum?.quorate || rateManager(status) === 'silent' || hasGuestInError) return 'failed'
 
+  // The manager keeps its own view of each node, such as `online`, `maintenance` or `fence`.
   const managerNodeStates = Object.entries(snapshot.manager?.nodes ?? {}).filter(
     ([name]) => !status.spares.includes(name),
   )
@@ -397,6 +399,7 @@ function describeNode(
   if (spares.includes(name)) return `${name}: ${strings.nodeStates.offline} (${strings.hosts.spare.state})`
 
   const haState = manager?.nodes[name]
+  // Show a node that has dropped out as offline, unless HA is fencing it, which is the more useful thing to know.
   if (hasLeftCluster({ status }) && haState !== 'fence') return `${name}: ${strings.nodeStates.offline}`
 
   const state = haState === undefined ? strings.nodeStates[status] : translateState(strings.ha.nodes, haState)
@@ -406,6 +409,7 @@ function describeNode(
   if (verdict === 'unknown') return `${name}: ${state} (${strings.common.unknown})`
 
   const lrm = manager?.lrms[name]
+  // An unusual mode, such as `maintenance`, is shown instead of the LRM's state.
   const lrmState = lrm?.mode !== undefined && lrm.mode !== 'active' ? `${lrm.mode} mode` : lrmStateName
   return lrmState === undefined ? `${name}: ${state}` : `${name}: ${state} (${lrmState})`
 }

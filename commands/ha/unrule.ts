@@ -22,6 +22,7 @@ export default defineCommand({
   aliases: { es: ['quitar-regla'] },
   role: 'operator',
   risk: 'changes',
+  // In a pasted block of commands, a rule that is already gone counts as deleted.
   absentErrors: ['ha-no-rule'],
   subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
@@ -58,11 +59,13 @@ export default defineCommand({
     const typedName = parseRuleName(args.rule)
     const facts = await readGroupFacts(context)
     const { snapshot, groups, strings } = facts
+    // The upgrade to Proxmox VE 9 turns the group `web` into the rule `ha-group-web`. Accept either name.
     const rule = findStoredName(snapshot, typedName)
 
     const group = groups.find(({ name }) => name === rule)
     if (group) return planDeletingGroup(haConfig, facts, group)
 
+    // Before Proxmox VE 9 there are only groups, so say "group" in the message, but keep the same error code.
     if (!snapshot.rules) throw new UserError('ha-no-group', { group: rule }).withCode('ha-no-rule')
 
     const affinityRule = snapshot.rules.find((candidate) => candidate.rule === rule)

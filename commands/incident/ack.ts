@@ -56,6 +56,7 @@ export default defineCommand({
       es: 'marca, dar, despierto, voy',
     },
   },
+  // During a power cut's countdown, a few words are enough to acknowledge that incident.
   shortcut: ackShortcut,
   examples: [
     { input: 'incident ack', refuses: 'which-incident' },
@@ -73,6 +74,8 @@ export default defineCommand({
         { name: translate('for'), value: args.for },
       ],
       explain: explainButton('ack', renderContext),
+      // `once` identifies this command. It is stored in the timeline, so that a replay after a crash isn't applied
+      // twice.
       async act(once) {
         const action = { kind: 'ack', by: caller.identity, once, forMs: hoursByChoice[args.for] * 3_600_000 } as const
         const changed = await changeIncident(incident.id, action, { target: channel }, caller, services)

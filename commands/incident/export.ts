@@ -65,6 +65,7 @@ export default defineCommand({
 
 /** Returns the lines of a single JSON document, formatted with one line per timeline entry. */
 function asJson(incident: Incident, context: RenderContext): string[] {
+  // Leave out the internal bookkeeping (`version`, `alerts` and `alertedAt`).
   const { timeline, version: _, alerts: __, alertedAt: ___, ...details } = incident
 
   // Keep the old property names `troubles` and `alone` (for a guest without HA), since scripts may still read them.
@@ -79,6 +80,7 @@ function asJson(incident: Incident, context: RenderContext): string[] {
 
   // Cut off the summary's closing brace, so that we can append the timeline as its last property.
   const firstLine = `${JSON.stringify(summary).slice(0, -1)},"timeline":[`
+  // An entry is a cluster `event`, an `act` such as an acknowledgement or a note, or a notification (`told`).
   const entryLines = timeline.map(({ at, event, act, told }, index) => {
     const separator = index < timeline.length - 1 ? ',' : ''
     return JSON.stringify({ at, event, act, told }) + separator

@@ -47,6 +47,8 @@ export default defineCommand({
       title,
       fields: [{ name: renderContext.strings.incidents.note, value: args.text }],
       explain: explainButton('note', renderContext),
+      // `once` identifies this command. It is stored with the note, so that a replay after a crash doesn't add it
+      // twice.
       async act(once) {
         const action = { kind: 'note', by: caller.identity, once, text: args.text } as const
         await changeIncident(incident.id, action, { target: channel }, caller, services)

@@ -72,6 +72,7 @@ export default defineCommand({
     }
 
     if (!isOngoing(incident)) return planAction(plan)
+    // `endangers` asks for the confirmation, which is only valid while `state` (the number of problems) stays the same.
     return planAction({ ...plan, risk: 'endangers', warnings: [resolveBroken], state: incident.problems.length })
   },
 })

@@ -17,6 +17,7 @@ export default defineCommand({
   aliases: { es: ['cancelar'] },
   role: 'operator',
   risk: 'changes',
+  // A user whose role is limited to resource pools can use this too, but only on the jobs in those pools.
   pools: 'shown',
   cluster: false,
   args: z.object({ job: arg.job() }),
@@ -68,6 +69,7 @@ export default defineCommand({
 
     const { common } = strings
     const title = translate('title', { title: job.title })
+    // List the job's Proxmox tasks for `--explain`, which shows how to stop them by hand.
     const stoppableUpids = services.catalogue.worker(job.worker)?.unstoppable ? [] : job.upids
     // Extract the node and type from each Proxmox task ID, whose format is
     // `UPID:node:pid:pstart:starttime:type:id:user:`.

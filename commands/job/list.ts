@@ -140,6 +140,7 @@ export default defineCommand({
       ]
     })
 
+    // Summarize the list in the title, such as "5 jobs: 1 scheduled, 2 failed".
     const liveCount = regularJobs.filter(({ endedAt }) => endedAt === undefined).length
     const failedCount = shownJobs.filter(({ state }) => state === 'failed').length
     const summaryParts: string[] = []

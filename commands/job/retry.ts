@@ -66,6 +66,7 @@ export default defineCommand({
     return planAction({
       title,
       fields: [{ name: strings.common.job, value: job.id, short: shortJobId(job.id) }],
+      // Retrying has no equivalent in Proxmox, so `--explain` has nothing to show.
       explain: { shell: [], clicks: [] },
       async act() {
         // `retry` returns `undefined` unless the job failed or was cancelled.

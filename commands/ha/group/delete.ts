@@ -16,6 +16,7 @@ export default defineCommand({
   aliases: { en: ['remove'], es: ['eliminar'] },
   role: 'operator',
   risk: 'changes',
+  // In a pasted block of commands, a group that is already gone counts as deleted.
   absentErrors: ['ha-no-group'],
   subjects: { changes: ['group:{name}', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],

@@ -72,6 +72,7 @@ export default defineCommand({
       const changeButtons = groups
         .slice(0, maxGroupButtons)
         .map(({ name }) => formButton(`ha group set name:${name}`, translate('change', { name })))
+      // One "Add a guest" button per group, or a single general one if there are no groups or too many.
       const addButtons = rowButtons(
         groups.map(({ name }) => ({ line: `ha add group:${name}`, label: translate('addTo', { name }) })),
         { line: 'ha add', label: translate('add') },
@@ -118,6 +119,7 @@ export default defineCommand({
  */
 function buildNofailbackCell(facts: GroupFacts, group: NodeGroup, holds: readonly DrainHold[]): string | Cell {
   const setting = describeNofailback(facts, group)
+  // A drain turns failback off on the group before Proxmox VE 9, and on each guest since then, so look for both.
   const ids = new Set([group.name, ...group.sids])
   const nodes = new Set(holds.filter(({ id }) => ids.has(id)).map(({ node }) => node))
   if (nodes.size === 0) return setting
