@@ -54,7 +54,7 @@ const texts = defineTexts({
 
 const maxGuestsToRead = 20
 
-/** A node, guest or job, with the addresses that we know it uses. */
+/** A node, a guest or a guest that is still being created, with the addresses that we know it uses. */
 interface AddressOwner {
   name: string
   kind: 'node' | 'running' | 'stopped'
@@ -91,6 +91,7 @@ export async function checkAddresses<T extends CheckedPlan>(
   const text = texts[context.caller.language]
   const { owners, notCompared } = await readOwners(context, change.vmid)
 
+  // List every owner of the same IP address, and decide whether any of them is a real conflict.
   const matches: string[] = []
   let hasConflict = false
   for (const { cidr, bridge, vlan, gateway = '' } of change.addresses) {
@@ -148,6 +149,7 @@ export async function checkChangedAddresses(
  */
 function describeGateways({ caller }: CommonPlanContext, { addresses, before = {} }: AddressChange): string[] {
   return addresses.flatMap(({ key, cidr, gateway: newGateway }) => {
+    // The previous gateway is in `ipconfig0` for a VM, and in the card's own `net0` for a container.
     const gateway = newGateway ?? parseOptions(before[key.replace('net', 'ipconfig')] ?? before[key]).gw
     if (gateway === undefined || isInNetwork(gateway, cidr) !== false) return []
     return interpolate(texts[caller.language][newGateway ? 'outside' : 'dropped'], { gateway, cidr })
@@ -194,8 +196,8 @@ async function readNodeOwners({ proxmox, signal }: CommonPlanContext, nodes: rea
   ])
 
   return nodes.map(({ name }, i) => {
-    const reading = readings[i]
-    const addresses = reading?.isKnown ? reading.value.map(({ address }) => ({ cidr: address })) : []
+    const interfaces = readings[i]
+    const addresses = interfaces?.isKnown ? interfaces.value.map(({ address }) => ({ cidr: address })) : []
     const isComplete = addresses.length > 0
     const ip = status.isKnown ? status.value.members.find((member) => member.name === name)?.ip : undefined
     if (ip) addresses.push({ cidr: ip })
@@ -231,10 +233,12 @@ async function readGuestOwner(context: CommonPlanContext, guest: Guest): Promise
 /** Returns the addresses of the guests that earlier jobs are still creating. */
 async function readJobOwners(context: CommonPlanContext): Promise<AddressOwner[]> {
   const jobs = await context.services.work.listCurrent(context.cluster)
+  // A job has a `placement` if it puts a guest on a node. `values` holds the arguments of its command, as strings.
   return jobs.flatMap(({ placement, endedAt, payload, values: { ip, bridge, vlan, pool } }): AddressOwner[] => {
     if (!placement || endedAt !== undefined || ip === undefined) return []
 
     const kind = (payload as { start?: boolean }).start ? 'running' : 'stopped'
+    // A VLAN without a bridge is taken to be on the default bridge. With neither, the network is unknown.
     const addresses = [{ cidr: ip, bridge: bridge ?? (vlan && defaultBridge), vlan: Number(vlan) || undefined }]
     return [{ name: nameForCaller(context, placement.name, pool), kind, addresses, isComplete: true }]
   })

@@ -44,6 +44,7 @@ export function isMissingFromBootOrder(config: GuestConfig, key: string, disc: s
  */
 export function bootOrderWith(config: GuestConfig, key: string): string {
   const { bootOrder, disks, hostPaths, devices } = parseConfig(config)
+  // Physical disks (`hostPaths`) and passed-through devices can hold the installed system too.
   const diskKeys = [...disks, ...hostPaths, ...devices].map((device) => device.key)
 
   const otherKeys = bootOrder.filter((bootKey) => bootKey !== key)

@@ -60,7 +60,8 @@ export class ChosenDay {
   }
 
   /**
-   * Builds the error for a day without any of `all`. It suggests the last one before that day and the first one after.
+   * Builds the error to throw if none of the restore points in `all` is from this day. It suggests the last one before
+   * the day and the first one after it.
    */
   refuse(code: 'no-snapshot-of-day' | 'no-backup-of-day', all: readonly RestorePoint[], vmid: number): UserError {
     const oldestFirst = all.toSorted((a, b) => a.atSeconds - b.atSeconds)

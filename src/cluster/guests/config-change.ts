@@ -45,6 +45,7 @@ export function hasChange(config: GuestConfig, { key, value, isNewDevice }: Conf
   return sortOptions(config[key]) === sortOptions(value)
 }
 
+/** Converts changes to API parameters. Proxmox takes the keys to remove as one list, as in `delete: 'net1,tags'`. */
 export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
   const removedKeys = changes.filter(({ value }) => value === undefined).map(({ key }) => key)
   return {
@@ -68,6 +69,7 @@ export async function planConfigChanges<Name extends string = never>(
 
   if (changes.length === 0) {
     const { strings } = context
+    // `config` includes pending values, so check whether the guest still needs a reboot to get them.
     const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
     const isPending = pending.some(({ key }) => wantedChanges.some((change) => change.key === key))
     const title = interpolate(strings.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
@@ -78,6 +80,7 @@ export async function planConfigChanges<Name extends string = never>(
   return planGuestJob<'newValues' | Name>(context, facts, job, {
     ...plan,
     values: mergeValues<'newValues', Name>({ newValues: changes.map(({ after }) => after).join('; ') }, plan.values),
+    // Don't allow a retry when adding a device, because planning the command again would add a second one.
     isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
     fields: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),
     shell: `${tool} set ${guest.vmid} ${shellOptions(paramsOfChanges(changes))}`,

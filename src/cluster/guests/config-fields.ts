@@ -86,6 +86,7 @@ export function describeConfig({ strings, caller }: CommonPlanContext, facts: Gu
     ...describeHardware(facts, translate, strings),
     ...nics.map((nic) => nicField(nic, translate)),
     ...drives.map((drive) => driveField(drive, guest.vmid, translate)),
+    // Passed-through devices, such as `hostpci0`, are shown with their raw value.
     ...devices.map(({ key }) => ({ name: key, value: config[key]! })),
     ...optionalField(translate('agent'), guest.kind === 'qemu' && translate(hasAgent(facts) ? 'agentOn' : 'agentOff')),
     { name: translate('start'), value: startsOnBoot ? yes : no },
@@ -105,6 +106,7 @@ function describeHardware(facts: GuestFacts, translate: TranslateField, { labels
   return [
     { name: labels.cpu, value: describeCores(facts, translate) },
     { name: labels.memory, value: minMemory === memory ? memory : translate('memory', { memory, least: minMemory }) },
+    // Users see `short`, a readable name, instead of Proxmox's code, such as `l26`.
     { name: translate('system'), value: ostype, short: nameOsType(ostype) },
   ]
 }
@@ -120,6 +122,7 @@ function nicField(
   { key, model, mac = '', bridge = '-', vlan, isConnected, options }: Nic,
   translate: TranslateField,
 ): Field {
+  // A container's card has an interface name, such as `eth0`, which we show instead of the model.
   let value = translate('nic', { model: options.name ?? model, mac, bridge })
   if (vlan !== undefined) value += translate('tag', { tag: vlan })
   if (!isConnected) value += translate('linkDown')

@@ -37,7 +37,7 @@ export const permissionsByConfigKey = {
   // Proxmox treats a container's name as a network setting.
   hostname: [onGuest('VM.Config.Network')],
   ipconfig: [onGuest('VM.Config.Network')],
-  // Proxmox checks access to the bridge even when a card is being removed.
+  // Since Proxmox VE 8, access to the bridge is checked too, even when a card is being removed.
   net: [onGuest('VM.Config.Network'), { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 }],
 
   scsi: diskPermissions,

@@ -37,6 +37,7 @@ export function listConfiguredAddresses(facts: Facts): string[] {
   if (guest.template) return []
   if (guest.kind === 'qemu' && !usesCloudInitSettings(facts, 'network')) return []
 
+  // A VM can keep `ipconfig1` after its card `net1` has been removed.
   const addressesOfExistingNics = parseFixedAddresses(config).filter(({ key }) => config[key] !== undefined)
   return addressesOfExistingNics.map(({ cidr }) => cidr.slice(0, cidr.indexOf('/')))
 }
@@ -57,6 +58,7 @@ export function describeConfiguredLogin(facts: Facts, reported: readonly string[
   // Use a configured address for the login, and only one that the guest confirms if it reports any. An agent also
   // reports addresses that are useless from outside, such as Docker's.
   const address = configured.find((candidate) => reported.length === 0 || reported.includes(candidate))
+  // All Windows OS types start with `w`, such as `win11`, `w2k8` and `wxp`.
   const isWindows = config.ostype?.startsWith('w') === true
   if (address === undefined || isWindows) return [...fields, { name: labels.user, value: user }]
   return [...fields, { name: labels.login, value: `\`ssh ${quoteForShell(`${user}@${address}`)}\`` }]

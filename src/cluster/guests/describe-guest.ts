@@ -51,6 +51,7 @@ export function describeCondition(guest: ConditionFacts, strings: Strings): stri
   return condition === 'starting' ? strings.guestStates.prelaunch : describePower(guest, strings)
 }
 
+/** Translates the guest's status, but says "stopped" for a VM whose process was only started to back it up. */
 export const describePower = (guest: ConditionFacts, strings: Strings): string =>
   describeStatus(isSwitchedOff(guest) ? 'stopped' : guest.status, strings)
 
@@ -67,6 +68,7 @@ export function haTone(state: string): Tone {
   if (state === 'started') return 'good'
   if (['stopped', 'disabled', 'ignored'].includes(state)) return 'off'
   if (['error', 'fence', 'recovery', 'not found'].includes(state)) return 'bad'
+  // `ignored` above is a setting of one guest, whereas `ignore` means that HA is disarmed for the whole cluster.
   if (['freeze', 'ignore'].includes(state)) return 'warning'
   return isFamiliarHaState(state) ? 'busy' : 'unknown'
 }
@@ -77,6 +79,7 @@ export function describeLoad(guest: Guest): { cpuPercent: number; memory: Cell }
   if (!isWorking(guest)) return 'unknown'
   if (cpu === undefined || !memory || maxMemory === 0) return 'unknown'
 
+  // `cpu` is a fraction from 0 to 1.
   return { cpuPercent: percentOf(cpu, 1), memory: usageCell(memory, maxMemory) }
 }
 

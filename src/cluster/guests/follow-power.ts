@@ -22,7 +22,10 @@ interface HaRequest {
   timeoutSeconds?: number | undefined
 }
 
-/** `late` means that our wait timed out, but HA may still act. It has no reading if we never got one. */
+/**
+ * How the wait for HA ended. A `reading` is the guest's last known state. `late` means that our wait timed out, but HA
+ * may still act.
+ */
 type HaRequestEnd =
   | { kind: 'settled'; reading: ConditionReading; node: string }
   | { kind: 'given-up'; startError: string }
@@ -77,6 +80,7 @@ class HaRequestWatch {
     const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
     if (!location) return undefined
 
+    // To confirm a start, also read the guest's start task, because a VM that hangs while starting reports `running`.
     const reading = shouldRun ? await readCondition(proxmox, location) : judgeState(await proxmox.guestState(location))
     this.latestReading = reading
     if (shouldRun && reading.condition === 'stopped') {

@@ -19,11 +19,15 @@ export const guestCommandDefaults = {
   also: ['ct'],
   role: 'operator',
   risk: 'changes',
+  // A user whose role is limited to pools can use the command if the `guest` argument is in one of those pools.
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
 } as const
 
-/** The context of any command that defines the texts `Key`, provided that they only use the `Supplied` placeholders. */
+/**
+ * The context of a command that has the texts named in `Key`, such as `'title' | 'running'`. The compiler checks that
+ * those texts use no placeholders other than `Supplied`.
+ */
 export type WithStrings<
   Key extends string,
   Supplied extends string = never,
@@ -72,9 +76,7 @@ export function mergeValues<SharedName extends string, Name extends string>(
   return merged as ValuesOf<SharedName | Name>
 }
 
-/**
- * Builds the plan for a job on one guest. A confirmation stays valid until the guest's state or configuration changes.
- */
+/** Builds the plan for a job on one guest. */
 export function planGuestJob<Name extends string = never>(
   { translate, strings }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>>,
   facts: GuestFacts,
@@ -92,6 +94,7 @@ export function planGuestJob<Name extends string = never>(
     fields,
     warnings,
     explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, translate('click', placeholders)] },
+    // If `state` changes, the user must confirm again. If `essentials` changes, a scheduled job doesn't run.
     state: getConfirmedState(facts),
     essentials: getPlanEssentials(facts, job),
     isCumulative,

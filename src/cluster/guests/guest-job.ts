@@ -24,6 +24,7 @@ export type GuestId = z.output<typeof GuestId>
 
 export const toGuestId = ({ vmid, kind, name }: GuestId): GuestId => ({ vmid, kind, name })
 
+/** Returns the name of Quorum's own lock on the guest, which keeps two jobs from changing it at the same time. */
 export const listGuestLocks = ({ vmid }: { vmid?: number | undefined }): string[] =>
   vmid === undefined ? [] : [`guest:${vmid}`]
 
@@ -84,6 +85,7 @@ export async function waitUntilListed(
 ): Promise<void> {
   const find = async (): Promise<Guest | undefined> =>
     (await proxmox.resources()).guests.find((guest) => guest.vmid === payload.vmid && showsChange(guest))
+  // Ignore a timeout or error: the change itself has succeeded, and only the list is late.
   await bestEffort(pollUntil(find, { intervalMs: 2000, timeoutMs: 12_000 }), 'the configuration has proved the change')
 }
 
@@ -91,7 +93,11 @@ export async function waitUntilListed(
 export const taskType = ({ kind }: Pick<GuestRef, 'kind'>, action: string): string =>
   `${kind === 'qemu' ? 'qm' : 'vz'}${action}`
 
-/** Starts a guest's task at most once and waits for it to finish. Throws a `UserError` if the task fails. */
+/**
+ * Starts a guest's task and waits for it to finish. After a crash, it finds the task that it already started, by node,
+ * `type` and VMID, instead of calling `send` again. Pass `iteration` if a job runs the same step several times.
+ * @throws UserError if the task fails
+ */
 export async function runTask<Step extends string>(
   { startTaskOnce, waitForTask }: WithSteps<NoInfer<Step>>,
   step: Step,

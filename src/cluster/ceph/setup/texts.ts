@@ -10,6 +10,7 @@ export type SetupTexts = Translation<typeof cephSetupEn>
  */
 export const activateOsdsLine = 'pveceph init && ceph-volume lvm activate --all'
 
+/** How to remove a monitor that lost its data. It starts in lower case because errors embed it mid-sentence. */
 export const removeMonitorEn =
   'run `ceph mon remove {monitor}`, and delete the section [mon.{monitor}] and its address in mon_host from /etc/pve/ceph.conf.'
 export const removeMonitorEs =
@@ -40,6 +41,7 @@ export const cephSetupEn = {
     shared: 'unsuited: several nodes see it, or one sees it twice',
   },
   space: '{usable} with 3 copies ({raw} raw), of which Ceph reserves 5 %. Stay below {limit}.',
+  // What happens if a node or disk fails. One of these four is the value of `fields.nodeLoss` or `fields.diskLoss`.
   recovers: 'No data is lost. Ceph restores the third copy by itself if it stores less than {size}.',
   mayLackCopies: 'Data may be at risk: an OSD is down, or a pool has fewer than 3 copies. See `ceph status`.',
   dependsOnPools: 'That depends on the pools and their CRUSH rules. The command impact says it for each node.',
@@ -189,6 +191,7 @@ export const cephSetupEs = defineTranslation(cephSetupEn, {
     'Ceph sobrescribe todos los discos vacíos que encuentre después de unir los equipos. No toca discos con particiones o datos.',
 })
 
+// `says` is the error message, and `hint` is what to try next: a chat command, or advice in words.
 export const cephSetupErrorsEn = {
   'ceph-few-nodes': {
     says: 'Ceph needs at least 3 nodes, not {count}: with fewer, one failure stops all its disks.',

@@ -17,12 +17,14 @@ export type StepContext<Step extends string> = Omit<
 
 /** The timeout for short Ceph waits, such as for a daemon to join the cluster after its task has finished. */
 export const startTimeoutMs = 180_000
-/** How long we poll every second before slowing down to every 5 seconds. */
-const quickPhaseMs = 60_000
+const fastPollingMs = 60_000
 
 /**
- * Polls `probe` until it returns a truthy value, and returns that value, or `false` on timeout. Ignores all errors
- * except `UserError`, because Ceph doesn't respond during an election and an hours-long wait must survive API restarts.
+ * Polls `probe` until it returns a truthy value, and returns that value, or `false` on timeout. Polls every second for
+ * the first minute, then every 5 seconds.
+ *
+ * Ignores all errors except `UserError`, because Ceph doesn't respond during an election and an hours-long wait must
+ * survive API restarts.
  */
 export async function waitForCeph<T>(
   { pollUntil }: Pick<StepContext<never>, 'pollUntil'>,
@@ -38,8 +40,8 @@ export async function waitForCeph<T>(
     }
   }
 
-  const earlyResult = await pollUntil(tryProbe, { intervalMs: 1000, timeoutMs: quickPhaseMs })
-  return earlyResult ?? (await pollUntil(tryProbe, { intervalMs: 5000, timeoutMs: timeoutMs - quickPhaseMs })) ?? false
+  const earlyResult = await pollUntil(tryProbe, { intervalMs: 1000, timeoutMs: fastPollingMs })
+  return earlyResult ?? (await pollUntil(tryProbe, { intervalMs: 5000, timeoutMs: timeoutMs - fastPollingMs })) ?? false
 }
 
 /** Reads Ceph's status. Returns `undefined` if Ceph isn't running, for example while the monitors don't respond. */

@@ -36,8 +36,9 @@ export async function readDetails(proxmox: Proxmox, status: CephStatus, options:
   const [{ members }, resources] = await Promise.all([proxmox.clusterStatus(options), proxmox.resources(options)])
   const onlineNodes = listUpNodes(members)
 
-  const rows = resources.storages.filter(({ node }) => onlineNodes.includes(node))
+  const onlineStorages = resources.storages.filter(({ node }) => onlineNodes.includes(node))
   const [osds, storages] = await Promise.all([
+    // Fall back to an empty list if the OSDs can't be read. The string tells the log why that is harmless.
     status.hasActiveManager
       ? bestEffort(
           proxmox.cephOsds(chooseCephNode(status, members), options),
@@ -45,7 +46,7 @@ export async function readDetails(proxmox: Proxmox, status: CephStatus, options:
           [],
         )
       : [],
-    readStorageUsage(proxmox, rows, options),
+    readStorageUsage(proxmox, onlineStorages, options),
   ])
   const offlineNodes = members.map(({ name }) => name).filter((name) => !onlineNodes.includes(name))
   return { osds, onlineNodes, offlineNodes, storages }
@@ -62,6 +63,7 @@ export async function readStorageUsage(
 ): Promise<CephStorageUsage[]> {
   const fullest = (await proxmox.storageConfig(options))
     .filter(isOnOwnCeph)
+    // A storage has one row per node. Ceph is shared, so any node on which it is available will do.
     .flatMap(({ storage }) => rows.find((row) => row.storage === storage && row.status === 'available') ?? [])
     .sort((a, b) => (b.used ?? 0) - (a.used ?? 0))
     .slice(0, maxStorageCount)

@@ -12,6 +12,7 @@ const statusEn = {
   recovering: 'Recovery: {percent} % of the copies are in place, about {time} left at {speed}/s.',
   recoveringSlowly: 'Recovery: {percent} % of the copies are in place. The time left is unknown.',
   notRecovering: '{percent} % of the copies are in place. Nothing is being copied now.',
+  // Problems that Ceph has no health check for, so we detect them ourselves.
   silent: {
     cause:
       'Ceph does not answer: its monitors have no quorum, or are holding an election. Without quorum, guests with disks on Ceph hang.',
@@ -31,6 +32,7 @@ const statusEn = {
   },
   mutedButShown: 'This is muted in Ceph, but counts because it decides whether a node may stop.',
   osdsUp: '{up} of {count} OSDs up',
+  // Replaces `{names}` below if a health check doesn't say what is affected.
   unnamed: 'see `/usr/bin/ceph health detail` on a node',
 } as const
 
