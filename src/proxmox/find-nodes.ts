@@ -35,12 +35,14 @@ export function nodeReads(
   joinInfo: (node: undefined, options: CallOptions) => Promise<JoinInfo | undefined>,
   knownNodes: KnownNodes = new KnownNodes(),
 ) {
+  /** The latest status request from an outside caller, which `getMembers` waits for. */
   let newestStatus: Promise<unknown> = Promise.resolve()
 
   /** Reads the cluster status, and records what it reveals about the endpoints and the cluster's members. */
   async function clusterStatus(options?: RequestOptions): Promise<ClusterStatus> {
     const call = api(options).cluster.status.$get()
     const status = await read(ClusterStatusReply, call)
+    // Awaiting the call again sends nothing. It tells us which address responded.
     const { endpoint } = await call
     const { cluster, members } = status
     endpoints.identify(endpoint, members)
@@ -69,6 +71,7 @@ export function nodeReads(
     return entries.isKnown ? entries.value.find(({ type }) => type === 'quorum')?.quorate : undefined
   }
 
+  /** Starts one status request per origin. `only` pins a request to that origin, so it can't fail over. */
   const requestStatuses = (origins: readonly string[], { awaitsSlowNodes, ...options }: ReachOptions = {}) =>
     origins.map((only) => {
       const request: RequestOptions = { wait: 'routine', ...options, only }
@@ -76,6 +79,7 @@ export function nodeReads(
     })
 
   async function learnNodes(options?: CallOptions): Promise<void> {
+    // First find out which node is behind each configured address, so that it doesn't get a second, learned one.
     await Promise.allSettled(requestStatuses(endpoints.unidentified, options))
     const joinDetails = await joinInfo(undefined, { wait: 'routine', ...options })
     // There are no join details if the host isn't in a cluster or is in the middle of joining one.
@@ -107,6 +111,7 @@ export function nodeReads(
   ): Promise<string[]> {
     if (absentNodes.length === 0) return []
 
+    // Query each absent node at its own address, plus any configured address whose node we don't know yet.
     const ownOrigins = absentNodes.flatMap((node) => endpoints.findOwnOrigin(node) ?? [])
     const answers = [...new Set([...ownOrigins, ...endpoints.unidentified])].map(async (only) => {
       // A powered-off node uses up the whole timeout, so use the shortest one if its last request failed.

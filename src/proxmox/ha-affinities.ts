@@ -26,6 +26,7 @@ export function createAffinityReader(
   { haGroups, haRules }: ReturnType<typeof haReads>,
   now: () => number,
 ): (options?: CallOptions) => Promise<HaAffinities> {
+  /** When we last found the groups migrated, and which `ha-group-*` rules existed at that time. */
   let migration: { seenAtMs: number; groupRules: string[] } | undefined
 
   async function readGroups(options?: CallOptions): Promise<HaGroup[] | 'migrated'> {
@@ -68,4 +69,5 @@ export function createAffinityReader(
   }
 }
 
+/** Returns whether the node's version lacks the API path, as version 8 does for the rules. */
 const isUnknownCall = (error: unknown): boolean => error instanceof PveError && error.status === 501

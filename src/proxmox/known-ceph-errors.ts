@@ -1,6 +1,10 @@
-/** The entries of `knownErrors` for Ceph and its disks. See `known-errors.ts` for the format and matching rules. */
+/**
+ * The entries of `knownErrors` for Ceph and its disks. Each has a pattern for Proxmox's message, the code of our
+ * explanation, and an example message. The first match wins, and named groups fill the explanation's placeholders.
+ */
 import type { SharedErrorCode } from '../core/errors.ts'
 export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, example: string][] = [
+  // Ceph isn't set up or doesn't respond.
   [
     /binary not installed: \S*ceph|Ceph \w+ required - please run/,
     'pve-ceph-not-installed',
@@ -21,6 +25,7 @@ export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, 
     'pve-ceph-no-answer',
     'Could not connect to ceph cluster despite configured monitors',
   ],
+  // Monitors, managers and other daemons.
   [
     /(?:No active IP found for the requested ceph public|No address from ceph \w+) network ['(](?<network>[^')]+)[')] (?:found )?on node '(?<node>[\w-]+)'/,
     'pve-ceph-no-address',
@@ -62,6 +67,7 @@ export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, 
     'pve-ceph-unhealthy',
     'Ceph cluster has blocking HEALTH_WARN issues, refusing rolling restart',
   ],
+  // Disks and OSDs (the daemons that each serve one disk).
   [
     /not a valid block device|no such block device|got unusual device path|unable to get device info for/,
     'pve-ceph-no-such-disk',
@@ -100,6 +106,7 @@ export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, 
   ],
   [/osd is in use \(in == 1\)/, 'pve-ceph-osd-in', 'osd is in use (in == 1)'],
   [/osd is still running \(up == 1\)/, 'pve-ceph-osd-up', 'osd is still running (up == 1)'],
+  // Pools and the Proxmox storages that use them.
   [
     /^storage ID '(?<storage>[^']+)' contains illegal characters/,
     'pve-ceph-storage-name',
@@ -122,6 +129,7 @@ export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, 
     'pve-ceph-pool-in-use',
     "ceph pool 'vms' still in use by storage 'vms'",
   ],
+  // CephFS and its metadata servers (MDS).
   [/no (?:running|standby) Metadata Server/, 'pve-ceph-fs-no-mds', 'no running Metadata Server (MDS) found!'],
   [/\bID\b.{0,210} start with a (?:number|digit)/, 'pve-ceph-fs-mds-name', 'ID cannot start with a number'],
   [
@@ -131,6 +139,7 @@ export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, 
   ],
   [/ceph (?:fs|pools?) '.*' already exist/, 'pve-ceph-fs-exists', "ceph fs 'cephfs' already exists"],
   [/no such cephfs '(?<name>[^']+)'/, 'pve-ceph-fs-unknown', "no such cephfs 'files'"],
+  // General patterns, which must come last.
   [
     /Service does not support this action|Method '\w+ \S*\/ceph\/\S*' not implemented/,
     'pve-ceph-unsupported',

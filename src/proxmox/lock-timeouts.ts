@@ -19,7 +19,10 @@ const guestLock = /^can't lock file '[^']*\/(?:lock|pve-config)-(\d+)\.(?:conf|l
 /** Matches the lock that is held for a whole migration or rollback. A running replication holds it too. */
 const migrationLock = /^can't lock file '[^']*\/pve-migrate-\d+'/
 
-/** Task types that do all their work while holding the lock of the guest in the task's ID. */
+/**
+ * Task types that do all their work while holding the lock of the guest in the task's ID. Types that start with `qm`
+ * are for VMs, and those with `vz` for containers.
+ */
 const singleLockTasks =
   /^(?:(?:qm|vz)(?:start|stop|shutdown|reboot|destroy)|qm(?:reset|pause|resume|clone|move|template)|resize)$/
 /** Task types that take the guest's lock several times. Their first change sets `lock` in the guest's config. */
@@ -34,8 +37,10 @@ export async function isRepeatableTask(proxmox: Proxmox, upid: string, exit: str
 
   // A UPID has the form `UPID:node:pid:pstart:starttime:type:id:user:`.
   const [, node = '', , , , type = '', id = ''] = upid.split(':')
+  // The answer depends on which lock timed out. `imgdel` is the task that deletes a volume.
   if (storageLock.test(exit)) return type === 'imgdel' || (allocatingTasks.test(type) && hasCleanedUp(proxmox, upid))
   if (migrationLock.test(exit)) return /^(?:qmigrate|vzmigrate|qmrollback)$/.test(type)
+  // That leaves a guest's lock, which must be that of the task's own guest (`id` is its VMID).
   if (guestLock.exec(exit)?.[1] !== id) return false
   if (!snapshotTasks.test(type)) return singleLockTasks.test(type)
 
@@ -66,6 +71,7 @@ const enclosingLocks: readonly [path: RegExp, lock: RegExp][] = [
 export function isRepeatableCall(error: unknown): boolean {
   if (!(error instanceof PveError) || error.method === 'GET' || !lockTimeout.test(error.text)) return false
 
+  // A guest's lock is only safe if it belongs to the guest in the request's path.
   const lockedVmid = guestLock.exec(error.text)?.[1]
   if (lockedVmid !== undefined) return lockedVmid === /\/(?:qemu|lxc)\/(\d+)/.exec(error.path)?.[1]
   return enclosingLocks.some(([path, lock]) => path.test(error.path) && lock.test(error.text))

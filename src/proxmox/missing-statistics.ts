@@ -45,6 +45,7 @@ export class MissingStatistics {
   async fill(resources: Resources, callOptions?: CallOptions): Promise<Resources> {
     const { api, read } = this.#client
     const unknownKeys = resources.storages.filter(({ status }) => status === 'unknown').map(toStorageKey)
+    // Forget the failure of any storage that `pvestatd` is reporting again.
     this.#failedStorages = new Set(unknownKeys.filter((key) => this.#failedStorages.has(key)))
 
     const offline = listAbsentNodes(resources.nodes)
@@ -63,6 +64,7 @@ export class MissingStatistics {
     // endpoint, all of which forward it to the same node.
     const options = { ...callOptions, wait: 'probe', only: (await statusCall).endpoint } as const
     const online = listUpNodes(status.members)
+    // Query the nodes that are online. The two `#fill…` methods write their results into this copy.
     const completed = structuredClone(resources)
     const nodes = unreportedNodes.filter((name) => online.includes(name))
     const storages = completed.storages.filter((row) => online.includes(row.node) && needsDirectRead(row))
@@ -75,6 +77,7 @@ export class MissingStatistics {
     return completed
   }
 
+  /** Marks the node as online in `resources`, and copies its statistics and those of its guests there. */
   async #fillNode(resources: Resources, name: string, options: RequestOptions): Promise<void> {
     const { api, read } = this.#client
     const nodeApi = api(options).nodes.$(name)

@@ -167,6 +167,7 @@ export interface RootPlace {
   cluster?: string
 }
 
+// Tell `src/core`, which can't import from this folder, the types of the clients that it passes around.
 declare module '../core/ports.ts' {
   interface Ports {
     proxmox: Proxmox

@@ -36,7 +36,10 @@ const validForMs = 2_000
 /** Once none of the other nodes has responded, how long later checks skip waiting for them to time out. */
 const knownDeadForMs = 60_000
 
-/** Which nodes to query. `avoid` is set if the checked node has no quorum, and `prefer` only if no node has quorum. */
+/**
+ * Which nodes to query, by name. Empty if the checked node has quorum. In the example above, it is
+ * `{ avoid: ['pve1'] }`. `prefer` is only set if no node has quorum.
+ */
 type Route = Pick<CallOptions, 'avoid' | 'prefer'>
 
 type Read = (options?: CallOptions) => Promise<unknown>
@@ -69,6 +72,7 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
   async function readDuringCheck(check: Promise<CheckResult>, read: Read, options?: CallOptions): Promise<unknown> {
     const answeredBy: string[] = []
     const response = read({ ...options, onAnswer: (endpoint) => answeredBy.push(endpoint) })
+    // Note whether the read or the check finishes first, and then wait for the check in either case.
     const readOutcome = response.then(() => 'read-answered' as const, classifyFailure)
     const firstToFinish = await Promise.race([check.then(() => 'check-ended' as const), readOutcome])
 
@@ -85,6 +89,7 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
     return answeredBy.every((other) => other === endpoint) ? response : read(options)
   }
 
+  /** Waits for a check, and records its outcome for `nodeReadWithoutQuorum`. */
   async function awaitCheck(check: Promise<CheckResult>): Promise<CheckResult> {
     const result = await check
     lastRead = { atMs: now(), nodeWithoutQuorum: result.route.prefer }
@@ -120,6 +125,7 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
     return chooseRoute(areOthersKnownDead ? [status] : [status, ...(await otherStatuses)])
   }
 
+  /** Queries the nodes outside `localSide`. If none responds, they count as dead for `knownDeadForMs`. */
   async function askOtherNodes(localSide: readonly string[]): Promise<ClusterStatus[]> {
     const statuses = await proxmox.otherStatuses(localSide, { wait: 'urgent' })
     othersDeadUntilMs = statuses.length === 0 ? now() + knownDeadForMs : 0

@@ -27,6 +27,7 @@ export function withoutRemovedNodes(reads: HaReads, getMembers: () => Promise<re
 
     async haStatus(options) {
       const entries = await reads.haStatus(options)
+      // The status has one `lrm` row for each node, and one `service` row for each HA guest.
       const silentLrms = entries.filter((entry) => entry.type === 'lrm' && judgeLrm(entry).verdict !== 'alive')
       const silentNodes = silentLrms.map(({ node }) => node)
       const guests = entries.filter(({ type }) => type === 'service')

@@ -32,6 +32,7 @@ export interface SetupClient extends Pick<Proxmox, 'version' | 'permissions' | '
   deleteRole(role: string): Promise<void>
   createUser(user: string, comment: string): Promise<void>
   deleteUser(user: string): Promise<void>
+  /** With `privsep`, the token needs permissions of its own instead of getting all of its user's. */
   createToken(user: string, name: string, params: { privsep: boolean }): Promise<ApiToken>
   deleteToken(user: string, name: string): Promise<void>
   updateAccess(params: Params): Promise<void>
@@ -81,6 +82,7 @@ function buildSetupCalls(client: Client): SetupClient {
   return {
     ...accessReads(client),
     version: clusterReads(client).version,
+    // In an API path, the node name `localhost` means the node that receives the request.
     clusterAuthority: () => read(AuthorityReply, api().nodes.$('localhost').certificates.info.$get()),
     createRole: (roleid, privileges) => send(api().access.roles.$post({ roleid, privs: privileges.join(',') })),
     setRolePrivileges: (role, privileges) =>

@@ -71,7 +71,7 @@ export const cephReads = ({ api, read }: Client) => ({
       CephPoolsReply,
       callPools(api(options), node, (pools) => pools.$get()),
     ),
-  /** Lists the names of the flags that are set. */
+  /** Lists the names of the cluster-wide flags that are set, such as `noout`. */
   cephFlags: (options?: CallOptions) => read(CephFlagsReply, api(options).cluster.ceph.flags.$get()),
   /** Asks Ceph whether a daemon can safely be stopped or destroyed. A nonexistent OSD is reported as safe to stop. */
   cephSafety: (node: string, question: SafetyQuestion, options?: CallOptions) =>
@@ -79,7 +79,10 @@ export const cephReads = ({ api, read }: Client) => ({
 })
 
 export const cephWrites = ({ api }: Client) => ({
-  /** Initializes Ceph. Calling it again keeps the sizes but overwrites the networks, even on a running cluster. */
+  /**
+   * Initializes Ceph. Calling it again keeps the replica counts (`size` and `min_size`) but overwrites the networks,
+   * even on a running cluster.
+   */
   initCeph: (node: string, params: Params, options?: CallOptions) =>
     send(api(options).nodes.$(node).ceph.init.$post(params)),
   /**
@@ -95,6 +98,7 @@ export const cephWrites = ({ api }: Client) => ({
     startTask(callPools(api(options), node, (pools) => pools.$post(params))),
   setCephFlag: (flag: string, value: boolean, options?: CallOptions) =>
     send(api(options).cluster.ceph.flags.$(flag).$put({ value })),
+  /** Tells Ceph to stop placing data on the OSD, and to move what it holds to the other OSDs. */
   markOsdOut: (node: string, osdId: number, options?: CallOptions) =>
     send(api(options).nodes.$(node).ceph.osd.$(osdId).out.$post()),
   markOsdIn: (node: string, osdId: number, options?: CallOptions) =>

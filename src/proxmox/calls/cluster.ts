@@ -32,6 +32,7 @@ export const clusterReads = ({ api, read }: Client) => ({
   /** Lists all guests, nodes and storages in a single request. */
   resources: (options?: CallOptions) => read(ResourcesReply, api(options).cluster.resources.$get()),
   clusterOptions: (options?: CallOptions) => read(ClusterOptionsReply, api(options).cluster.options.$get()),
+  /** Returns how many votes each node has. `corosyncNodes` also returns each node's addresses. */
   votes: (options?: CallOptions) => read(VotesReply, api(options).cluster.config.nodes.$get()),
   corosyncNodes: (options?: CallOptions) => read(CorosyncNodesReply, api(options).cluster.config.nodes.$get()),
   /** Returns the state of the replication jobs for the guests on this node. */
