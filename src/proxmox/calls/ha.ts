@@ -40,6 +40,10 @@ export const haWrites = ({ api }: Client) => ({
   moveHaResource: (sid: string, how: 'migrate' | 'relocate', node: string, options?: CallOptions) =>
     parseWritten(HaMoveReply, api(options).cluster.ha.resources.$(sid)[how].$post({ node })),
   armHa: (options?: CallOptions) => send(api(options).cluster.ha.status['arm-ha'].$post()),
+  /**
+   * Pauses HA and its fencing. `freeze` holds the guests in their current state, and `ignore` lets users manage them
+   * directly.
+   */
   disarmHa: (mode: 'freeze' | 'ignore', options?: CallOptions) =>
     send(api(options).cluster.ha.status['disarm-ha'].$post({ 'resource-mode': mode })),
 })

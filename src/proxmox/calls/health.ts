@@ -32,6 +32,7 @@ export const healthReads = ({ api, read }: Client) => ({
   /** Returns the fingerprint of the CA that all nodes of a cluster share. Requires no privileges. */
   authorityFingerprint: (node: string, options?: CallOptions) =>
     read(AuthorityFingerprintReply, api(options).nodes.$(node).certificates.info.$get()),
+  /** Returns whether the node is set up to get its certificate from an ACME service, such as Let's Encrypt. */
   usesAcme: (node: string, options?: CallOptions) => read(UsesAcmeReply, api(options).nodes.$(node).config.$get()),
   aptSources: (node: string, options?: CallOptions) =>
     read(AptSourcesReply, api(options).nodes.$(node).apt.repositories.$get()),
@@ -47,6 +48,7 @@ export const healthWrites = ({ api }: Client) => ({
   /** Renews the ACME certificate. Without `force`, Proxmox would only do so in the last 30 days before it expires. */
   renewCertificate: (node: string, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).certificates.acme.certificate.$put({ force: true })),
+  /** Enables a replication job by deleting its `disable` setting. */
   enableReplication: (id: string, options?: CallOptions) =>
     send(api(options).cluster.replication.$(id).$put({ delete: 'disable' })),
   /** Schedules a replication job to run now. This starts no task. The node's scheduler runs it within a minute. */

@@ -60,6 +60,7 @@ export const hostReads = ({ api, read }: Client) => ({
       api(options)
         .nodes.$(node)
         .syslog.$get({ ...page }),
+      // Proxmox sends the total number of lines next to `data`, so combine the two for the schema.
       ({ data, total }) => ({ lines: data, total }),
     ),
   /** Returns the node's `/etc/hosts`. */
@@ -72,6 +73,7 @@ export const hostReads = ({ api, read }: Client) => ({
         .nodes.$(node)
         .disks.list.$get({ 'include-partitions': true, skipsmart: smart ? undefined : true }),
     ),
+  /** Returns the node's interfaces, along with `changes`, a diff of the edits that haven't been applied yet. */
   hostNetwork: (node: string, options?: CallOptions) =>
     read(NetworkReply, api(options).nodes.$(node).network.$get(), ({ data, changes }) => ({
       interfaces: data,
@@ -114,9 +116,10 @@ export const hostWrites = ({ api }: Client) => ({
     send(api(options).nodes.$(node).config.$put({ wakeonlan })),
   restartChrony: (node: string, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).services.$('chrony').restart.$post()),
-  /** Adds a repository, or enables it if it is already configured. */
+  /** Adds a standard repository, such as `no-subscription`, or enables it if it is already configured. */
   addRepository: (node: string, handle: string, options?: CallOptions) =>
     send(api(options).nodes.$(node).apt.repositories.$put({ handle })),
+  /** Disables the entry at position `index` in the apt sources file at `path`. */
   disableRepository: (node: string, path: string, index: number, options?: CallOptions) =>
     send(api(options).nodes.$(node).apt.repositories.$post({ path, index, enabled: false })),
   refreshUpdates: (node: string, options?: CallOptions) => startTask(api(options).nodes.$(node).apt.update.$post()),

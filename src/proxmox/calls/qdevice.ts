@@ -31,7 +31,10 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
   const request = (options: RequestOptions): Promise<QdeviceStatus> =>
     read(QdeviceReply, api(options).cluster.config.qdevice.$get())
 
-  /** Targets one address with a short timeout, since the node may have just failed and still be listed as online. */
+  /**
+   * Targets one address with a short timeout, since the node may have just failed and still be listed as online. We use
+   * the shortest one, `glance`, if the address's last request failed.
+   */
   const toDirectRequest = (only: string): RequestOptions => ({
     only,
     wait: endpoints.isSilent(only) ? 'glance' : 'urgent',
@@ -63,6 +66,7 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
     if (knownOrigin !== undefined && endpoints.isConfigured(knownOrigin)) return knownOrigin
 
     const searches = endpoints.unidentified.map((origin) => identify(origin).then(requireOrigin))
+    // A search rejects unless it reveals the node's address. If all of them do, fall back to a discovered address.
     return Promise.any(searches).catch(requireOrigin)
   }
 
@@ -76,16 +80,17 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
       retryAtMs.set(origin, steadyNow() + blockedRetryMs)
     }
 
-    const answer = request({ ...options, ...toDirectRequest(origin) })
-    if (isProven) return answer
+    const status = request({ ...options, ...toDirectRequest(origin) })
+    if (isProven) return status
 
-    const proof = answer.then(() => qdeviceMemory.answeredOrigins.add(origin))
+    const proof = status.then(() => qdeviceMemory.answeredOrigins.add(origin))
     void bestEffort(proof, 'the address then stays unproven')
     // Don't wait for a blocked address, or every command would be delayed by a timeout. If it does respond, it becomes
     // proven and the next call waits for it normally.
     if (isBlocked) throw new NodeOutOfReach(node)
 
-    return answer.catch((error: unknown) => {
+    // A discovered address that fails on its first try may just be firewalled, so throw `NodeOutOfReach` for it too.
+    return status.catch((error: unknown) => {
       throw error instanceof PveError || options.signal?.aborted ? error : new NodeOutOfReach(node)
     })
   }

@@ -46,7 +46,7 @@ export interface RecentTask extends Task {
 }
 
 export interface RecentTaskOptions extends CallOptions {
-  /** Set by a caller that must see every task, no matter what pushed it out of the list. */
+  /** Set by the cluster watcher, which must see every task, no matter what pushed it out of the list. */
   follow?: Follow
 }
 
@@ -121,7 +121,7 @@ export class RecentTasks {
    */
   async #readForCommand(node: string, listed: readonly Task[], options: CallOptions): Promise<RecentTask[]> {
     let record = addList(this.#records.get(node), listed)
-    if (isCrowded(listed) && mayRetry(record)) record = await this.#fillGap(node, record, options)
+    if (isFloodedByConsoles(listed) && mayRetry(record)) record = await this.#fillGap(node, record, options)
     this.#records.set(node, record)
 
     return combine(listed, hasGap(record) ? [] : listRecent(record.ended))
@@ -145,7 +145,8 @@ const hasEnded = ({ endtime }: Task): boolean => endtime !== undefined
  */
 const hasGap = ({ gapSince }: NodeRecord): boolean => gapSince !== undefined
 
-const isCrowded = (listed: readonly Task[]): boolean => listed.filter(isVncProxy).length > maxToleratedConsoles
+const isFloodedByConsoles = (listed: readonly Task[]): boolean =>
+  listed.filter(isVncProxy).length > maxToleratedConsoles
 
 const mayRetry = ({ failedAtMs }: NodeRecord): boolean =>
   failedAtMs === undefined || steadyNow() - failedAtMs >= retryAfterMs
@@ -179,6 +180,8 @@ function findGapStart(before: readonly Task[], listed: readonly Task[]): number 
   // below 25 entries (at 32 KiB).
   const endedBefore = before.filter(hasEnded)
   const overlaps = endedBefore.length > 0 ? endedBefore.some(isListed) : listed.length < listedTasksPerNode
+  // Without an overlap, we may have missed any task that started after the newest one in the earlier list (or any task
+  // at all, if this is the first list).
   if (!overlaps) starts.push(Math.max(0, ...before.map(({ starttime }) => starttime)))
 
   return starts.length === 0 ? undefined : Math.min(...starts)

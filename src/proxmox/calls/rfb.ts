@@ -62,6 +62,7 @@ export class RfbReader {
 
     let offset = 0
     while (!this.#step.done) {
+      // Collect bytes in `#field` until we have as many as the parser asked for, and then resume it with them.
       const fieldBytes = this.#step.value
       const copiedBytes = bytes.copy(this.#field, this.#filledBytes, offset, offset + fieldBytes - this.#filledBytes)
       offset += copiedBytes
@@ -147,6 +148,7 @@ function reverseBits(byte: number): number {
  */
 function buildPixelFormat(): Buffer {
   const [bitsPerPixel, depth, isBigEndian, isTrueColor] = [32, 24, 0, 1]
+  // Red, green and blue each have a maximum of 255, written as two bytes.
   const channelMaxima = [0, 255, 0, 255, 0, 255]
   const channelShifts = [16, 8, 0]
   const padding = [0, 0, 0]
@@ -159,6 +161,7 @@ function buildPixelFormat(): Buffer {
 function buildEncodings(): Buffer {
   const message = Buffer.alloc(12)
   message.writeUInt8(clientMessage.setEncodings)
+  // The number of encodings, at offset 2.
   message.writeUInt16BE(2, 2)
   message.writeInt32BE(encodings.raw, 4)
   message.writeInt32BE(encodings.desktopSize, 8)
@@ -180,6 +183,7 @@ const readSize = (bytes: Buffer, offset: number): Size => ({
 })
 
 function* readUpdate(canvas: Canvas): Parser<void> {
+  // After one byte of padding comes the count. Each rectangle then starts with x, y, width, height and encoding.
   const rectangleCount = (yield 3).readUInt16BE(1)
 
   for (let count = 0; count < rectangleCount; count++) {
@@ -203,6 +207,7 @@ function* readPixels(canvas: Canvas, { x, y }: { x: number; y: number }, size: S
 
 function* skipMessage(type: number): Parser<void> {
   const bytesPerColor = 6
+  // Read the message's fixed part, which ends with the number of colors or text bytes that follow.
   if (type === serverMessage.colorMap) yield* skip((yield 5).readUInt16BE(3) * bytesPerColor)
   else if (type === serverMessage.clipboard) yield* skip((yield 7).readUInt32BE(3))
   else if (type !== serverMessage.bell) throw protocolError('an unknown message')

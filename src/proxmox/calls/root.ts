@@ -21,6 +21,7 @@ export interface JoinRequest {
 
 /** The calls that need a password login as `root@pam`. */
 export const rootWrites = ({ api, openSocket }: Client) => ({
+  /** Runs a program, such as the package upgrade, in a root terminal on the node. */
   openTerminal: (node: string, program: TerminalProgram) => openTerminal({ api, openSocket }, node, program),
   createCluster: (params: Params, options?: CallOptions) => startTask(api(options).cluster.config.$post(params)),
   joinCluster: ({ hostname, fingerprint, password, links }: JoinRequest, options?: CallOptions) => {

@@ -36,6 +36,7 @@ async function takePicture(client: Client, guest: GuestRef, options: CallOptions
   // Unless the caller has set a fixed timeout, extend the deadline if the node has been responding slowly.
   const stretch = options.timeoutMs === undefined ? client.pace.stretch('attempt', guest.node) : undefined
   const deadline = startDeadline(options.timeoutMs ?? screenTimeoutMs, options.signal, stretch)
+  // Aborted at the end, whatever the outcome, to destroy the WebSocket's connection.
   const connection = new AbortController()
 
   try {
@@ -68,6 +69,7 @@ async function readConsole(
   return receiveScreen(await openSocket(endpoint, `${path}?${query}`, options.signal), password)
 }
 
+/** Feeds the socket's messages to the VNC parser, and closes the socket once the image is complete or invalid. */
 function receiveScreen(socket: WebSocket, password: string): Promise<Screen> {
   const reader = new RfbReader(password, (bytes) => socket.send(bytes))
 

@@ -31,6 +31,7 @@ export const storageReads = ({ api, read }: Client) => ({
   storageConfig: (options?: CallOptions) => read(StorageConfigReply, api(options).storage.$get()),
   storageContents: (node: string, storage: string, content?: string, options?: CallOptions) =>
     read(VolumesReply, storageAt(api(options), node, storage).content.$get({ content })),
+  /** Returns whether the node can use the storage. If it can't, `line` has Proxmox's error message, if any. */
   async storageState(node: string, storage: string, options?: CallOptions): Promise<StorageState> {
     const storageApi = storageAt(api(options), node, storage)
     try {
@@ -67,8 +68,10 @@ export const storageReads = ({ api, read }: Client) => ({
     read(VolumeGroupsReply, api(options).nodes.$(node).disks.lvm.$get()),
   zfsPool: (node: string, pool: string, options?: CallOptions) =>
     read(ZfsPoolReply, api(options).nodes.$(node).disks.zfs.$(pool).$get()),
+  /** Has the node look up the name, MIME type and size of the file at a URL, without downloading it. */
   urlFacts: (node: string, url: string, options?: CallOptions) =>
     read(UrlFactsReply, api(options).nodes.$(node)['query-url-metadata'].$get({ url })),
+  /** Lists the container templates that Proxmox offers for download. */
   appliances: (node: string, options?: CallOptions) => read(AppliancesReply, api(options).nodes.$(node).aplinfo.$get()),
 })
 

@@ -9,6 +9,7 @@ import { type Client, send } from './api.ts'
 import { maxHistoryTasks, type RecentTask, type RecentTaskOptions, RecentTasks } from './recent-tasks.ts'
 
 export const taskReads = ({ api, read }: Client) => ({
+  /** Lists a node's tasks. `until` is a time like `since`, and `errors` selects only the tasks that failed. */
   tasks: (node: string, filter?: TaskFilter & { until?: number; errors?: boolean }, options?: CallOptions) =>
     read(
       TasksReply,

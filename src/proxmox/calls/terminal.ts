@@ -123,6 +123,7 @@ export class Terminal {
     this.#wakeReader()
   }
 
+  /** Handles a message. The first one is the `OK` that confirms our login. */
   #receive(bytes: Buffer): void {
     let text = this.#decoder.decode(bytes, { stream: true })
     if (this.#state === 'connecting') {

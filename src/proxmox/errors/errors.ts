@@ -81,7 +81,10 @@ export class PveError extends CallFailed implements ErrorResponse {
     return this.status === 596 && this.reason.includes('timed out')
   }
 
-  /** The "unknown" result, with a reason, that `observe` returns instead of throwing this error. */
+  /**
+   * Describes this error for `observe`, which turns a failed read into an "unknown" result with a reason: no answer, a
+   * missing privilege, or another error.
+   */
   get reading(): Unobserved {
     if (this.hasProxyTimedOut) return lateAnswer
     if (this.nodeUnreachable) return unobserved('no-answer')
@@ -214,7 +217,8 @@ function describeCause(cause: unknown): string {
 
 /**
  * Returns whether an outage only affects this one call, so that a job can continue with its other guests. That includes
- * a timeout reported by `pveproxy`, which shows that the cluster is responding and just one node is slow.
+ * `proxmox-slow` if its cause is a `PveError`: then `pveproxy` itself reported the timeout, so the cluster is
+ * responding and just one node is slow.
  */
 export const concernsOneCall = ({ code, cause }: Unavailable): boolean =>
   code === 'proxmox-slow' ? cause instanceof PveError : ['node-unreachable', 'outcome-unknown'].includes(code)

@@ -38,7 +38,10 @@ export function readAgentFault(error: unknown): AgentFault {
   return 'other'
 }
 
-/** The stage at which Proxmox failed while it was adding a storage. */
+/**
+ * The stage at which Proxmox failed while it was adding a storage, which tells us what it may have left behind. A LUN
+ * is a disk on a SAN, such as an iSCSI target.
+ */
 type StorageAddStage = 'after-mount' | 'before-lun-write' | 'after-lun-write' | 'unknown'
 
 /** The errors that Proxmox raises before it opens a LUN for writing. */

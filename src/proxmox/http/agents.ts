@@ -1,6 +1,7 @@
 /**
- * Holds the undici agents (connection pools) for one cluster. Writes, quick reads and heavy reads each have their own
- * agent, because they differ in whether and for how long they may reuse a connection.
+ * Holds the undici agents (connection pools) for one cluster. Writes, quick reads and heavy reads (slow ones, which tie
+ * up one of a node's API workers) each have their own agent, because they differ in whether and for how long they may
+ * reuse a connection.
  */
 import { Agent, type buildConnector } from 'undici'
 import { type ConnectionOptions, type Connections, createConnections } from './connections.ts'
@@ -33,6 +34,7 @@ export class Agents {
   constructor(options: ConnectionOptions) {
     const { endpoints, connectTimeoutMs } = options
     this.#endpoints = endpoints
+    // The callback starts the timeout for a TLS handshake, which `stretch` extends if the cluster is slow.
     this.connections = createConnections(options, () =>
       startDeadline(connectTimeoutMs, undefined, endpoints.pace.stretch('attempt', wholeCluster)),
     )

@@ -33,6 +33,7 @@ export function readAnswer(call: Call, answer: HttpResponse, redact: (text: stri
 /** Returns whether a node failed to forward the call before it had sent any of it, which makes a retry safe. */
 export function wasNotForwarded(call: Call, answer: HttpResponse): boolean {
   if (answer.status !== 596) return false
+  // Build the error only to classify the response. It is never shown, so its text needs no redaction.
   const { mayHaveTakenEffect, hasProxyTimedOut } = toPveError(call, answer, parseObject(answer.body), (text) => text)
   return !mayHaveTakenEffect && !hasProxyTimedOut
 }
