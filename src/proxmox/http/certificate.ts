@@ -31,7 +31,10 @@ export type CertificateInspection =
   /** We couldn't connect. `isLate` means that the port is open, but the handshake didn't finish in time. */
   | { kind: 'silent'; why: string; isLate?: boolean }
 
-/** Connects and verifies the certificate the same way as the API client, but sends no request. Never rejects. */
+/**
+ * Connects and verifies the certificate the same way as the API client, but sends no request. Never rejects.
+ * @param pace The cluster's measured response times. If given, the timeout is extended for a slow cluster.
+ */
 export function inspectCertificate(
   endpoint: string,
   trust: TlsTrust,
@@ -47,6 +50,7 @@ export function inspectCertificate(
   const keepSocket = (socket: Socket): void => {
     pendingSocket = socket
   }
+  // The connector calls `keepSocket` as soon as the socket exists, and the last argument if it trusts the certificate.
   const connect = trustingConnector(trust, keepSocket, (certificate) => {
     trustedCertificate = certificate
   })

@@ -42,6 +42,7 @@ export function createConnections(options: ConnectionOptions, limitHandshake: ()
       handshakeDeadline.end()
       pendingSockets.delete(socket)
     }
+    // `connect` fires when the TCP connection is accepted, and `secureConnect` when the TLS handshake is done.
     socket.once('connect', tcpDeadline.end).once('secureConnect', end).once('close', end)
   }
 
@@ -60,6 +61,7 @@ const notAccepted = (host: string): Error =>
  * discovered from the cluster, and must present the certificate that a trusted node reported for it.
  */
 function createConnector({ endpoints, tls }: ConnectionOptions, watch: SocketWatcher): buildConnector.connector {
+  // Unlike `trustingConnector`, this can retry a rejected certificate with the fingerprints that the members report.
   const configuredConnector = memberConnector(tls, watch)
   const connectorsByFingerprint = new Map<string, buildConnector.connector>()
   return (options, callback) => {

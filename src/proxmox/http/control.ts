@@ -36,7 +36,7 @@ export function sendControl(
 
   const isForCluster = subject === wholeCluster
   const path = isForCluster ? '/api2/json/version' : `/api2/json/nodes/${encodeURIComponent(subject)}/version`
-  const unanswered = new Set(isForCluster ? options.endpoints.order().slice(0, maxEndpoints) : [endpoint])
+  const pendingOrigins = new Set(isForCluster ? options.endpoints.order().slice(0, maxEndpoints) : [endpoint])
 
   async function measureResponseTime(origin: string): Promise<number> {
     try {
@@ -44,13 +44,14 @@ export function sendControl(
       if (status !== 200) throw new Error(`HTTP ${status}`)
       return deadline.waitedMs()
     } finally {
-      unanswered.delete(origin)
+      pendingOrigins.delete(origin)
     }
   }
 
   return {
-    isAwaited: () => [...unanswered].some((origin) => !isIgnoredBy(origin)),
-    durationMs: Promise.any([...unanswered].map(measureResponseTime)).finally(() => {
+    // We only wait for endpoints that have accepted the TCP connection, since the others are probably powered off.
+    isAwaited: () => [...pendingOrigins].some((origin) => !isIgnoredBy(origin)),
+    durationMs: Promise.any([...pendingOrigins].map(measureResponseTime)).finally(() => {
       deadline.end()
       void agent.destroy()
     }),

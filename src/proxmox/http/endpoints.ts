@@ -57,6 +57,7 @@ export class Endpoints {
   readonly #configured: readonly string[]
   readonly #now: () => number
   readonly #pauseMs: number
+  /** The state shared with the process's other clients of this cluster. The fields below are this client's own. */
   readonly #nodes: KnownNodes
   readonly #failedUntil = new Map<string, number>()
   readonly #preferredNode: string | undefined
@@ -135,6 +136,7 @@ export class Endpoints {
     const isAvoided = avoid.some((node) => this.#belongsTo(origin, node))
     const hasFailedRecently = (this.#failedUntil.get(origin) ?? 0) > nowMs
     const isPreferred = prefer !== undefined && this.#belongsTo(origin, prefer)
+    // Unlike `hasFailedRecently`, this doesn't expire, and also counts failures seen by the cluster's other clients.
     const isSilent = this.#nodes.silentOrigins.has(origin)
     const hasAnsweredLast = origin === this.#lastAnsweredOrigin
     return [

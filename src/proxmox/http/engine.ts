@@ -117,6 +117,7 @@ export class Engine {
       repeatable: call.method === 'GET',
     }
 
+    // Only heavy reads have a `sharing` rule.
     if (slowCall?.sharing) {
       return this.#queueHeavyRead(encodedCall, slowCall.limitMs, this.#options.sharing ?? slowCall.sharing, options)
     }
@@ -141,6 +142,7 @@ export class Engine {
     const send = (): Promise<ApiReply> => this.#sendWithin(Math.max(limitMs, timeoutMs ?? 0), encodedCall, preference)
     const read = { client: this, url: `${url}?${form}`, send }
 
+    // This deadline only limits how long the caller waits. Without one, it waits until the request finishes.
     let deadline: Deadline | undefined
     if (timeoutMs !== undefined) deadline = startDeadline(timeoutMs, signal)
     else if (wait) deadline = endpoints.pace.startSeries(wait, signal)

@@ -59,6 +59,7 @@ export class HeavyReads {
 
     const shared = [...queue].find((other) => isSameRead(other, read) && (sharing === 'running' || !other.isSent))
     const queued: QueuedRead = shared ?? { ...read, isSent: false, callers: new Set() }
+    // Register this caller. `sendRead` calls `deliver` with the response, or with its failure.
     let deliver: (reply: Promise<ApiReply>) => void = () => {}
     const reply = new Promise<ApiReply>((resolve) => {
       deliver = resolve
@@ -71,6 +72,7 @@ export class HeavyReads {
       return await (signal ? race(reply, signal) : reply)
     } finally {
       queued.callers.delete(deliver)
+      // If we were the last caller of a read that is still waiting, drop it.
       if (!queued.isSent && queued.callers.size === 0) queue.delete(queued)
     }
   }

@@ -41,10 +41,11 @@ const noNodes: StoredNodes = { nodes: [], names: [] }
  */
 export class KnownNodesFile {
   readonly #path: string
+  /** The QDevice value that we failed to write, if any. It takes precedence over the file. */
   #unwrittenQdeviceConfig: string | undefined
   readonly #trust: string
 
-  /** @param trust Identifies the cluster's settings. Nodes that were stored under different settings are ignored. */
+  /** @param trust A hash of the cluster's settings. Nodes that were stored under a different hash are ignored. */
   constructor(path: string, trust: string) {
     this.#path = path
     this.#trust = trust
@@ -120,6 +121,7 @@ export class KnownNodes {
   readonly #namesByOrigin = new Map<string, string>()
   #members: readonly KnownNode[]
   #listedNames: readonly string[]
+  /** What we last read from or wrote to the file, so that `save` can skip it if nothing has changed. */
   #stored: StoredNodes
 
   /** @param file Where to persist the nodes across restarts. */
@@ -140,6 +142,7 @@ export class KnownNodes {
     this.#listedNames = nodes.map(({ name }) => name).sort()
   }
 
+  /** The nodes whose address and certificate we know. */
   get members(): readonly KnownNode[] {
     return this.#members
   }

@@ -44,6 +44,8 @@ const forgetAfterMs = 120_000
 /**
  * How many slow responses a timeout is extended for. One attempt may have to wait for a free connection. A whole call
  * gets more than an attempt, so that there is time to try a second endpoint.
+ *
+ * For example, if responses take 1250 ms, the lag is 1000 ms, so an attempt gets 3 s more and a call 5 s more.
  */
 const answersPer = { attempt: 3, call: 5 } as const
 
@@ -69,6 +71,7 @@ export interface OpenRequest {
 interface History {
   /** The most recent response times, oldest first. */
   durationsMs: number[]
+  /** When we sent the newest request that got a response, or else the control that failed. */
   lastSentAtMs: number
   /** When a control failed, if the subject hasn't responded to anything since. */
   silentAtMs?: number
@@ -160,6 +163,10 @@ export class Pace {
     }
   }
 
+  /**
+   * Returns a rule that extends a deadline by `answerCount` times the worst lag of the cluster and the subjects. As the
+   * deadline nears, the rule also sends the controls and decides whether to wait for them.
+   */
   #stretchBy(answerCount: number, listSubjects: () => string[]): Stretch {
     return {
       extraMs: () => answerCount * Math.max(this.lagMs, ...listSubjects().map((subject) => this.#lagOf(subject))),
@@ -200,6 +207,9 @@ export class Pace {
     return !isSilent && (this.#controls.get(wholeCluster)?.isAwaited() ?? false)
   }
 
+  /**
+   * Sends controls, to the cluster and to the request's node, for each request that is slower than the lag explains.
+   */
   #checkOverdueRequests(): void {
     for (const request of this.#openRequests) {
       const lagMs = Math.max(this.lagMs, this.#lagOf(request.subject))

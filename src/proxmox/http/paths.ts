@@ -26,12 +26,14 @@ export function escapePath(path: string, template: string): string {
     .map((segment, i) => {
       if (templateSegments[i] !== '*') return checkFixedSegment(segment, i)
       const isVolume = i === templateSegments.length - 1 && volumePath.test(template)
+      // Restore the slashes in a volume ID, and check each part between them separately.
       return isVolume ? segment.split('%2F').map(escapeArgument).join('/') : escapeArgument(segment)
     })
     .join('/')
 }
 
 function checkFixedSegment(segment: string, position: number): string {
+  // Position 0 is the empty string before the path's leading slash.
   if (position > 0 && !/^[A-Za-z0-9_-]+$/.test(segment)) throw new TypeError(`no such path: ${JSON.stringify(segment)}`)
   return segment
 }

@@ -3,8 +3,8 @@
  * `corosync-qdevice` service is running, so a stopped one would otherwise look like none at all.
  *
  * Adding or removing a QDevice increments the version of `corosync.conf`. As long as that version is unchanged, a
- * QDevice that we have seen once must still be configured. In this file, `config` is a string that identifies the
- * version. We persist it for other processes and across restarts.
+ * QDevice that we have seen once must still be configured. In this file, `config` identifies the version, as in
+ * `prod 7 2` (cluster name, version number and node count). We persist it for other processes and across restarts.
  */
 import { steadyNow } from '../../core/time.ts'
 
