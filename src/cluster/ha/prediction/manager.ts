@@ -104,6 +104,7 @@ export class ManagerSimulation {
       if (service.node !== node || service.state === 'error' || service.state === 'held') continue
 
       const isDisabled = this.#managedBySid.get(service.sid)?.wanted === 'disabled'
+      // HA recovers stopped guests too, unless they are disabled or their node is in maintenance mode.
       const staysStopped = service.state === 'stopped' && (isDisabled || isInMaintenance)
       if (!staysStopped) this.#update(service, { state: 'recovery', target: undefined, isRunning: false })
     }
@@ -151,6 +152,7 @@ export class ManagerSimulation {
     return hasRoundChanged
   }
 
+  /** Gives the guest of a fenced node a new node. If there is none, it stays in `recovery` for the next pass. */
   #recover(service: PlayedService, selector: NodeSelector): void {
     const node = this.#chooseNode(service, selector.findBestNodes(service.sid))
     if (node === undefined) return
@@ -230,6 +232,7 @@ export class ManagerSimulation {
     const { maintenanceNode, failedNodes } = service
     if (bestNodes.length === 0) return undefined
 
+    // A guest that left a node for maintenance returns there. Otherwise the scheduler decides, if we can predict it.
     let choices = bestNodes
     if (maintenanceNode !== undefined && bestNodes.includes(maintenanceNode)) choices = [maintenanceNode]
     else if (this.#scoring !== 'unpredictable') choices = [this.#findLeastLoaded(bestNodes)]
@@ -240,6 +243,7 @@ export class ManagerSimulation {
     service.possibleNodes = [...new Set([...earlierChoices, ...workingChoices])]
     if (service.firstChoices.length === 0) service.firstChoices = choices
 
+    // Continue with a node on which the guest would fail, if any choice is one.
     if (workingChoices.length === choices.length) return this.#findLeastLoaded(choices)
     return choices.find((node) => !workingChoices.includes(node))
   }

@@ -37,6 +37,7 @@ function buildIndex({ guests, managed }: ClusterModel): ModelIndex {
   const increment = (loads: Map<string, number>, node: string) => loads.set(node, (loads.get(node) ?? 0) + 1)
 
   for (const { sid, wanted, state = '', node = index.guestBySid.get(sid)?.node } of managed) {
+    // Besides the guests that should run, the manager counts those that are in trouble or being recovered.
     const isLoad = isStartedState(wanted) || ['error', 'freeze', 'fence', 'recovery'].includes(state)
     if (!isLoad || wanted === 'ignored' || node === undefined) continue
     increment(index.haLoadByNode, node)

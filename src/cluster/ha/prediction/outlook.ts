@@ -99,6 +99,7 @@ function isAboutToReset({ node, guests, isHaDisarmed }: OutlookFacts): boolean {
 /** Joins the advice. If there is none, returns "Nothing to do", or says that we can't tell if some data is missing. */
 function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { strings }: OutlookContext): string {
   const texts = strings.ha.outlook
+  // `conclude` only gives the verdict `clear` if there is no advice and no data is missing.
   const conclusion = conclude(known(actions), unread ? { isKnown: false, reason: unread } : known([]))
 
   if (conclusion.verdict === 'problems') return conclusion.problems.join(' ')
@@ -208,18 +209,22 @@ function addNodeAdvice(
     return { actions: [interpolate(texts.reconnect, values), ...advice.actions], commands }
   }
 
+  // Suggest powering the node on if guests wait for it, if it may be running without a network, or if there is nothing
+  // else to say about a node that is down.
   const isRecovering = groups.some(({ forecast }) => forecast === 'restarts')
   const isRebooting = groups.some(({ forecast }) => forecast === 'frozen')
   const guestsNeedNode = advice.commands.includes(wakeCommand)
-  const isOnlyNodeDown = node.state !== 'online' && advice.actions.length === 0 && !isRecovering
-  const shouldPowerOn = guestsNeedNode || mayStillRun(node) || isOnlyNodeDown
+  const isDownWithoutAdvice = node.state !== 'online' && advice.actions.length === 0 && !isRecovering
+  const shouldPowerOn = guestsNeedNode || mayStillRun(node) || isDownWithoutAdvice
   if (!shouldPowerOn) return advice
 
   const actions = [...advice.actions]
   if (mayStillRun(node)) actions.unshift(interpolate(texts.checkNode, values))
+  // Without quorum, or during a reboot, the existing advice already mentions powering on.
   else if (hasQuorum && !isRebooting) actions.unshift(interpolate(texts.powerOn, values))
 
   const commands = [...advice.commands, wakeCommand]
+  // `node recover` lists the steps to take if the node stays dead.
   if (guestsNeedNode) commands.push(`node recover ${node.name}`)
   if (!manualPowerNodes.includes(node.name)) return { actions, commands }
 

@@ -22,6 +22,7 @@ export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: No
   const result = predictOutcome(model, guest, failure)
 
   const values: Prediction['values'] = { node, guest: vmidOfSid(sid), ...result.values }
+  // `assumed` means that quorum depends on a QDevice vote that we couldn't confirm.
   if (result.outcome === 'moves' && failure.quorum === 'assumed') result.needsQdevice = true
   if (model.hasGroups && values.rule !== undefined) result.isByGroup = true
   if (result.to !== undefined) values.to = result.to
@@ -55,6 +56,7 @@ function predictOutcome(model: ClusterModel, guest: ModelGuest, failure: NodeFai
   if (model.disarmed) return { outcome: 'down', code: 'disarmed' }
   if (hasGap(protection, 'no-manager')) return { outcome: 'down', code: 'no-manager' }
   if (managed.state === 'freeze') return { outcome: 'waits', code: 'is-frozen' }
+  // The HA manager only records a node for a guest once it has picked the guest up.
   if (managed.node === undefined) return { outcome: 'down', code: 'not-taken' }
   // The guest still runs, but its requested state is no longer `started`. HA will stop it, so treat it as stopped.
   if (!shouldRun) return predictStopped(model, managed, failure)
@@ -72,6 +74,7 @@ function predictOutcome(model: ClusterModel, guest: ModelGuest, failure: NodeFai
   return findUncertainty(model, guest.sid, failure) ?? predictPlacement(model, guest, failure)
 }
 
+/** A guest without HA only comes back if it starts at boot. `haObstacle` says why `ha add` wouldn't protect it. */
 function predictUnmanaged({ nodes }: ClusterModel, { onBoot, startBlockers }: ModelGuest): GuestResult {
   const result: GuestResult = onBoot ? { outcome: 'waits', code: 'not-ha-boots' } : { outcome: 'down', code: 'not-ha' }
   const haObstacle = findHaObstacle(nodes, startBlockers)

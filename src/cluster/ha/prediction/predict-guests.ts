@@ -32,6 +32,7 @@ export function predictGuests(model: ClusterModel, loss: Loss): Prediction[] {
   const scorings: Scoring[] = hasUnfamiliarRule ? ['unpredictable'] : listScorings(model)
 
   const failures = scorings.map((scoring) => simulateLoss(model, loss, scoring))
+  // There are two simulations if we don't know the HA version, and one otherwise.
   return guests.map((guest) => failures.map((failure) => predictGuest(model, guest, failure)).reduce(mergeVersions))
 }
 
@@ -77,6 +78,7 @@ function decideShutdownAction(model: ClusterModel, { node, kind }: Loss): Shutdo
   const { policy } = model
   const isInMaintenance = listMaintenanceNodes(model).includes(node)
   if (kind === 'migrate' || policy === 'migrate' || isInMaintenance) return 'migrate'
+  // `freeze` leaves the guests until the node is back. Proxmox's default, `conditional`, only does that for a reboot.
   if (policy === 'freeze') return 'freeze'
   return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'
 }

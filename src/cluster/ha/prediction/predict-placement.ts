@@ -30,6 +30,7 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
   const blockers = isMigration ? migrationBlockers : startBlockers
   const service = failure.afterLoss.get(sid)!
 
+  // `firstChoices` holds the nodes that the manager may have picked first, so it's empty if there was none.
   if (service.firstChoices.length === 0) {
     const result = predictWithoutTarget(model, sid, failure)
     if (isMigration) result.blocksShutdown = true
@@ -59,6 +60,7 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
     return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: blockedChoice } }
   }
 
+  // The guest arrives. Collect the caveats.
   const destination = { ...toTargetFields(targets), ...predictFailback(model, guest, targets, failure) }
   // Only warn if every possible target is too full, because a scheduler that weighs memory avoids a full node.
   if (targets.every((node) => lacksMemory(model, guest, node))) destination.tight = true
@@ -93,6 +95,7 @@ function predictFailedStart(
 ): GuestResult {
   const failedNodes = service.state === 'error' ? [...new Set(service.failedNodes)] : [service.target ?? service.node]
   const blocker = findBlocker(blockers, failedNodes[0]!)
+  // Nothing blocks the guest, so the simulation must have ended while conflicting rules were still moving it.
   if (!blocker) return { outcome: 'unknown', code: 'never-settles' }
 
   const { code, values } = blocker
@@ -103,6 +106,7 @@ function predictFailedStart(
   // If the guest is replicated but a local disk still blocks it, that disk isn't part of the replication.
   const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
   const predictionCode = isLeftOutOfReplica ? 'no-replica' : codeByBlocker[code]
+  // Report the node that HA tries first. `tried` is only added if the guest could have started on another node.
   const triedNodes = service.firstChoices.includes(failedNodes[0]!) ? service.firstChoices : failedNodes.slice(0, 1)
   const result: GuestResult = { outcome: 'down', code: predictionCode, values, ...toTargetFields(triedNodes) }
 

@@ -23,5 +23,6 @@ export function predictQuorum(node: string, voters: Voters): QuorumOutcome {
   const restsOnAssumption = after.assumedNodes && after.present - (voters.qdevice?.votes ?? 0) < after.needed
   if (after.quorate && restsOnAssumption) return 'assumed'
   if (!hasLoweredVotes(before)) return after.quorate ? 'kept' : 'lost'
+  // For example, if 3 of 7 votes are present, the 2 that remain are a majority of those 3, so quorum may hold.
   return after.present * 2 > before.present ? 'unknown' : 'lost'
 }

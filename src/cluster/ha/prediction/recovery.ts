@@ -31,6 +31,7 @@ export function toRecovery({ outcome, code, values, home }: Prediction): Predict
   if (home !== undefined) recovery.home = home
   if (values.rule !== undefined) recovery.rule = String(values.rule)
 
+  // `dead` is a target whose HA service doesn't work, and `tried` lists the targets where the start would fail.
   const unfitNodes = values.dead ?? values.tried
   if (unfitNodes !== undefined) recovery.unfitNodes = String(unfitNodes)
   return recovery

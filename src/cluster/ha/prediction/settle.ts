@@ -36,6 +36,7 @@ export function predictMoves(model: ClusterModel, sids: readonly string[]): Pred
   const moves = new Map<string, PredictedMove>()
 
   for (const services of simulateUntilSettled(model, sids)) {
+    // `target` is only set if the guest is still moving, because its migration keeps failing. Otherwise use its node.
     for (const { sid, node, target = node, possibleNodes } of services.values()) {
       const from = managedBySid.get(sid)?.node ?? guestBySid.get(sid)?.node
       if (from === undefined || from === target) continue

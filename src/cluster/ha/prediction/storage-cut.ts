@@ -46,6 +46,8 @@ function predictGuest(
     return { sid, name, from: node, outcome, code, values }
   }
 
+  // A stopped guest with a lost drive couldn't be started (`off-disk`). A running one that only loses an ISO image
+  // keeps running, but couldn't restart or migrate (`iso-gone`).
   if (!running) return predict('off', lostDrives.length > 0 ? 'off-disk' : 'is-off')
   if (drives === undefined) return predict('unknown', 'unread')
   if (lostDisks.length > 0) return predict('stalls', hasSecondNode(nodes) ? 'disk-gone' : 'disk-gone-alone')
