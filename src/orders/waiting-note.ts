@@ -22,6 +22,7 @@ export interface NotePlace extends Pick<Card, 'key' | 'target'> {
   isQuestion?: boolean
 }
 
+/** Returns whether any cluster has a request that has been open for longer than a fast response takes. */
 const isWaitingForProxmox = ({ clusters }: DispatchServices): boolean =>
   clusters.names.some((name) => clusters.get(name).pace.isAwaited)
 

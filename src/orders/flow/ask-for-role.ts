@@ -98,6 +98,7 @@ export async function withAskButton(
   attempt: Attempt,
   services: DispatchServices,
 ): Promise<Refusal> {
+  // `services.student` is only set in a student's lab, where there is no such button.
   if (!(error instanceof UserError) || error.code !== 'not-allowed' || services.student) return refusal
 
   const wish = await bestEffort(buildRoleRequest(error, attempt, services), 'only a button is lost')
@@ -108,6 +109,7 @@ export async function withAskButton(
   const { line, cluster, role } = wish
   const labels = askLabels[locale.language]
   const label = labels[role]
+  // If a click was rejected, reuse its card's timestamp, so that the request refers to the same guests.
   const clickedCard = action && (await services.outbox.find(thread))
   const message: Message = { ...refusal.message, actions: [{ id: toAskAction(role), label, line, style: 'primary' }] }
 
@@ -201,6 +203,7 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
   }
   if (isStranger) return undefined
 
+  // No channel has a holder of the role, so look for a person who has it in their own direct messages.
   for (const account of access.people.flatMap(({ name }) => pages.reachOf(name).accounts)) {
     if (access.samePerson(account, asker.identity)) continue
     const heldRole = await access.roleOf(account, toRoleScope({ ...command, cluster }, account))
@@ -250,6 +253,7 @@ async function postRequest(
   const audience = await findAudience(wish, { identity, target: refusal.target }, services)
   if (!audience) throw new UserError('nothing-waits')
 
+  // `claim` is true only for the first click, and for its redeliveries, so a repeated request isn't posted again.
   const labels = texts[language]
   const key = await reserveRequest(identity, line, services)
   const isNew = await conversations.claim(`${key}.asked`, event)
@@ -262,6 +266,7 @@ async function postRequest(
   if (!isNew && !mustPage)
     return answerAsker({ title: labels.repeated, state: 'info', text: labels.urgent }, refusal, clicked, services)
 
+  // Build the request and post it, unless it has been posted before.
   const { kind, target, accounts } = audience
   const asker = access.nameOf(identity)
   const who = joinFirstNames(
@@ -283,6 +288,7 @@ async function postRequest(
   if (isNew)
     await outbox.put({ key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting })
 
+  // Reply to the asker, or send the page, whose card is then the reply.
   const title = interpolate(labels[kind], { who, channel: target })
   if (!mustPage) {
     const text = mentions.length > 0 ? labels.urgent : labels.silent

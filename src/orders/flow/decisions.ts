@@ -73,6 +73,7 @@ export async function decide(
   const { action } = click
   if (action === 'cancel' || action === 'form.cancel' || action === 'reject') return dropOrder(click, pending, services)
   if (pending.kind === 'form') return submitForm(click, pending, services)
+  // The only other button on a waiting order is "Run now".
   if (pending.kind === 'wait') return runWithoutQuestion(pending, services)
   await confirmOrApprove(click, pending, services.now(), services)
 }
@@ -205,6 +206,7 @@ async function applyAgreement(
   // Clear `waitsFor`, so that a later approval doesn't evaluate the same finished work again.
   const pending = { ...stored, order, waitsFor: [] }
   const plan = await planOrder(order, services)
+  // An answer means that there is nothing left to change, so show it in place of the question.
   if (plan.kind === 'answer') {
     await services.pendingOrders.remove(pending)
     return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
@@ -222,6 +224,7 @@ async function applyAgreement(
     return askToConfirm(order, plan, services, { ...concerns, after: pending, isChanged })
   }
 
+  // The plan is still the agreed one, so the click counts.
   if (click.countdown) return endCountdown(pending, plan, services)
   if (click.action === 'approve') return approve(click, pending, plan, services)
   if (pending.kind === 'confirm') return confirm(click, pending, plan, services)

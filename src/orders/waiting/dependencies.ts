@@ -79,6 +79,7 @@ const maxDependencies = 10
 export async function findDependencies(order: Order, services: DispatchServices): Promise<Dependencies> {
   // Earlier commands of the same pasted block come first. Until all of them have succeeded, they are the only blockers.
   const predecessors = (await readOutcomes(order.follows ?? [], services)).filter(({ state }) => state !== 'done')
+  // If one of them has ended without success, there is no need to look at other work.
   if (predecessors.some(({ state }) => state !== 'open')) return { blockers: predecessors, overtaken: [], earlier: [] }
 
   const earlier = await listEarlierWork(order, services)
@@ -135,6 +136,7 @@ async function listEarlierWork(order: Order, services: DispatchServices): Promis
   if (!hasSubjects(order, services)) return []
 
   const { pendingOrders, work } = services
+  // Other users' waiting orders only count once this order's form or confirmation has been answered.
   const waiting = order.answeredAt === undefined ? [] : await pendingOrders.listWaiting()
   const requesters = new Set([order.requester, ...waiting.map((pending) => pending.order.requester)])
 
@@ -220,6 +222,7 @@ export async function selectRelated(
   const resolve = (subjects: Subjects): Subjects => (resources ? resolveSubjects(subjects, resources) : subjects)
 
   const { changes, uses } = resolve(typedSubjects)
+  // If the order names a VMID that a new guest may get, add `nextVmid` so that it conflicts with guest creations.
   const upcomingVmids = resources ? await listComingGuests(order, awaitable, resources, services) : []
   const subjects = { changes: upcomingVmids.length > 0 ? [...changes, nextVmid] : changes, uses }
   const dependsOnRequesterWork = matchDependencies(subjects)
@@ -286,6 +289,8 @@ export async function listComingGuests(
   const next = await bestEffort(services.clusters.get(order.cluster).nextId(), 'the plan then reports the cause')
   if (!next) return []
 
+  // New guests take the lowest free VMIDs. So a VMID may be assigned if fewer are free below it than guests are being
+  // created.
   const countFreeBelow = (vmid: number): number =>
     vmid - next.vmid - guests.filter((guest) => guest.vmid >= next.vmid && guest.vmid < vmid).length
   return unknownVmids.filter((vmid) => countFreeBelow(vmid) < creationCount)

@@ -98,6 +98,7 @@ async function listSuspiciousNames(
   const command = services.catalogue.commandAt(order.path)
   const subjects = listOrderSubjects(order, services)
   const upcomingChanges = earlier.flatMap((work) => work.subjects.changes)
+  // Give up if earlier work may change anything at all, or if the command only waits for certain commands.
   const isDecidable = !upcomingChanges.includes(everything) && command.waitsOnlyFor === undefined
   const resources = isDecidable ? await readVisibleResources(order, services) : undefined
   if (!resources) return []
@@ -108,6 +109,7 @@ async function listSuspiciousNames(
     findAnyNode(resources.nodes, order.values.node!, order.cluster)
   }
 
+  // Compare what the order needs with what exists now or is about to be created.
   const upcomingVmids = await listComingGuests(order, earlier, resources, services)
   const known = new Set([
     ...listExistingSubjects(resources),
