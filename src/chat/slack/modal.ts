@@ -157,6 +157,7 @@ function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
     return buttons
   }
 
+  // Slack fills an `external_select` by asking us for options as the user types. `selectOptions` builds the reply.
   const hasSuggestions = form.completes.includes(field.name)
   if (hasSuggestions || options.length > limits.options) {
     const select: ExternalSelect = { type: 'external_select', action_id, min_query_length: 0 }

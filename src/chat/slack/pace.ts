@@ -21,6 +21,7 @@ interface Rate {
  */
 const editRate: Rate = { intervalMs: 1250, burst: 2 }
 const postRate: Rate = { intervalMs: 1000, burst: 2 }
+/** Caps how far into the future the line of waiting transient cards can extend. */
 const maxWaitMs = 30_000
 
 /** Spaces out calls that share a limit. A caller that has to wait gets a reserved slot, so it can't be overtaken. */
@@ -49,6 +50,7 @@ class Schedule {
       return 0
     }
 
+    // For example, of three posts at 0 ms, the first two are allowed at once, and the third is reserved for 1000 ms.
     const allowedAt = this.dueAt - this.#leewayMs
     this.dueAt = Math.max(this.dueAt, now) + this.#rate.intervalMs
     if (allowedAt <= now) return 0
@@ -59,6 +61,7 @@ class Schedule {
 
   /** Delays the schedule, including all reservations, so that no call is made before `until`. */
   pause(until: number): void {
+    // Shift all reservations by the same amount, so that they keep their order and spacing.
     const firstCallAt = Math.min(until, ...this.#reservedAtByCaller.values())
     for (const [caller, at] of this.#reservedAtByCaller) this.#reservedAtByCaller.set(caller, at + until - firstCallAt)
     this.dueAt = Math.max(this.dueAt + until - firstCallAt, until + this.#leewayMs)
@@ -104,6 +107,7 @@ export class RateLimiter {
     const isWaitingForTurn = turnAt > now && this.#transientTurnAtByCard.has(card)
     if (isWaitingForTurn) return turnAt - now
 
+    // The card is new or has missed its turn, so it goes to the back of the line. Turns are one edit interval apart.
     const nextTurnAt = Math.max(this.#edits.dueAt, this.#transientDueAt)
     this.#transientTurnAtByCard.set(card, nextTurnAt)
     this.#transientDueAt = Math.min(nextTurnAt + editRate.intervalMs, now + maxWaitMs)

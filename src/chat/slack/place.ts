@@ -39,6 +39,8 @@ export const threadKey = (channel: string, ts: string): string => `${personThrea
 
 /**
  * Returns the `ts` of the thread that a card should be posted in, or `undefined` if there is none.
+ * @param thread the key of the card that the thread belongs to, or a `threadKey` such as
+ *   `slack-ts:C1/1700000000.000100`
  * @param rootPosted the location of the card that the thread belongs to
  */
 export function threadOf(thread: string | undefined, rootPosted: string | undefined): string | undefined {

@@ -64,6 +64,7 @@ export class SlackPoster {
 
     const reply = await tryCall(this.#postMessage(card, thread), closedThreadCodes)
     if (reply.kind === 'accepted') return reply.value
+    // The thread is closed. An earlier attempt may already have fallen back to the channel, so search there first.
     return (await this.findEarlierPost(card, { isRetry })) ?? this.#postMessage(withMovedNote(card, this.#getStyle))
   }
 
@@ -194,6 +195,8 @@ export class SlackPoster {
   /** Renders and sends a card. If Slack rejects the content, tries simpler versions, down to plain text. */
   async #send<T>(card: ShownCard, method: Method, channel: string, call: (body: Rendered) => Promise<T>): Promise<T> {
     const send = (body: Rendered): Promise<T> => this.#call(card, method, channel, () => call(body))
+    // `tryCall` returns a listed failure as `rejected` instead of throwing. `refused` means that Slack rejects the
+    // content.
     const full = await tryCall(send(this.render(card)), ['refused'])
     if (full.kind === 'accepted') return full.value
 

@@ -45,6 +45,8 @@ export interface Rendered {
 
 /** Renders a card within all of Slack's limits. Escapes all text, because users and guests can write anything. */
 export function render(message: Message, card: string, { language, simulated }: CardStyle): Rendered {
+  // Slack also limits the total text of a message. Each call on `budget` truncates its text to the characters that are
+  // left.
   const budget = new TextBudget()
   const title = `${iconOf(message)} ${message.title}`
 
@@ -53,6 +55,7 @@ export function render(message: Message, card: string, { language, simulated }: 
   if (message.request) footer.unshift(requestBlock(message.request, budget))
   if (simulated !== undefined) footer.push(smallText(`*${simulated}*`))
 
+  // Replace `*` with a lookalike, because a real asterisk would end the bold markup early.
   const heading = section(`*${budget.escaped(title.replaceAll('*', '∗'), limits.title)}*`)
   const blocks = [heading, ...bodyBlocks(message, language, budget)].slice(0, limits.blocks - footer.length)
   return { text: cutCode(title, limits.notification), blocks: [...blocks, ...footer] }
@@ -124,6 +127,7 @@ const inlineCode = (text: string): string => `\`${cutCode(forInlineCode(text), l
 
 function logBlock(message: Message, language: Language, budget: TextBudget): KnownBlock {
   const maxLength = Math.min(limits.log, budget.left)
+  // The excerpt is the end of a task's log, or the beginning of an export whose full text is attached as a file.
   return section(
     budget.codeLines(message.log ?? [], maxLength, (lines, room) => chooseLogExcerpt(message)(lines, room, language)),
   )

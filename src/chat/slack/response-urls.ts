@@ -14,7 +14,7 @@ const validMs = 29 * 60_000
 const maxUses = 5
 const requestTimeoutMs = 5000
 
-interface Entry {
+interface StoredUrl {
   url: string | undefined
   user: string
   thread: string | undefined
@@ -28,7 +28,7 @@ interface Entry {
  */
 export class ResponseUrls {
   readonly #now: () => number
-  readonly #entriesByCard = new Map<string, Entry>()
+  readonly #entriesByCard = new Map<string, StoredUrl>()
 
   constructor(now: () => number) {
     this.#now = now
@@ -37,6 +37,7 @@ export class ResponseUrls {
   /** Stores the URL for a card. An ordinary message has no URL, but we still record its author. */
   keep(card: string, url: string | undefined, user: string, thread?: string): void {
     const now = this.#now()
+    // Drop expired entries. The map is ordered from oldest to newest, because we delete a key before setting it again.
     for (const [otherCard, { at }] of this.#entriesByCard) {
       if (now - at < validMs) break
       this.#entriesByCard.delete(otherCard)
@@ -77,6 +78,7 @@ export class ResponseUrls {
 
   /** Edits a card's ephemeral message. Slack only allows this after a click on it. */
   edit(card: string, { text, blocks }: Rendered): Promise<boolean> {
+    // A click's URL is stored under a separate key, because it points to the clicked message rather than the command.
     return this.#post(clickOn(card), { replace_original: true, text, blocks })
   }
 

@@ -15,10 +15,9 @@ export class Retries {
   readonly #failureCounts = new Map<string, number>()
 
   /**
-   * Runs `call`, and makes an unknown error look temporary until the retries are used up.
+   * Runs `call`, and makes an unknown error look temporary until the retries are used up. After that, it rethrows
+   * Slack's error.
    * @param key identifies the card and the call
-   * @throws for an unknown code, an error that is classified as `unavailable` while retries remain, and then Slack's
-   *   own
    */
   async run<T>(key: string, call: () => Promise<T>): Promise<T> {
     try {
@@ -33,6 +32,7 @@ export class Retries {
       this.#failureCounts.set(key, failureCount + 1)
       const [oldestKey] = this.#failureCounts.keys()
       if (this.#failureCounts.size > maxCounts) this.#failureCounts.delete(oldestKey!)
+      // This error has no Slack code, so `classifyFailure` treats it as an outage, which card delivery retries.
       throw new Error(`Slack answered ${code}`, { cause: error })
     }
   }

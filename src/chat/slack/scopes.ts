@@ -56,6 +56,7 @@ export async function inspectTokens(tokens: {
 
   const connectScope = 'connections:write'
   const wanted = [...scopes.wanted, connectScope]
+  // If the app-level token lacks the scope, leave it out of `held`, so that it is reported as missing.
   if (connection.kind === 'rejected') return { ...scopes, wanted }
 
   const held = [...scopes.held, connectScope]

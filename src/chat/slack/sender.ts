@@ -173,6 +173,7 @@ export class SlackSender {
       return direct.value
     }
 
+    // The direct message failed, so tell the user that we couldn't send the answer.
     const message = describeUnsentAnswer(this.#options.getStyle(card).language)
     const note = await this.#postNote({ ...card, message }, recipient)
     if (note.kind === 'rejected') throw new Gone(note.code)
@@ -276,6 +277,7 @@ export class SlackSender {
 export function choosePost(card: ShownCard, { answersMessage }: Trigger): 'public' | 'private' | 'skip' {
   if (card.message.replacedBy !== undefined) return 'skip'
   if (findSoleRecipient(card) === undefined) return 'public'
+  // `asksBack` is true if the card asks the user to clarify their message.
   if (!asksBack(card.message)) return 'private'
 
   // Typing "yes" can't remove an ephemeral question, so post it as a normal message if that reveals nothing. That is
@@ -341,8 +343,9 @@ function inThreadOfReply(card: ShownCard, rootPosted = ''): ShownCard {
   return answersReply ? { ...card, thread: threadKey(channel, root) } : card
 }
 
+/** Returns whether this is a direct message channel. Slack's IDs for those start with `D`. */
 const isDirect = (channel: string): boolean => channel.startsWith('D')
-/** Returns whether the card was an offer and no longer asks its question. */
+/** Returns whether the card offered a plan in response to a free-text sentence, and no longer asks its question. */
 const isClosedOffer = ({ offer, message }: ShownCard): boolean => offer !== undefined && !asksBack(message)
 const hasFiles = ({ message }: ShownCard): boolean => listUploads(message).length > 0
 /** Returns the Slack ID of the only user who may see the card, if it is restricted to one. */

@@ -45,6 +45,7 @@ export async function connectSlack(options: SlackOptions): Promise<SlackConnecti
 
   const { http, sockets } = openReceivers(options)
   const app = createApp(http ?? sockets[0]!.receiver, options)
+  // Bolt takes only one receiver, so attach the second socket to the same app ourselves.
   for (const { receiver } of sockets.slice(1)) receiver.init(app)
 
   listen(app, { ...options, ...clients })
@@ -60,6 +61,7 @@ export async function connectSlack(options: SlackOptions): Promise<SlackConnecti
 
   const canReceive = () => http !== undefined || sockets.some((socket) => socket.isConnected())
   const connection: SlackConnection = {
+    // `isTrusted` is false while Slack rejects the bot token.
     connected: () => health.isTrusted && canReceive(),
     troubles: () => health.troubles(),
     async close() {

@@ -51,6 +51,7 @@ export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): So
   const { client } = receiver
   const closeController = new AbortController()
 
+  /** Connects, and drops the socket if Slack's greeting doesn't arrive within `timeoutMs` of opening it. */
   async function connect(timeoutMs: number): Promise<void> {
     let timer: NodeJS.Timeout | undefined
     const startTimer = (): void => {

@@ -42,7 +42,8 @@ function tableBlock(columns: string[], rows: string[][], language: Language): Ta
   const width = Math.min(columns.length, limits.columns)
   // Pad every row to the same width, because Slack rejects rows of different lengths.
   const paddedRows = [columns, ...rows].map((row) => Array.from({ length: width }, (_, i) => row[i] ?? ''))
-  // A cell may contain a name or a shell command, so truncate it only enough to make sure that one row fits.
+  // Give each cell an equal share of the character limit, but at most a quarter. That guarantees that one row fits, and
+  // rarely truncates a name or a shell command.
   const maxCellLength = Math.floor(limits.characters / Math.max(width, 4))
 
   const shownRows: ReturnType<typeof toCell>[][] = []

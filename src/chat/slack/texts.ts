@@ -30,6 +30,7 @@ export const cut = (text: string, limit: number): string =>
 /** Builds a `plain_text` object. Slack doesn't allow empty text, so an empty string becomes a dash. */
 export function plainText(text: string, limit: number): { type: 'plain_text'; text: string; emoji?: false } {
   const object = { type: 'plain_text' as const, text: cut(text, limit) || '–' }
+  // Keep Slack from turning part of a value, such as `:ab:` in a MAC address, into an emoji.
   return hasEmojiCode(object.text) ? { ...object, emoji: false } : object
 }
 
@@ -93,6 +94,8 @@ function restoreTypedLink(url: string, label: string): string {
 /** Restores the text that the user typed, by undoing Slack's escaping and link markup such as `<http://…|…>`. */
 export function readTyped(text: string): string {
   const unlinked = text
+    // In order: `<#C1|ops>` becomes `#ops`, an email or phone link becomes its label, and a web link becomes what was
+    // typed.
     .replace(/<#[A-Z0-9]+\|([^<>]+)>/g, '#$1')
     .replace(/<(?:mailto|tel):[^|<>]*\|([^<>]*)>/g, '$1')
     .replace(/<(https?:\/\/[^|<>]*)\|([^<>]*)>/g, (_, url: string, label: string) => restoreTypedLink(url, label))
