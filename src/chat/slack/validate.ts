@@ -32,6 +32,7 @@ interface Validation {
 
 /** Renders one sample of each kind of card and view. Together they cover every block and element that Quorum uses. */
 function renderSamples() {
+  // `simulated` is the label for cards from a simulated cluster. Setting it adds that footer block to the samples.
   const look = { language: 'en', simulated: 'SAMPLE' } as const
   const time = timestampMarkup(Date.now(), { language: 'en', tz: 'UTC' })
   const renderSample = (parts: Partial<Message>) => ({

@@ -133,6 +133,7 @@ export function respondWithError(error: unknown, c: Context, { explain, report }
   const language = pickLanguage(...webLocales(c)) ?? 'en'
   const sendError = (code: string, texts: readonly [string, string], values: Values, status: number) => {
     const [says, hint] = texts.map((text) => interpolateUnchecked(text, values))
+    // The cast is only for Hono's types, which don't accept a plain `number` as a status.
     return c.json({ error: { code, says, hint } }, status as 400)
   }
 

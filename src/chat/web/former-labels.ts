@@ -9,6 +9,8 @@ import { type Field, forPrograms, type Message } from '../../core/message.ts'
 /**
  * A regular expression for the current label, the old label (which can refer to groups as `$1`), and optionally a
  * replacement that restores the old wording of the field's value.
+ *
+ * For example, the rule for `Requested state` gives the field `Requested state: started` the alias `Wanted: runs`.
  */
 type LabelRename = [label: string, formerLabel: string, formerWords?: [words: RegExp, former: string]]
 
@@ -95,6 +97,7 @@ export function withFormerLabels(message: Message): Message {
   const aliases = [...fields.flatMap((field) => findAlias(field, message.request?.line)), ...findVmid(message)].filter(
     (alias) => !fields.some(({ name }) => name === alias.name),
   )
+  // `forPrograms` marks a field as hidden in the chat, so that only API clients see it.
   return aliases.length === 0 ? message : { ...message, fields: [...fields, ...aliases.map(forPrograms)] }
 }
 

@@ -174,6 +174,7 @@ function joinPage(language: Language, name: string, alertHtml: string): string {
   return plainPage({ language, title: strings.title, body })
 }
 
+/** Builds the teacher's page: a single button that submits the key from their link as the PIN. */
 function teachPage(language: Language, key: string): string {
   const strings = texts[language]
   const body = `<form method="post" action="join?language=${language}">

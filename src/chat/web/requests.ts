@@ -54,6 +54,7 @@ export const requests = {
 export async function readBody<T>(c: Context<SessionEnv>, schema: z.ZodType<T>): Promise<T> {
   if (!/^application\/json\s*(?:;|$)/i.test(c.req.header('content-type') ?? '')) throw new ApiFault('not-json')
 
+  // Quorum marks up timestamps with two reserved characters. Replace them, so that a client can't inject that markup.
   const text = replaceTimestampMarks(await c.req.text())
   let body: unknown
   try {

@@ -65,6 +65,7 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
       let wake = () => {}
       const stopListening = ports.channels.listen(channel, () => wake())
       stream.onAbort(() => wake())
+      // Tell the browser to reconnect after 1 s if the stream breaks.
       await stream.write('retry: 1000\n\n')
 
       while (!stream.aborted) {
@@ -81,6 +82,7 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
           await stream.writeSSE({ id: String(message.seq), event: 'message', data: JSON.stringify(message) })
         }
 
+        // If we found changes, read again right away. Otherwise sleep until the channel changes or the timer fires.
         const mayHaveMore = changed !== undefined && changed.seq > seq
         seq = changed?.seq ?? seq
         if (mayHaveMore) continue

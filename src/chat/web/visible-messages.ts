@@ -43,6 +43,7 @@ export async function readVisible(
   const changed = await channels.after(channel, seq)
 
   const mayReadAll = identity === undefined || (await mayRead(identity, channel))
+  // A user without a role only sees their own messages and the replies to them, so search the whole history for those.
   const userMessages = mayReadAll ? [] : (await channels.after(channel, 0)).filter(({ author }) => author === identity)
   if (!mayReadAll && userMessages.length === 0) throw new ApiFault('no-role', { identity, channel })
 
@@ -50,6 +51,7 @@ export async function readVisible(
   const messages = changed
     .filter(({ id, onlyTo }) => {
       if (onlyTo !== undefined && identity !== undefined) return onlyTo === identity
+      // A message with several commands gets one card per command. `firstCardOfBlock` maps each to the ID of the first.
       return mayReadAll || userMessageAndReplyIds.has(firstCardOfBlock(id))
     })
     // Strip `onlyTo` except on private images. Without sign-in only the page knows who is reading, so it needs the

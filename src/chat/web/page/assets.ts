@@ -66,6 +66,7 @@ export function pageAssets({
   course?: CourseKind
   cluster?: ClusterKind
 } = {}): Map<string, Asset> {
+  // Write the server's settings and the course's stylesheets into `index.html`.
   const settings = `data-sign-in="${signIn}" data-course="${course}" data-cluster="${cluster}"`
   const styles = course === 'off' ? [] : courseStyles
   const links = styles.map((name) => `<link rel="stylesheet" href="./page/${name}">`).join('')
@@ -80,6 +81,7 @@ export function pageAssets({
   ])
   for (const name of styles) assets.set(`/page/${name}`, readAsset(join(sourceFolder, name), 'text/css; charset=utf-8'))
 
+  // Add the scripts: the page's own (for enabled features only), those it imports from `core/`, and the libraries.
   const usedScripts = listScripts()
     .filter((name) => course !== 'off' || !name.startsWith('course/'))
     .filter((name) => signIn === 'link' || name !== 'session-parts.js')

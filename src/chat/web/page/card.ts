@@ -68,7 +68,6 @@ function Entry({ listed, replies, isEcho }: EntryProps): VNode {
     : html`<${UserMessage} listed=${listed} />`
 }
 
-/** Renders a message that a user typed. */
 function UserMessage({ listed }: { listed: ChatMessage }): VNode {
   const { studentName } = usePage()
   return html`<article class="said" data-id=${listed.id}>
@@ -84,8 +83,11 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const { strings } = usePage()
   const clicks = useClicks(listed, replies)
   const dedupedMessage = withoutFieldErrors(listed.message)
+  // If the title would only repeat the user's message, show the error there instead. `forPeople` drops the parts that
+  // are only for API clients.
   const message = forPeople(isEcho ? withErrorAsTitle(dedupedMessage) : dedupedMessage)
   const appearance = appearanceOf(message)
+  // A card that asks "did you mean…?" has the state `refused`, but we present it as a question.
   const isOffer = appearance === 'offer'
   const state = strings.states[isOffer ? 'info' : message.state]
   return html`<article class="card state-${appearance}" data-id=${listed.id} data-revision=${listed.revision} data-lesson=${message.lesson}>
@@ -125,6 +127,7 @@ const maxShortFieldLength = 200
 
 function CardBody({ message }: { message: Message }): VNode {
   const { text, quote, fields = [], table, progress, log, image, files, error } = message
+  // If a button already has the error's hint as its label, don't repeat the hint as text.
   const hasHintButton = message.actions?.some(({ label }) => label === error?.hint)
   const details = fields.filter(({ weight }) => weight === 'detail')
   const mainFields = fields.filter(({ weight }) => weight !== 'detail')
@@ -194,6 +197,7 @@ function Footer({ message }: { message: Message }): VNode | null {
   const { strings, studentName } = usePage()
   const { request, thread, state, job, incident } = message
   const isDone = state === 'ok' || state === 'info'
+  // Only show the ID outside a thread, and not for a job that has succeeded.
   const hasReference = !thread && (incident || (job && !isDone))
   if (!request && !hasReference) return null
 
