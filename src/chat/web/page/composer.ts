@@ -36,6 +36,7 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
   const { strings } = usePage()
   const input = useRef<HTMLInputElement>(null)
   const [text, setText] = useState('')
+  // The text to fetch suggestions for. `undefined` closes the list.
   const [query, setQuery] = useState<string>()
   const [activeIndex, setActiveIndex] = useState(-1)
   const [historyOffset, setHistoryOffset] = useState(0) // 1 is the last sent message, 0 is the current input
@@ -88,6 +89,7 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
 
   function accept(index: number): void {
     const item = items[index]
+    // Go on to suggest the next word, unless the item didn't change the text.
     if (item) setLine(item.value, item.value !== text)
     input.current?.focus()
   }
@@ -171,6 +173,7 @@ function useFocusKeys(input: { current: HTMLInputElement | null }): void {
       const isShortcut =
         event.ctrlKey || event.metaKey ? event.key === 'k' : event.key === '/' && !isInField && !event.altKey
       if (!isShortcut) return
+      // Let a `/` through, so that it is typed into the input and starts the command.
       if (event.key !== '/') event.preventDefault()
       input.current?.focus()
     }

@@ -21,6 +21,7 @@ export function FieldsPart({
 }
 
 function FieldRow({ field }: { field: Field }): VNode {
+  // Measure the short form, if there is one, because that is what's shown until the user expands it.
   const { name, value, short = value } = field
   const isLong = short.length > maxInlineValueLength || short.includes('\n')
   const body = FieldValue(field)

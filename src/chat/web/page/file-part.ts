@@ -5,7 +5,10 @@ import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 
-/** Shows the file's name and size, a collapsible preview and a download button. */
+/**
+ * Shows the file's name and size, a collapsible preview and a download button. For a binary file, `base64` is the
+ * content and `text` is only the preview.
+ */
 export function FilePart({ file: { name, text, base64 } }: { file: AttachedFile }): VNode {
   const { strings, language } = usePage()
   const content = new Blob([base64 ? Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)) : text])

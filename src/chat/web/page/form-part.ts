@@ -34,6 +34,7 @@ export function FormPart({ form, actions, faults = {}, clicks, getButtonClass }:
   const label = (id: string, fallback: string) => findAction(id)?.label ?? fallback
   const [edits, setEdits] = useState<Values>({})
   const isSent = clicks.isSent('form.submit') || clicks.isSent('form.cancel')
+  // Focus the first invalid field whenever the set of invalid fields changes.
   const faultyFieldNames = Object.keys(faults).join()
   useEffect(() => element.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [faultyFieldNames])
 
@@ -140,6 +141,7 @@ function getFilledValues(form: Form, edits: Values): Values {
   const values: Values = {}
   for (const field of form.fields) {
     const value = getValue(field, edits)
+    // For a multi-select, this keeps only the highest priority per name, so `pve1,pve1:2` becomes `pve1:2`.
     if (value !== undefined) values[field.name] = joinChosen(listChosen({ ...field, value }))
   }
   return values

@@ -35,6 +35,7 @@ const usesSignIn = document.documentElement.dataset.signIn === 'link'
 const sessionParts = usesSignIn ? await import('./session-parts.ts') : undefined
 
 function App(): VNode {
+  // The user's preferences, the open channel and its live messages.
   const [settings, updateSettings] = useSettings()
   const { user, language, theme, history } = settings
   const route = useRoute(settings.channel)
@@ -42,6 +43,8 @@ function App(): VNode {
   const speaker = useMemo<Speaker>(() => ({ user: usesSignIn ? undefined : user, language }), [user, language])
   const chat = useChannel(channel, settings.read[channel])
 
+  // `course` is the user's role in the course, and `course.parts` is its lazily loaded UI module. Rooms have their own
+  // sidebar section, so we leave them out of `channels`.
   const course = useCourse(speaker)
   const rooms = useMemo(() => course?.parts.roomsOf(course, language) ?? [], [course, language])
   const room = rooms.find((other) => other.channel === channel)
@@ -53,6 +56,7 @@ function App(): VNode {
   const roomKind = isPractice ? 'practice' : 'class'
   const panel = useClusterPanel(speaker, channel, isPractice || room ? roomKind : 'channel')
 
+  // On a narrow screen, the sidebar is a drawer behind the menu button.
   const [isDrawerOpen, setDrawerOpen] = useState(false)
   const menuButton = useRef<HTMLButtonElement>(null)
   const closeDrawer = () => {
@@ -65,6 +69,7 @@ function App(): VNode {
   const [sentLineCount, setSentLineCount] = useState(0)
   useDocumentAttributes(language, theme, room?.title ?? `#${channel}`)
 
+  // The context through which all components get the language and send clicks.
   const page = useMemo<Page>(
     () => ({
       strings: stringsByLanguage[language],
@@ -72,6 +77,7 @@ function App(): VNode {
       channel,
       studentName: isPractice ? course.name : undefined,
       async act(click) {
+        // The lab's "Speak as …" button only switches the user on this page. All other clicks go to the server.
         const approver = readApprover(click.actionId)
         if (approver === undefined) return postAction(speaker, click).then(() => undefined, toApiError)
 
@@ -105,6 +111,7 @@ function App(): VNode {
   }
   const send = (text: string) => {
     updateSettings({ history: remember(history, text) })
+    // `learn` commands are answered in the student's own channel, so send them there from any channel.
     if (isPractice || (course?.mayStudy && course.parts.isLearnLine(text))) return postAndShow(text, course.channel)
     page.scrollToNewest()
     // A user without a role can read a channel once they have posted in it, so reconnect if reading had failed.
@@ -124,6 +131,7 @@ function App(): VNode {
   }, [route, allThreads, chat.link, chat.firstUnread, starters, summary, sentLineCount])
   if (sessionParts && chat.fault?.code === 'sign-in') return html`<${sessionParts.SignedOut} language=${language} />`
 
+  // Choose the layout. `tabs` has the label of each tab that is available, and we fall back to the chat for any other.
   const hasCluster = panel.view !== undefined
   const hasLab = hasCluster && panel.isSimulated
   const tabs = { panel: room?.tab, chat: strings.chat, cluster: hasCluster && strings.cluster }

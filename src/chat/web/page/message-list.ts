@@ -112,6 +112,7 @@ function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): 
   const clickedId = useRef('')
   const messages = threads.flatMap(listMessages)
 
+  // `formerIds` lists the cards that a message has replaced, so this effect runs after each replacement.
   useLayoutEffect(() => {
     onReplaced()
     const successor = messages.find(({ formerIds }) => formerIds?.includes(clickedId.current))
@@ -247,6 +248,7 @@ class AutoScroller {
     const box = this.#box.current
     if (this.#answers.list()) this.follow()
     else if (this.#isFollowing && box) {
+      // `#scrollToNewest` never scrolls up, so start from the top.
       box.scrollTop = 0
       this.#scrollToNewest()
     }

@@ -44,6 +44,7 @@ export function findNewestStep(threads: readonly Thread[]): NewestStep | undefin
   for (const { id: messageId, message } of listNewestFirst(threads)) {
     const button = forPeople(message).actions?.find(isMainButton)
     if (button) {
+      // Retry and buttons that run a command are mere suggestions. Any other main button answers a question.
       const isOffer = button.id === 'retry' || lineOfAction(button.id) !== undefined
       if (!isOffer) return { messageId, actionId: button.id, kind: 'question' }
       if (!hasLaterJob) return { messageId, actionId: button.id, kind: 'offer' }
@@ -65,6 +66,7 @@ export function withoutTakenSteps(threads: Thread[]): Thread[] {
   const laterCommands = new Set<string>()
   const outdated = new Set<ChatMessage>()
   for (const listed of listNewestFirst(threads)) {
+    // `command` is what a job's card ran, such as `cluster join`. `nextStep` is what a card's first button would run.
     const { nextStep, command, state } = listed.message
     if (nextStep !== undefined && laterCommands.has(nextStep)) outdated.add(listed)
     if (command !== undefined && activeOrDoneStates.has(state)) laterCommands.add(command)

@@ -37,6 +37,7 @@ function rankUrgency({ card: { message } }: Thread): number {
 /** Renders a link for each open incident, most urgent first. */
 export function OpenIncidents({ threads }: { threads: readonly Thread[] }): VNode | null {
   const { strings } = usePage()
+  // An incident can have several cards. The map keeps the last one.
   const newestByIncident = new Map(threads.filter(isOpen).map((thread) => [thread.card.message.incident, thread]))
   const open = [...newestByIncident.values()].sort((a, b) => rankUrgency(b) - rankUrgency(a))
   if (open.length === 0) return null

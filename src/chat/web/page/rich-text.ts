@@ -15,6 +15,7 @@ interface Piece {
 
 /** Splits a text into plain text, inline code and fenced code blocks. */
 function splitAtCode(text: string): Piece[] {
+  // The alternatives are a fenced block, inline code, a run of plain text, and an unmatched backtick.
   const matches = text.matchAll(/```(?:\w*\n)?([\s\S]*?)\n?```\n?|`([^`\n]+)`|[^`]+|`/g)
   return [...matches].map(([match, block, code]) => {
     if (block !== undefined) return { kind: 'block', value: block }

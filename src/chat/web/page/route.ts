@@ -12,7 +12,7 @@ export interface Route {
   tab?: 'cluster' | 'panel'
 }
 
-/** Returns the link to a channel, or to one of its threads. */
+/** Returns the link to a channel, or to one of its threads. `thread` can also be the name of a tab. */
 export function hrefOf(channel: string, thread?: string): string {
   return `#${encodeURIComponent(channel)}${thread === undefined ? '' : `/${encodeURIComponent(thread)}`}`
 }
