@@ -110,10 +110,12 @@ export class Archive {
     const next = await first(this.#readSignedEntries(firstKeptMonth))
     if (!oldest || !next) return 0
 
+    // The floor is the last deleted entry. We get its number and signature from the first entry that is kept.
     await this.#writeFloor(firstKeptMonth, headOf({ seq: next.seq - 1, mac: next.prev }))
     for (const { month, name } of await this.#listFiles()) {
       if (month < firstKeptMonth) await rm(join(this.#folder, name), { force: true })
     }
+    // Entries are numbered consecutively, so the difference is the number of deleted entries.
     return next.seq - oldest.seq
   }
 
@@ -178,6 +180,7 @@ export class Archive {
     }
   }
 
+  /** Returns whether the archived copy of an entry has an invalid signature while the copy in Redis has a valid one. */
   #isRepairedBy(archived: TrailEntry, recent: TrailEntry): boolean {
     if (isSameEntry(recent, archived)) return false
     return !this.#chain.open(archived) && Boolean(this.#chain.open(recent))
@@ -244,6 +247,7 @@ export class Archive {
     }
   }
 
+  /** Yields the number of each validly signed entry of a month, with the signature of the entry before it. */
   async *#readSignedEntries(month: string): AsyncGenerator<{ seq: number; prev: string }> {
     for await (const entry of this.month(month)) {
       const record = this.#chain.open(entry)

@@ -71,8 +71,8 @@ export class Chain {
       return person === undefined ? { identity } : { identity, person }
     }
 
-    const { who, approvals, ...facts } = entry
-    const record: AuditRecord = { ...removeSecrets(facts), seq: seq + 1, at }
+    const { who, approvals, ...content } = entry
+    const record: AuditRecord = { ...removeSecrets(content), seq: seq + 1, at }
     if (who !== undefined) record.who = identify(who)
     if (approvals !== undefined) record.approvals = approvals.map(identify)
 
@@ -114,18 +114,18 @@ export function splitHead(head: Head): { seq: number; mac: string } {
   return { seq: Number(match[1]), mac: match[2]! }
 }
 
-type Facts = Omit<AuditEntry, 'who' | 'approvals'>
+type EntryContent = Omit<AuditEntry, 'who' | 'approvals'>
 type Plan = NonNullable<AuditEntry['plan']>
 
 /**
  * Removes secrets from the command line and plan, which contain text from users and Proxmox, and truncates long values.
  * IDs, hashes and UPIDs are left as they are.
  */
-function removeSecrets(facts: Facts): Facts {
-  const { line, plan, ...others } = facts
+function removeSecrets(content: EntryContent): EntryContent {
+  const { line, plan, ...others } = content
 
-  const cleaned: Facts = others
-  if (line !== undefined) cleaned.line = mayBePassword(facts) ? redactedPlaceholder : cleanText(line)
+  const cleaned: EntryContent = others
+  if (line !== undefined) cleaned.line = mayBePassword(content) ? redactedPlaceholder : cleanText(line)
   if (plan !== undefined) cleaned.plan = cleanPlan(plan)
   return cleaned
 }
@@ -134,7 +134,8 @@ function removeSecrets(facts: Facts): Facts {
  * Returns whether the entry is for a refused message that doesn't even resemble a command. The message could be a
  * password that the bot asked the user to enter outside the chat.
  */
-function mayBePassword({ kind, path, action, result = '' }: Facts): boolean {
+function mayBePassword({ kind, path, action, result = '' }: EntryContent): boolean {
+  // Codes such as `unknown-command-near` mean that the text was close to a real command.
   const resemblesCommand = path !== undefined || action !== undefined || result.startsWith('unknown-command-')
   return kind === 'refused' && !resemblesCommand
 }

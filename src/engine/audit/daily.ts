@@ -83,6 +83,8 @@ export function startArchiving({ trail, archive, append, ...ports }: ArchivePort
     archivedOn = day
     // Save the head of the last deleted entry, as proof for later verification that this host had these entries.
     if (head !== undefined) ports.save(at, head)
+    // Record in the trail itself if any of the moved entries had an invalid signature, and how many entries have
+    // expired.
     if (modified > 0) await append({ kind: 'forged', result: 'trail-broken' })
     const deleted = await archive.deleteBefore(ports.now() - ports.keepMs)
     if (deleted > 0) await append({ kind: 'trimmed', result: String(deleted) })

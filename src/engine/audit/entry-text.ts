@@ -12,6 +12,7 @@ export function describeEntry({ job, upids = [], effect, line, path, plan, kind,
   if (result === 'forged-job' || result === 'forged-event') return ''
   const details = () => {
     if (kind === 'upid' || kind === 'ended') return upids
+    // For a call to Proxmox, show its type, target and node, such as `qmstart 100 pve1`.
     if (effect) return [effect.types.join('|') || effect.step, effect.id, effect.node]
     return [plan?.title ?? line ?? path ?? card]
   }

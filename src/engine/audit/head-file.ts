@@ -21,6 +21,7 @@ export class HeadFile {
   add(at: string, head: Head): void {
     mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
     appendFileSync(this.#path, `${at} ${this.#name} ${head}\n`, { mode: 0o600 })
+    // `mode` only applies when the file is created, so also restrict a file that already existed.
     chmodSync(this.#path, 0o600)
   }
 

@@ -90,6 +90,7 @@ export class Trail implements AuditTrail {
 
         const entry = this.#read(stored)
         if (matches(entry)) older.push(entry)
+        // Files can only be read oldest first, so keep a sliding window of the newest matches that are still needed.
         if (older.length > limit - matching.length) older.shift()
       }
 
@@ -113,6 +114,7 @@ export class Trail implements AuditTrail {
     }
 
     const oldest = entries.at(-1)
+    // Nothing is missing if we read back past `sinceMs`, or to the very first entry of the trail.
     const isComplete = !oldest || hasOlderEntry || oldest.seq === 1
     const records = entries.flatMap(({ record }) => record ?? []).reverse()
     return {
@@ -138,6 +140,7 @@ export class Trail implements AuditTrail {
 
   /** Yields the entries in Redis that come after the given stream ID, oldest first. */
   async *entriesAfter(id: string): AsyncGenerator<LoggedEntry> {
+    // In `XRANGE`, a leading `(` excludes the ID itself.
     for await (const stored of this.#log.recent(`(${id}`)) yield this.#read(stored)
   }
 
@@ -192,6 +195,7 @@ export class Trail implements AuditTrail {
     const length = await this.#log.length()
     await this.#archive.update(this.#log)
 
+    // Find the last entry to delete. With a limit of 200,000 and 210,000 entries, the surplus is 30,000.
     const surplus = length > limit ? length - limit * shareKeptAfterTrim : 0
     let newFloor: { id: string; head: Head; modified: number } | undefined
     let count = 0

@@ -50,6 +50,7 @@ export async function verifyArchive(
     }
   }
 
+  // The files must reach at least as far as the floor, because Redis no longer has the entries up to it.
   const requiredHeads = lastDeletedSeq === 0 ? [] : [...olderHeads, floor]
   const verdict = await verify(chain, readAndCountEntries(), { floor: await archive.floor(), heads: requiredHeads })
 

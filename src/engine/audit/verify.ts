@@ -92,6 +92,7 @@ class ChainVerifier {
     const { mac: previousMac } = this.#last
     const followsOtherEntry = previousMac !== undefined && Buffer.from(stored.prev).toString() !== previousMac
     if (seq > expectedSeq) this.#missing.push({ from: expectedSeq, to: seq - 1 })
+    // `unlinked` means that the entry is valid and has the right number, but was signed after a different predecessor.
     else if (followsOtherEntry) this.#faults.push({ code: 'unlinked', from: seq, to: seq })
 
     this.#last = entry
@@ -180,6 +181,8 @@ class ChainVerifier {
     if (newestSaved > this.#last.seq) faults.push({ code: 'cut', from: this.#last.seq + 1, to: newestSaved })
 
     if (this.#differing.length > 0) {
+      // The rewrite began somewhere after the last head that still matches, and no later than the first one that
+      // differs.
       const to = Math.min(...this.#differing)
       faults.push({ code: 'rewritten', from: Math.min(this.#lastMatchingSeq + 1, to), to })
     }

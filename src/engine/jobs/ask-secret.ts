@@ -32,6 +32,7 @@ export async function askForSecret(question: SecretRequest, run: RunScope): Prom
   const { secrets } = ports
   if (!secrets) throw new Error('this process cannot ask for secrets')
   cancellation.throwIfRequested()
+  // Don't ask on behalf of a job that the audit trail says has already ended.
   if (endedInAudit !== undefined) throw new AlreadyEnded(endedInAudit)
 
   const { step, label } = question

@@ -45,7 +45,6 @@ export const hasEndedBadly = ({ state }: OrderOutcome): boolean => state !== 'op
 export const readOutcomes = (cards: readonly string[], services: DispatchServices): Promise<OrderOutcome[]> =>
   Promise.all(cards.map((card) => readOutcome(card, services)))
 
-/** Returns the current state of the order that belongs to this card. */
 export async function readOutcome(card: string, services: DispatchServices): Promise<OrderOutcome> {
   const outcome = await readOutcomeOnce(card, services)
   // Read a cancelled order again, in case we just missed its replacement. When a job's plan has changed, the job stores
@@ -66,6 +65,8 @@ async function readOutcomeOnce(card: string, services: DispatchServices): Promis
   const isCancelRequested = jobDetails?.cancelledBy !== undefined
 
   function determineState(): OrderOutcome['state'] {
+    // Take the state from the first source that has one: the pending order, the user's decision, the job, then the
+    // card.
     if (pending) return pending.expiresAt < now() ? 'cancelled' : 'open'
     if (decision?.isDropped) return 'cancelled'
     // A job that completed despite a cancel request finishes with a warning. Treat it as cancelled, because the user no
@@ -77,10 +78,12 @@ async function readOutcomeOnce(card: string, services: DispatchServices): Promis
 
     // With no job and no result on the card, the command is still being processed.
     if (!message || message.state === 'running' || message.state === 'queued') return 'open'
+    // An error on a card that names no job means that the order never started.
     const isRefusal = message.state === 'refused' || (message.error !== undefined && message.job === undefined)
     return isRefusal ? 'refused' : 'done'
   }
 
+  // Replace backticks, because the line is shown as inline code.
   const line = shortTitle(message?.request?.line ?? message?.title ?? '…').replaceAll('`', "'")
   const isStoppable = job?.state !== 'running' || !catalogue.worker(job.worker)?.unstoppable
   const requester = pending?.order.requester ?? job?.requester ?? ''

@@ -55,13 +55,15 @@ export async function findSecondThoughts(
 ): Promise<SecondThoughts> {
   const { order, waitsFor = [] } = pending
   const localized = texts[order.language]
-  const thoughts: SecondThoughts = {}
+  const warnings: SecondThoughts = {}
 
+  // Ask again if the order has waited too long for other work, unless it was scheduled with `at:` anyway.
   const hasWaited = waitsFor.length > 0 && order.dueAtMs === undefined
   if (hasWaited && services.now() - getQueueTime(order) > maxLateMinutes * 60_000) {
-    thoughts.question = describeLateQuestion(interpolate(localized.late, { minutes: maxLateMinutes }), order, services)
+    warnings.question = describeLateQuestion(interpolate(localized.late, { minutes: maxLateMinutes }), order, services)
   }
 
+  // List the earlier work that didn't succeed, and the precautions that haven't run yet.
   const cards = new Set([...waitsFor, ...(await listJobsSinceQuestion(pending, services))])
   const outcomes = await readOutcomes([...cards], services)
   const adjustedOutcomes = await Promise.all(outcomes.map((outcome) => adjustForOrderGuests(outcome, order, services)))
@@ -70,8 +72,8 @@ export async function findSecondThoughts(
   const sentences = missed.flatMap(({ state, line }) =>
     state === 'done' ? [] : interpolate(localized[state], { line }),
   )
-  if (sentences.length > 0) thoughts.remark = [...sentences.slice(-maxListedCommands), localized.decide].join(' ')
-  return thoughts
+  if (sentences.length > 0) warnings.remark = [...sentences.slice(-maxListedCommands), localized.decide].join(' ')
+  return warnings
 }
 
 /**
@@ -86,6 +88,7 @@ async function adjustForOrderGuests(
   const { job, state } = outcome
   if (state !== 'done' || !job?.guestProgress?.failed.length) return outcome
 
+  // Pretend that the job only changed the guests for which it failed, and check whether it still concerns this order.
   const failedPart: EarlierWork = { ...job, subjects: { changes: job.guestProgress.failed, uses: [] }, stage: 'job' }
   const related = await selectRelated(order, [failedPart], services)
   return related.length > 0 ? { ...outcome, state: 'failed' } : outcome

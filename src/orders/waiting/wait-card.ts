@@ -100,6 +100,7 @@ export function buildWaitingCard(
 
   const cancel: Action = { id: 'cancel', label: strings.actions.cancel }
   const unblockButtons = listCancelJobButtons(order, awaited, services).slice(0, maxListedDependencies)
+  // Offer "Run now" only if an unanswered question is holding the order up.
   if (heldBy.length > 0) unblockButtons.push({ id: runNowAction, label: localized.runNow })
 
   // Scripts get the full message: they parse its text and expect Cancel to be the first action. Users see the abridged

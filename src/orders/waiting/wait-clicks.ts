@@ -51,10 +51,13 @@ export async function deferAnswer(
  */
 export async function runWithoutQuestion(pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { follows: _follows, ...rest } = pending.order
+  // Setting `answeredAt` gives the order a new place at the back of the queue.
   const order = { ...rest, answeredAt: services.now() }
   // The order was refused without the work it needs, so plan it as a trial. This throws if it would still be refused.
   if (pending.needs?.length) await planOrder(await locateOrder(order, services), services)
 
   const released = { ...pending, order, waitsFor: [], needs: [], heldBy: [], version: pending.version + 1 }
+  // It's too late if the order is already being executed, or if it was changed since we read it, which makes `save`
+  // fail.
   if (pending.hasBegun || !(await services.pendingOrders.save(released))) throw new UserError('nothing-waits')
 }

@@ -102,6 +102,8 @@ function findObstacle(
     if (!job || !creator || !command) return false
 
     const { changes, uses } = listLineSubjects(creator, job.values)
+    // A command that creates a guest declares that it uses `nextVmid`. The guests that it changes are then the new
+    // ones.
     const created = uses.includes(nextVmid) ? listNames(changes, 'guest') : []
     return listGuestReferences(command, order.values).some((name) => created.includes(name))
   }
@@ -208,6 +210,8 @@ export function watchWaitingOrders(
     const otherOrders = outcomes.flatMap(({ state, pending }) => (state === 'open' && pending ? [pending] : []))
     const pendingByCard = indexByCard([...waiting, ...otherOrders])
 
+    // Resume the orders whose wait is over. One that is already being executed needs no event, but still holds back the
+    // orders that must be planned after it.
     const released: PendingOrder[] = []
     for (const pending of waiting) {
       const awaited = outcomes.filter(({ card }) => pending.waitsFor?.includes(card))
@@ -218,6 +222,7 @@ export function watchWaitingOrders(
       if (!pending.hasBegun) await send(buildWaitEndEvent(pending))
     }
 
+    // Update the list of waiting orders on each question's card.
     for (const question of otherOrders.filter(awaitsAnswer)) {
       const held = waiting.filter(({ heldBy }) => heldBy?.includes(question.order.card))
       await showHeldLines(question, held, services)
@@ -241,6 +246,7 @@ function buildWaitEndEvent({ order, version }: PendingOrder): Click {
  */
 export async function judgeWaitEnd(pending: PendingOrder, services: DispatchServices): Promise<'dropped' | 'goes-on'> {
   const outcomes = await readOutcomes(pending.waitsFor ?? [], services)
+  // If the wait has timed out, the card names the last piece of awaited work as the reason.
   const overdue = pending.expiresAt < services.now() ? outcomes.at(-1) : undefined
   const obstacle = findObstacle(pending, outcomes, services) ?? overdue
   if (!obstacle) return 'goes-on'
