@@ -36,6 +36,7 @@ export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Pr
   // Make one request for each combination of node and guest kind.
   const listsToRead = new Map(reachable.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
   const responses = await requestEach([...listsToRead.values()], ({ node, kind }) =>
+    // `nodeVmStates` also reports QEMU's own state, such as `paused`. `observe` keeps one failure from failing all.
     observe(kind === 'qemu' ? proxmox.nodeVmStates(node) : proxmox.nodeGuests(node, kind)),
   )
   const rows = responses.flatMap((answer) => (answer.isKnown ? answer.value : []))
@@ -56,6 +57,7 @@ export type JudgedGuest = Guest & { condition: GuestCondition }
  */
 export async function readConditions(proxmox: Proxmox, vmids: readonly number[]): Promise<Map<number, JudgedGuest>> {
   const guests = [...(await readGuests(proxmox, vmids)).values()]
+  // Flag the guests whose latest start task failed or is still running, since their process may not work.
   const guestsWithStarts = markOpenStarts(guests, await proxmox.clusterTasks())
   return new Map(guestsWithStarts.map((guest) => [guest.vmid, { ...guest, condition: judgeGuest(guest) }]))
 }
@@ -63,5 +65,6 @@ export async function readConditions(proxmox: Proxmox, vmids: readonly number[])
 /** Returns a node's tasks since `sinceSeconds` (by the node's own clock), oldest first. */
 export async function readTasksSince(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<Task[]> {
   const newestFirst = await proxmox.tasks(node, { source: 'all', since: Math.floor(sinceSeconds), limit: maxTaskCount })
+  // Reverse before sorting, so that tasks that started in the same second also end up oldest first.
   return newestFirst.toReversed().sort((a, b) => a.starttime - b.starttime)
 }

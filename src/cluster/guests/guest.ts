@@ -126,6 +126,7 @@ export const getConfirmedState = ({ guest, state, config }: GuestFacts) => ({
  * scheduled job. The MAC addresses and UUIDs in it also reveal if another guest has taken over the VMID.
  */
 export function getPlanEssentials(facts: GuestFacts, { payload }: JobRequest): unknown {
+  // The variables with an underscore only serve to leave those keys out.
   const { digest: _digest, parent: _parent, lock: _lock, ...config } = facts.config
   const { digest: _plannedDigest, ...jobPayload } = payload as Record<string, unknown>
   return { ...getConfirmedState(facts), digest: null, config, work: jobPayload }
@@ -136,6 +137,7 @@ export function refuseLocked({ guest, config: { lock } }: GuestFacts): void {
   if (lock === undefined) return
 
   const values = { lock, vmid: guest.vmid }
+  // `withCode` keeps the specific message, but reports the general error code that API clients rely on.
   if (lock === 'backup' && guest.backup) throw new UserError('guest-in-backup', values).withCode('guest-locked')
   // Containers get a different message, because Proxmox has no API for unlocking them.
   if (guest.kind === 'lxc') throw new UserError('container-locked', values).withCode('guest-locked')

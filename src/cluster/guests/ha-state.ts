@@ -69,8 +69,11 @@ export function extractResources(entries: readonly HaEntry[]): HaResource[] {
 }
 
 /**
- * Evaluates which guests HA protects, based on its status list. A protected guest is downgraded to `unknown` if the
- * manager's own status couldn't be read, or shows an unrecognized state for that guest or for any node.
+ * Evaluates which guests HA protects, based on its status list.
+ *
+ * The manager's own status serves as a cross-check. A protected guest is downgraded to `unknown` if that status
+ * couldn't be read, or if it shows a state that we don't recognize (as a newer Proxmox might) for that guest or for any
+ * node.
  */
 export function judgeHaSnapshot(snapshot: HaSnapshot): HaVerdict {
   const ha = judgeHa(snapshot.entries, listAbsentNodes(snapshot.nodes))
@@ -83,6 +86,7 @@ export function judgeHaSnapshot(snapshot: HaSnapshot): HaVerdict {
     if (verdict !== 'protected') continue
 
     const state = snapshot.manager?.services[sid]?.state
+    // Prefer the guest's own unrecognized state to a node's. This is `undefined` if there is neither.
     const unfamiliarState = state === undefined || isFamiliarHaState(state) ? unfamiliarNodeState : state
     const reason =
       unfamiliarState === undefined ? snapshot.managerUnread : unobserved('unfamiliar', unfamiliarState).reason
@@ -130,6 +134,7 @@ export function findManaged(snapshot: HaSnapshot, input: string, cluster: string
   const resource = resourceById ?? snapshot.managed.find((candidate) => candidate.sid === sid)
   if (!resource) {
     if (guest?.template) throw new UserError('ha-template', { name, guest: guest.vmid })
+    // `wordUnmanaged` changes the advice where `ha add` isn't enough, such as on a single node.
     throw new UserError('ha-not-under', { name, guest: vmid, ...wordUnmanaged(snapshot) })
   }
 
@@ -176,6 +181,7 @@ export function findNamedGuests(snapshot: Pick<HaSnapshot, 'guests'>, text: stri
 
 /** Returns the HA settings that a user's confirmation applies to. If any of them changes, the user is asked again. */
 export const getConfirmedHaState = ({ managed, rules, groups }: HaSnapshot) => ({
+  // Leave out each `digest`, the checksum of the whole file, and compare only the settings themselves.
   managed: managed.map(({ digest, ...resource }) => resource),
   rules: (rules ?? []).map(({ digest, unknownKeys, ...rule }) => rule),
   groups: (groups ?? []).map(({ digest, ...group }) => group),

@@ -28,6 +28,8 @@ export function findLockTask(
     // Skip finished tasks and console sessions such as `vncproxy`.
     if (endtime !== undefined || type.endsWith('proxy')) return false
     if (id === String(guest.vmid)) return true
+    // A task's type usually ends with the name of its lock, as in `qmigrate` and `migrate`. A container's clone is an
+    // exception: the new container is locked with `create`.
     return type.endsWith(lock) || (lock === 'create' && type === 'vzclone')
   })
 }
@@ -82,6 +84,7 @@ export async function readLockTask(
   tasks: readonly Task[],
 ): Promise<Task | undefined> {
   const task = findLockTask(guest, lock, tasks)
+  // Only a backup (`vzdump`) with an empty `id` covers several guests.
   if (task?.type !== 'vzdump' || task.id !== '') return task
   if ((await readBackupProgress(proxmox, guest, task)) !== 'elsewhere') return task
 

@@ -22,7 +22,11 @@ export async function refuseAttachedLun(proxmox: Proxmox, volid: string, signal?
   if (array.content.includes('images')) await refuseUsedVolume(proxmox, { volid }, signal)
 }
 
-/** Returns a warning for each LVM storage that may be on the iSCSI storage `array`, listing the guests that use it. */
+/**
+ * Returns a warning for each shared LVM storage that doesn't record its LUN, and so may be on the iSCSI storage
+ * `array`. Each warning lists the guests that use that LVM storage.
+ * @param sections the entries of storage.cfg
+ */
 export function warnOfGroupsOnArray(
   proxmox: Proxmox,
   array: string,
@@ -30,6 +34,7 @@ export function warnOfGroupsOnArray(
 ): Promise<string[]> {
   const warnings = listGroupsPerhapsOn(array, sections).map(async (section) => {
     const { users, unread } = await readUsers(proxmox, section, signal)
+    // The guests in `unread` are on nodes that don't respond, so they may or may not use the storage.
     const possibleUsers = unread.map(({ name, vmid }) => `${name} (${vmid}) ${strings.common.unknown}`)
     const guests = [describeUsers(users), ...possibleUsers].filter(Boolean).join(', ') || '-'
     return interpolate(strings.storage.mayBeOnArray, { storage: section.storage, array, guests })

@@ -38,6 +38,7 @@ export async function readNicsWithoutBridge<Card extends Nic>(
   const specificPaths = Object.keys(permissions.value).filter((path) => path.startsWith('/sdn/zones/'))
   const isVisible = (path: string): boolean =>
     bridgePrivileges.some((privilege) => getPrivilegeCoverage(permissions.value, path, privilege) === 'everywhere')
+  // `{zone}` is a placeholder, so the first check asks whether the privilege applies to every zone.
   const seesAll = isVisible('/sdn/zones/{zone}') && specificPaths.every(isVisible)
   return seesAll ? known(unlisted) : unobserved('privilege', 'SDN.Audit (/sdn)')
 }

@@ -130,9 +130,11 @@ export function nicChanges(
   const isVm = guest.kind === 'qemu'
   const setsAddress = args.ip !== undefined || args.gateway !== undefined
 
+  // A new card starts from these defaults. Proxmox generates its MAC address.
   const newCard = isVm ? 'virtio' : `name=eth${index},ip=dhcp`
   const before = parseOptions(config[key] ?? newCard)
   const after: NicOptions = { ...before, bridge: args.bridge ?? before.bridge ?? defaultBridge }
+  // An option that is set to `undefined` is left out of the new value, which removes it.
   if (args.vlan !== undefined) after.tag = args.vlan || undefined
   if (args.connected !== undefined) after.link_down = args.connected ? undefined : 1
   if (setsAddress && !isVm) Object.assign(after, addressOptions(args, before))

@@ -121,7 +121,10 @@ interface PowerCommand {
   action: PowerAction
   aliases: Aliases
   risk: Risk
-  /** The commands that this one doesn't wait for, because it overrides them or helps them finish. */
+  /**
+   * The commands whose jobs this one doesn't wait for, because it overrides them or helps them finish. For example,
+   * `vm stop` overtakes `vm shutdown`.
+   */
   overtakes?: readonly string[]
   /** The `guest-bulk` worker. Set it if the command also accepts a tag, node or pool instead of a single guest. */
   bulk?: Parameters<typeof planBulkJob>[2]
@@ -162,10 +165,12 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
     async plan(planContext) {
       // Cast to restore the types of `timeout` and `force`, which are lost because only some actions have them.
       const context = planContext as PowerContext
+      // Without a single guest, the user gave filters such as `tag:lab`.
       const typedGuest = singleGuest(context.args)
       if (typedGuest === undefined) return planForSelection(context, command)
 
       const currentFacts = await readGuest(context.proxmox, typedGuest, context.cluster, context.signal)
+      // `isForLater` means that the user scheduled the command with `at:`.
       const facts = context.isForLater ? assumeRequiredState(action, currentFacts) : currentFacts
       // Proxmox lists a VM whose start is hanging as running, so check its start tasks before saying "already running".
       const mayOnlySeemRunning = action === 'start' && isWorking(facts.state)
@@ -218,11 +223,13 @@ async function planForSelection(context: PowerContext, { action, bulk, text }: P
   const selected = await selectGuests(context)
   const plan = planBulkJob(context, selected, bulk!, {
     worker: 'guest-power',
+    // With `maySkip`, the job skips a guest that needs no action instead of failing on it.
     options: { action, timeoutSeconds: seconds, force: force || undefined, maySkip: true },
     fields: optionalField(translate('timeout'), seconds && translate(afterTimeout, { seconds })),
     warnings: text.en.warning ? [translate('warning', { vmid: filterText(args) })] : [],
     shell: (guest) => `${guestCliName(guest)} ${action} ${guest.vmid}`,
   })
+  // `usesHa` keeps the job from running at the same time as a change to HA.
   if (plan.kind === 'run') plan.usesHa = selected.guests.some(({ haState }) => haState !== undefined)
   return plan
 }
@@ -258,6 +265,7 @@ function planForGuest(
 
   const warnings: string[] = []
   if (seconds !== undefined && !hasAgent(facts)) warnings.push(translate('noAgent'))
+  // `text.en` only tells us whether this command has the optional text. `translate` picks the user's language.
   if (text.en.warning) warnings.push(translate('warning', { vmid }))
   if (text.en.underHa && state.haManaged) warnings.push(translate('underHa', { name, vmid }))
 
@@ -291,6 +299,7 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
 
   if (guest.kind === 'lxc' && vmOnlyActions.includes(action)) throw powerError('is-container', { name, vmid })
   if (guest.template) throw powerError('is-template', { name, called })
+  // A stopped guest can only be started.
   if (status === 'stopped' && action !== 'start') {
     if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
 
@@ -299,6 +308,7 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
     const refusal = new UserError('not-running', { vmid })
     throw staysOff ? refusal.withMetGoal() : refusal
   }
+  // A guest that is paused, or frozen by an I/O error, can only be stopped, reset or resumed.
   if (isPaused && action === 'suspend') throw powerError('is-paused', { name, vmid }).withMetGoal()
   if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-paused', { name, vmid })
   if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
@@ -345,6 +355,7 @@ function buildShellLine(
   return `${tool} ${action} ${guest.vmid}${options}   # ${guest.node}`
 }
 
+/** Combines one command's texts with those that all power commands share, in the shape that `defineCommand` takes. */
 function mergeSharedTexts(
   { summary, act, args, ...strings }: PowerText,
   shared: Translation<typeof en>,

@@ -47,6 +47,7 @@ export async function readPlacementFacts(
   const statePromise = readHaState(proxmox, signal)
   const statusPromise = proxmox.clusterStatus({ signal })
   const optionsPromise = observe(proxmox.clusterOptions({ signal }))
+  // Start each read as soon as the one that it depends on has finished.
   const [state, affinities, status, voters, options, guestFacts, zfsCaches, stoppedByBackup] = await Promise.all([
     statePromise,
     proxmox.haAffinities({ signal }),
@@ -58,7 +59,7 @@ export async function readPlacementFacts(
     statePromise.then((ha) => listStoppedByBackup(proxmox, ha.guests, { signal })),
   ])
 
-  const snapshot: PlacementFacts = {
+  const placementFacts: PlacementFacts = {
     ha: { ...state, ...affinities },
     status,
     voters,
@@ -66,8 +67,8 @@ export async function readPlacementFacts(
     zfsCaches,
     stoppedByBackup,
   }
-  if (options.isKnown) snapshot.options = options.value
-  return snapshot
+  if (options.isKnown) placementFacts.options = options.value
+  return placementFacts
 }
 
 /** Prefetches data for `readPlacementFacts`, for commands that must first look up their node or guest. */
@@ -77,6 +78,7 @@ export function readPlacementAhead(proxmox: Proxmox, signal: AbortSignal): void 
     readStartFactsAhead(proxmox, await proxmox.resources({ signal }), signal)
     await proxmox.clusterOptions({ signal })
   }
+  // `memo` caches responses while a command is planned, so the later reads reuse these requests.
   proxmox.memo?.readAhead(readHa(proxmox, signal), readVoters(proxmox, { signal }), readSettings())
 }
 
@@ -111,11 +113,15 @@ async function readGuestNeeds(
   return { ...startFacts, configs, cpuFeatures, storageFaults: findStorageFaults(ha) }
 }
 
-/** The prediction for one guest. See `ha/prediction/impact.ts`, which computes it and documents the fields. */
+/**
+ * The prediction for one guest, as computed in `ha/prediction/impact.ts`. `outcome` selects the text for what happens
+ * to the guest, `code` selects the text for why, and `values` fills in their placeholders.
+ */
 interface Prediction {
   from: string
   to?: string
   possibleTargets?: readonly string[]
+  /** The node that HA later moves the guest back to. */
   home?: string
   outcome: keyof Strings['ha']['impact']['outcomes']
   code: keyof Strings['ha']['impact']['predictions']
@@ -124,8 +130,10 @@ interface Prediction {
   blocksShutdown?: true
   isOwnWithoutHa?: true
   haObstacle?: HaObstacle
+  /** Set if the target node may not have enough memory. */
   tight?: true
   needsQdevice?: true
+  /** Set if an HA group, as used before Proxmox VE 9, decides the placement instead of a rule. */
   isByGroup?: true
   failbackRisk?: keyof Strings['ha']['impact']['failbackRisks']
   replica?: keyof Strings['ha']['impact']['replicas']

@@ -85,6 +85,7 @@ export async function readCondition(proxmox: Proxmox, guest: GuestRef): Promise<
 
   // The guest seems to work. Check whether its latest start task has failed or is still running.
   const startTasks = await proxmox.tasks(node, { source: 'all', vmid, typefilter: taskType(guest, 'start') })
+  // Assesses the guest given these start tasks. `openStart` is cleared so that only they count.
   const judgeWith = (tasks: typeof startTasks): GuestCondition =>
     judgeGuest(markOpenStarts([{ ...guest, status, openStart: undefined }], tasks)[0]!)
   if (judgeWith(startTasks) === 'works') return readingFromState
@@ -132,6 +133,7 @@ export async function warnUnlessWorking(context: Context, guests: readonly Named
 
   /** Reads the pending guests once. Returns `true` when none are left, or `undefined` to keep polling. */
   async function readPending(): Promise<true | undefined> {
+    // Not awaited here: all guests share this one request, and if it fails, that counts as a failed read of each.
     const resources = proxmox.resources()
     const readGuest = async (vmid: number): Promise<ConditionReading> => {
       const guest = (await resources).guests.find((candidate) => candidate.vmid === vmid)
@@ -139,6 +141,7 @@ export async function warnUnlessWorking(context: Context, guests: readonly Named
 
       const reading = await readCondition(proxmox, guest)
       if (reading.condition !== 'stopped') return reading
+      // Only count start failures since this job was ordered.
       return { ...reading, startError: await readStartError(proxmox, guest, job.ordered.at) }
     }
 

@@ -162,6 +162,7 @@ export function planBulkJob<Name extends string = never>(
   const { guests } = selected
   const { worker, options, fields = [], warnings = [] } = plan
 
+  // Use the node's own spelling, whatever case the user typed.
   const node = args.node && spellNodeName(selected.nodes, args.node)
   // Truncate the filters to 60 characters for the title.
   const shortFilter = filterText({ ...args, node }).replace(/^(.{60}).+/, '$1…')
@@ -176,6 +177,7 @@ export function planBulkJob<Name extends string = never>(
   const details: PlanDetails = {
     title,
     running: translate('running', values),
+    // The job isn't tied to a node, so this only picks the one whose clock timestamps it.
     node: pickClockNode(selected),
     fields: [
       { name: strings.labels.guests, value: joinGuestNames(guests, strings) },
