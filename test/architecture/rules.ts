@@ -259,7 +259,7 @@ const pathOf = (module: Module): string => module.path
 
 /** The formatter doesn't wrap comments, so this check does. A line with a URL may be longer. */
 function longCommentLines({ path, source }: Module): string[] {
-  const longLines = source.match(/^(?= *(?:\/\/|\/?\*)).{121,}$/gm) ?? []
+  const longLines = source.match(/^(?= *(?:\/\/|\/\*|\* )).{121,}$/gm) ?? []
   return longLines.filter((line) => !line.includes('://')).map((line) => `${path}: wrap "${line.trim().slice(0, 40)}…"`)
 }
 
