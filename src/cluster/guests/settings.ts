@@ -29,16 +29,19 @@ import { formatTags } from './tags.ts'
 
 export const settingArgs = {
   cores: arg.integer({ min: 1, max: 512 }).optional(),
+  // A number without a unit means MiB. The parsed value is in bytes.
   memory: arg.size({ bare: 'M' }).optional(),
   // The minimum memory: the node may reclaim a running VM's memory down to this size ("ballooning").
   balloon: arg.word().optional(),
   name: arg.name().optional(),
   tags: arg.tags().optional(),
   onboot: arg.boolean().optional(),
+  // A list of devices, such as `scsi0,net0`, which has the same syntax as a list of tags.
   boot: arg.tags().optional(),
   agent: arg.boolean().optional(),
   cpu: arg.word().optional(),
   protection: arg.boolean().optional(),
+  // The login user and public SSH key that cloud-init sets up.
   user: arg.word().optional(),
   key: arg.text().optional(),
   startup: arg.text({ longest: 60 }).optional(),
@@ -136,6 +139,7 @@ export async function planSettingChanges(
 
 /** Throws a `UserError` if `startup` or `balloon` is malformed. Their schemas accept them as plain text. */
 export function checkSettingFormats({ startup, balloon }: Settings): void {
+  // Both calls are only made for the errors that they throw.
   if (startup !== undefined) changeStartup(undefined, startup)
   if (balloon !== undefined) parseBalloonMiB(balloon)
 }
@@ -166,6 +170,7 @@ function createFormats(
     },
     balloon: { key: 'balloon', toStored: parseBalloonMiB, describe: describeBalloon },
     name: { key: nameKey(guest.kind), toStored: String },
+    // The caller has already converted the tags, because that can take a request to Proxmox.
     tags: { key: 'tags', toStored: () => storedTags, describe: (tags) => parseList(tags).join(', ') },
     onboot: { key: 'onboot', toStored: Number, describe: describeSwitch },
     startup: {
@@ -218,6 +223,7 @@ function refuseUnsupportedSettings(facts: GuestFacts, settings: Settings): void 
   if (settings.user !== undefined || settings.key !== undefined) requireCloudInit(facts, 'user')
 }
 
+/** Throws if the memory is below 16 MiB or below `balloon`, or if the node has too few cores or too little memory. */
 function refuseUnusableSizes({ guest, config, nodes }: GuestFacts, { cores = 0, memory, balloon }: Settings): void {
   if (memory !== undefined && memory < minMemoryBytes) throw new UserError('too-little-memory')
 

@@ -81,6 +81,7 @@ export function wordBlocker({ code, isReplicable, values }: StartBlocker, site: 
   if (pool === undefined) return hasSharedDisks(site) ? {} : { textCode: 'ha-nothing-shared' }
 
   if (isReplicable) return { textCode: 'ha-unreplicated' }
+  // A disk that is already on the ZFS pool but can't be replicated has `replicate=0`.
   return { textCode: values.storage === pool ? 'ha-disk-skipped' : 'ha-disk-outside-pool', pool }
 }
 

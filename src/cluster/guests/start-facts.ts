@@ -36,7 +36,7 @@ export interface StartFacts {
   mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]
   /** The bridges and SDN networks of each node that is up. */
   bridges: ReadonlyMap<string, readonly string[] | 'unknown'>
-  /** Which facts are unknown because Proxmox didn't respond in time, as opposed to being hidden from our token. */
+  /** The reads that timed out, as opposed to being hidden from our token. The `read…` helpers below add to this set. */
   lateReads?: ReadonlySet<StartRead>
 }
 
@@ -126,6 +126,8 @@ async function readReplicas(
   if (hasTimedOut(plans)) lateReads.add('replicas')
   if (!plans.isKnown) return 'unknown'
 
+  // Only a job's source node knows how its last sync went. If that node doesn't respond, carry on without it: we then
+  // can't tell that a replica is stale, but no message claims that it is up to date.
   const sourceNodes = [...new Set(plans.value.flatMap(({ source }) => source ?? []))]
   const stateRequests = sourceNodes.map((node) =>
     bestEffort(
@@ -152,6 +154,7 @@ async function readReplicas(
 
     const isBehind = state !== undefined && (state.failCount > 0 || isReplicationLate(state, nowSeconds))
     const replica: Replica = { vmid: guest, node: target, isStale: isDisabled || isBehind }
+    // A job has a process ID only while it is syncing.
     if (state?.pid !== undefined) replica.isSyncing = true
     return [replica]
   })

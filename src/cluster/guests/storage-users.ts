@@ -180,10 +180,12 @@ export async function refuseUsedStorage(
   const sections = await proxmox.storageConfig(signal === undefined ? {} : { signal })
   for (const section of sections) {
     if (section.storage === storage) await refuseAffectedGuests(proxmox, section, changes, signal)
+    // A storage on one of its LUNs is lost along with it, but isn't affected by its content types.
     else if (isOnLunOf(storage, section)) await refuseAffectedGuests(proxmox, section, { nodes, disabled }, signal)
   }
 }
 
+/** Throws if the new settings would cut a guest off from this one storage, or if we can't rule that out. */
 async function refuseAffectedGuests(
   proxmox: Proxmox,
   section: StorageConfig,
@@ -255,6 +257,7 @@ export async function refuseUsedVolume(
   const volids = listVolumeAliases(sections, volid)
   const users = listUsers(configs, (drive) => volids.includes(sourceOf(drive)))
 
+  // Checks 1 and 2. `vmid` is the guest that the volume is named after, such as 100 for `vm-100-disk-0`.
   const owner = guests.find((guest) => guest.vmid === vmid) ?? users.find(({ kind }) => kind === 'disk')
   if (owner) {
     const drive = users.find((user) => user.vmid === owner.vmid)?.drive
@@ -265,16 +268,18 @@ export async function refuseUsedVolume(
     throw new UserError('volume-of-hidden-guest', { volid, vmid })
   }
 
+  // Check 3. Any remaining user is a CD-ROM drive.
   const [firstUser] = users
   if (firstUser) throw new UserError('volume-used', { volid, guests: describeUsers(users), ...firstUser })
 
-  // Backups and container templates can't be in a drive, so unread guests don't matter for them.
+  // Check 4. Backups and container templates can't be in a drive, so unread guests don't matter for them.
   if (/:(?:backup|vztmpl)\//.test(volid)) return
 
   const storageNames = volids.map(storageOfVolume)
   const sharedSections = sections.filter(({ storage, shared }) => shared && storageNames.includes(storage))
   const canReachVolume = ({ node }: Guest): boolean => sharedSections.some((section) => isAllowedOn(section, node))
   refuseUnread(unread.filter(canReachVolume), volid)
+  // Finding no user only proves something if our token can see all guests and storages.
   await requireWholeLists(proxmox, ['guests', 'storages'], signal)
 }
 

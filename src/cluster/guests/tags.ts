@@ -14,6 +14,7 @@ export async function formatTags(
   if (typed === undefined || typed === 'none') return undefined
 
   const lowerCase = typed.toLowerCase()
+  // Only ask Proxmox for the tag style if the input has upper-case letters.
   const keepsCase = typed !== lowerCase && (await isCaseSensitive(proxmox, signal))
   const tags = new Set(parseList(keepsCase ? typed : lowerCase))
   return [...tags].sort().join(';')

@@ -38,6 +38,7 @@ export const guestsEn = {
   backupsUnread: 'These storages cannot be read and may have other backups: {storages}.',
   expires: 'Expires',
   expiresIn: 'in {duration}; this channel is asked first',
+  // The reminders for guests and snapshots that have an expiry date.
   expiry: {
     snapshotTitle: 'Snapshot {snapshot} of {guest} has expired: keep or delete?',
     snapshotText: 'Without an answer it stays, and you are asked again in a week.',
@@ -76,6 +77,7 @@ export const guestsEn = {
     netout: 'out',
     noData: 'no data',
   },
+  // The next three groups are help texts for arguments that several commands share.
   selectionArgs: {
     guest: 'Name or VMID',
     tag: 'All guests with this tag',
@@ -352,6 +354,8 @@ export const guestErrorsEn = {
     says: 'A local disk, disc or device prevents the migration.',
     hint: 'vm migrate {vmid} --explain',
   },
+  // Reasons why `ha add` rejects a guest. `{key}` is a configuration key such as `net0`, and `{storage}` is whatever it
+  // refers to, which may also be a bridge or a mapping.
   'ha-no-replica': {
     says: '{key} of {name} on {storage} has no replica on {nodes}: it cannot start there.',
     hint: 'ha add {guest} anyway:true   # or first add a replication job to {nodes} in Proxmox',

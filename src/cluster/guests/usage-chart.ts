@@ -118,6 +118,7 @@ function listPanels({ period, samples: history, labels, lastHour }: UsageChart):
 
   const hourLabels = lastHour.labels
   const nodeSamples = keepPeriod(lastHour.nodeSamples, period)
+  // The kernel's `some` pressure is the share of time in which at least one process was waiting.
   const pressureLines = [
     toLine(labels.cpu, samples, 'pressurecpusome'),
     toLine(hourLabels.disk, samples, 'pressureiosome'),
@@ -131,12 +132,14 @@ function listPanels({ period, samples: history, labels, lastHour }: UsageChart):
   return [...panels, ...optionalPanels.filter(hasData)]
 }
 
+/** Builds the ECharts components of one panel. `index` gives its place in the grid and links its lines to its axes. */
 function buildPanel({ period, samples, labels, lastHour }: UsageChart, panel: Panel, index: number) {
   const left = (index % columnCount) * panelWidth
   const top = Math.floor(index / columnCount) * panelHeight
 
   const { unitSeconds, min, interval, formatter } = axes[period]
   const endSeconds = samples.at(-1)?.time ?? 0
+  // The x-axis counts back from 0 at the last sample, such as -60 to 0 minutes.
   const toX = (seconds: number): number => (seconds - endSeconds) / unitSeconds
 
   const { lines } = panel
@@ -144,6 +147,7 @@ function buildPanel({ period, samples, labels, lastHour }: UsageChart, panel: Pa
   const { unit, divisor } = chooseUnit(panel, values)
   const legendNames = lines.length > 1 && values.length > 0 ? lines.map(({ name }) => name) : []
 
+  // Draw each task as a band, cut off at the panel's edges. A task that is still running extends to the right edge.
   const clampX = (seconds: number): number => Math.min(0, Math.max(min, toX(seconds)))
   const bands = (lastHour?.tasks ?? []).map(({ starttime, endtime = endSeconds }) => [
     { xAxis: clampX(starttime) },
@@ -192,6 +196,7 @@ function chooseUnit({ unit }: Panel, values: readonly number[]): { unit: string;
   if (unit === 'share') return { unit: '%', divisor: 0.01 }
   if (unit === 'percent') return { unit: '%', divisor: 1 }
 
+  // The power of 1024 (2^10) of the largest value: 0 for B, 1 for KiB and so on.
   const power = Math.floor(Math.log2(Math.max(1, ...values)) / 10)
   const perSecond = unit === 'rate' ? '/s' : ''
   return { unit: `${byteUnits[power]}${perSecond}`, divisor: 1024 ** power }

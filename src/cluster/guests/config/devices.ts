@@ -24,6 +24,7 @@ function parseDevice(key: string, value: string): Device {
     return { kind: 'mapped', key, mappingType: 'dir', mapping: parseOptions(value, 'dirid').dirid ?? '' }
   }
 
+  // The unnamed option is the host's device, as in `hostpci0: 0000:01:00`, `usb0: spice` or `serial0: socket`.
   const { host = '', mapping } = parseOptions(value, 'host')
   if (mapping !== undefined) return { kind: 'mapped', key, mappingType: key.startsWith('usb') ? 'usb' : 'pci', mapping }
 

@@ -74,6 +74,7 @@ export const parseDrives = (config: GuestConfig): Drive[] =>
   entriesMatching(config, driveKeyPattern).map(([key, value]) => parseDrive(key, value))
 
 function parseDrive(key: string, value: string): Drive {
+  // The volume or path usually comes first, without a name. If it has one, that is `file` or, for containers, `volume`.
   const { file, volume, ...options } = parseOptions(value, 'file')
   const source = file ?? volume ?? 'none'
   const storage = storageOfVolume(source)

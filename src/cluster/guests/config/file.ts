@@ -18,6 +18,7 @@ export function parseConfigFile(text: string): GuestConfig {
     if (key.startsWith('lxc.')) lxcPairs.push([key, value.trim()])
     else config[key] = value.trim()
   }
+  // Raw `lxc.*` keys may repeat, so they are kept as a JSON list of pairs under the single key `lxc`.
   if (lxcPairs.length > 0) config.lxc = JSON.stringify(lxcPairs)
 
   // The description is stored as comment lines. Skip the comments that the backup itself adds, such as `#qmdump#…`.

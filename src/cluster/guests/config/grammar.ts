@@ -12,6 +12,7 @@ export const parseOptions = (value = '', mainKey = ''): Record<string, string> =
     value
       .split(',')
       .filter((option) => option.trim() !== '')
+      // Split at the first `=` only, since the value may contain more.
       .map((option) => (option.includes('=') ? option.split(/=(.*)/s, 2) : [mainKey, option])),
   )
 

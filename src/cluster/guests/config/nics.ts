@@ -34,6 +34,7 @@ function parseNic(key: string, value: string): Nic {
 
   return {
     key,
+    // `options['']` is a model without a MAC address, as in `virtio,bridge=vmbr0`.
     model: options.model ?? options[''] ?? abbreviatedModel ?? 'veth',
     mac,
     bridge: options.bridge,
@@ -63,6 +64,7 @@ export function parseFixedAddresses(config: GuestConfig): FixedAddress[] {
       { key, bridge, vlan, cidr: ip, gateway: gw },
       { key, bridge, vlan, cidr: ip6, gateway: gw6 },
     ]
+    // Only a static address has a prefix length. This drops `dhcp`, `auto` and `manual`.
     return addresses.filter(({ cidr }) => cidr.includes('/'))
   })
 }
