@@ -55,7 +55,10 @@ const texts = defineTexts({
   },
 })
 
-/** The problem states that a node can have, worst first. `ended` means that its QDevice service isn't running. */
+/**
+ * The problem states that a node can have, worst first. `ended` means that its QDevice service isn't running, `unread`
+ * that it gave no usable response this time, and `out-of-reach` that we have no way to query it.
+ */
 const viewsWorstFirst = ['ended', 'disconnected', 'unread', 'out-of-reach'] as const
 
 export interface QdeviceNote {

@@ -23,6 +23,7 @@ export function networkOf(cidr: string): string | undefined {
   const isValidPrefix = /^\d+$/.test(prefixLength) && Number(prefixLength) <= 32
   if (addressNumber === undefined || !isValidPrefix) return undefined
 
+  // Round the address down to a multiple of the network's size, which is 256 addresses for `/24`.
   const addressCount = 2 ** (32 - Number(prefixLength))
   const firstAddress = addressNumber - (addressNumber % addressCount)
   const octets = [24, 16, 8, 0].map((shift) => Math.floor(firstAddress / 2 ** shift) % 256)

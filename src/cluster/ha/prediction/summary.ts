@@ -111,8 +111,12 @@ const maxNamesLength = 24
 /** The most reason fields that fit in one message. */
 const maxReasons = 8
 
+/**
+ * Maps a prediction to the result that the summary reports, or to `undefined` for a stopped guest that loses nothing.
+ */
 function resultOf({ outcome, code, blocksShutdown }: Prediction): Result | undefined {
   if (blocksShutdown) return 'blocks'
+  // The lost storage holds an ISO image of the guest, or a drive of a stopped guest, so only its next start fails.
   if (code === 'iso-gone' || code === 'off-disk') return 'cannotStart'
   if (outcome === 'off') return undefined
   return outcome === 'migrates' || outcome === 'stays' ? 'runs' : outcome
@@ -140,12 +144,16 @@ function nameGuests({ predictions }: Group, context: OutlookContext): string {
 
 function describeResult({ result, predictions }: Group, guests: string, loss: Loss, context: OutlookContext): string {
   const { from = 0, to = 0 } = loss.down ?? {}
+  // Without a known downtime (`to` is 0), say that the guest restarts elsewhere instead of giving minutes.
   const { one, many } = summaryTexts[context.language].results[result === 'moves' && to === 0 ? 'relocates' : result]
   const values = { guests, node: predictions[0]!.from, least: Math.round(from / 60), most: Math.ceil(to / 60) }
   return interpolate(predictions.length === 1 ? one : many, values)
 }
 
-/** Returns clauses such as `db1 would stay down`, worst first. There is always at least one. */
+/**
+ * Returns clauses such as `db1 would stay down`, worst first. There is always at least one. `hidden` is set if our API
+ * token can't see everything, in which case we don't claim that no guest is affected.
+ */
 export function listGuestResults(loss: Loss, { hidden }: { hidden?: unknown }, context: OutlookContext): string[] {
   const texts = summaryTexts[context.language]
   const groups = groupGuests(loss.predictions, () => '')
@@ -214,8 +222,8 @@ export function explainGuests(
   // Blank the VMID in the grouping key, so that reasons that differ only in it are merged.
   const reasonOf = (prediction: Prediction): string =>
     explain({ ...prediction, values: { ...prediction.values, guest: '' } }, context)
-  const others = loss.predictions.filter((prediction) => !isFlawless(prediction))
-  const fields = groupGuests(others, reasonOf).map((group): Field => {
+  const flawedPredictions = loss.predictions.filter((prediction) => !isFlawless(prediction))
+  const fields = groupGuests(flawedPredictions, reasonOf).map((group): Field => {
     const names = nameGuests(group, context)
     const result = describeResult(group, names, loss, context)
     const value = explain(group.predictions[0]!, context)

@@ -66,6 +66,8 @@ export const impactEn = {
       'Rule {preference} prefers {nodes}, but rule {rule} keeps it apart from a guest there. HA tries no node with a lower priority.',
     'only-node': 'HA would start it again when {node} is back.',
     'no-node': 'No other node is online and ready for HA.',
+    // What a guest lacks on the target node. `{key}` is its configuration entry, such as `scsi0`, and `{storage}` is
+    // the storage, snippet, mapping or bridge that the entry refers to.
     'local-disk': 'Its {key} is on {storage}, which only {node} has. HA would try {to}, where it could not start.',
     'disk-lost': 'Its {key} is on {storage}, which {node} has lost, so it could not migrate live.',
     storage: 'Its {key} is on {storage}, which {nodes} cannot reach. HA would try {to}, where it could not start.',
@@ -85,6 +87,7 @@ export const impactEn = {
     'cpu-unknown': 'Its CPU type is host, and whether it can migrate live to {to} is unknown: a CPU cannot be read.',
     'start-unknown': 'HA would try {to}. Whether it can start there is unknown: the details of {key} cannot be read.',
     'is-off': 'It is stopped.',
+    // The reasons for the loss of a storage instead of a node.
     'disk-gone':
       'Its {keys} is on {storage}: programs inside would wait for their disk. HA does not notice a lost storage and would move nothing.',
     'disk-gone-alone': 'Its {keys} is on {storage}: programs inside would wait for their disk.',

@@ -6,6 +6,7 @@
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 export const reasonsEn = {
+  // The cluster or HA as a whole.
   'no-guest': '{sid} does not exist in this cluster.',
   'no-quorum':
     'Node {node}, which answered, has no quorum. Nothing is started, moved or changed until the cluster has quorum again. See: quorum',
@@ -22,12 +23,14 @@ export const reasonsEn = {
   'master-dead': 'The HA manager on {node} no longer reports. Until one works again, HA does nothing.',
   'dead-lrm': 'Node {node} is online, but its HA service (pve-ha-lrm) no longer reports or has lost its lock.',
   'ha-unknown': 'HA reports "{word}", so whether it protects the guest is unknown.',
+  // The guest's process.
   paused: 'It is paused or asleep ({status}). Its last tasks do not show who did that.',
   'paused-by': '{user} paused it (task {type} on {node}).',
   halted: 'QEMU has halted it ({status}). Only a stop and a start bring it back.',
   'start-failed': 'Its start failed and left a process behind, which Proxmox lists as running.',
   unfamiliar: 'Proxmox reports "{status}", a state that Quorum does not know.',
   silent: 'Its node {node} answers, but its own process gives no status in time.',
+  // The guest's HA state.
   queued: 'The HA manager has not picked it up yet, which takes up to 10 seconds.',
   error: 'HA does not say why it is in the state "error": a stop failed, or a start ended unexpectedly.',
   'gave-up':
@@ -56,11 +59,13 @@ export const reasonsEn = {
     'It is stopped because that was requested (requested state: stopped). To start it: ha set {vmid} state:started',
   'off-disabled':
     'It is stopped because it is disabled in HA (requested state: disabled). To start it: ha set {vmid} state:started',
+  // Why a guest without HA is stopped.
   'off-unmanaged': 'Its last tasks on {node} do not show who stopped it.',
   'stopped-by': '{user} stopped it (task {type} on {node}).',
   'stopped-without-task':
     'No task stopped it: its node failed or restarted, it crashed, or it was shut down from inside.',
   'never-started': 'It has not been started since it was created.',
+  // Why an HA guest is on its node.
   'away-for-maintenance':
     'It is on {node} because {home} is or was in maintenance, or was shut down under the policy "migrate". It fails back when {home} is online.',
   'leaving-maintenance': 'Node {node} is in maintenance: HA moves it to another node.',
@@ -79,6 +84,7 @@ export const reasonsEn = {
   'disk-lost':
     '{key} is on storage {storage}, which {node} cannot reach: programs inside wait for their disk. Proxmox does nothing about it. See: storage show {storage}',
   'runs-as-wanted': 'HA keeps it running. No rule prefers a node for it.',
+  // Guests that HA doesn't manage.
   'runs-quorum': 'Quorum itself runs in it: if {node} fails, nobody is alerted.',
   'runs-alone': '{node} is the only node, so it runs only while that is on.',
   'runs-unreplicated':
@@ -90,6 +96,7 @@ export const reasonsEn = {
   'runs-unmanaged': 'It is not managed by HA: if {node} fails, it stays down. To change that: ha add {vmid}',
   'is-template': 'It is a template. To make a VM from it: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignores rule {rule}, which names it, because it cannot be fulfilled:',
+  // What prevents a start on other nodes. `{key}` is a configuration entry, such as `scsi0`.
   'storage-lacking': '{key} is on storage {storage}, which {nodes} cannot reach: it cannot run there.',
   'replica-lacking': '{key} has no replica on {nodes}: it cannot run there.',
   'snippet-lacking':
@@ -98,6 +105,7 @@ export const reasonsEn = {
   'bridge-lacking': '{key} uses the bridge {storage}, which is missing on {nodes}: it cannot start there.',
   'mapping-lacking': '{key} uses the mapping {storage}, which has no entry for {nodes}: it cannot run there.',
   'start-unknown': 'Whether it can run on {nodes} is unknown: the details of {key} cannot be read.',
+  // Backups, locks and other problems.
   'backup-runs': 'It is being backed up, and stays locked until that ends.',
   'backup-stopped': 'The backup stopped it, and will start it again.',
   'backup-paused': 'The backup paused it, and will resume it.',

@@ -97,6 +97,7 @@ export interface WhyGuest {
    * the cluster-wide list shows a failed node's guests as running for up to a minute.
    */
   status: string
+  /** Set if the guest's latest start task is still running or has failed. */
   openStart?: Guest['openStart']
   /**
    * The node responds, but not to the request for this guest's status. Proxmox waits 3 s for a hanging QEMU process.
@@ -175,11 +176,13 @@ export async function readWhyFacts(
   if (resource) facts.resource = resource
   if (snapshot.manager) facts.manager = snapshot.manager
 
+  // The status stays `unknown` unless the guest's node is online, in which case `nodeFacts` overwrites it.
   if (guest) facts.guest = { ...guest, status: 'unknown' }
   Object.assign(facts, nodeFacts)
   if (!tasks.isKnown) return { ...facts, unread: tasks.reason }
 
   facts.tasks = tasks.value
+  // Pick the task that best explains the guest's state, and fetch its error message if it failed.
   const failedStart = findFailedStarts(tasks.value).get(vmid)
   if (facts.guest?.status === 'stopped' && failedStart?.node === facts.guest.node) facts.hasFailedStart = true
 
@@ -206,8 +209,10 @@ export function judgePlacement(
   const node = model.nodes.find(({ name }) => name === nodeName)
   if (!node) return { affinities }
 
+  // Predict the migration away from a node in maintenance mode, and otherwise a power loss.
   const kind = node.intake === 'maintenance' ? 'migrate' : 'power'
   const predictions = predictGuests(model, { node: node.name, kind, quorum: 'kept' })
+  // A drain turns failback off for a guest or its whole group (a "hold"), so that the guest doesn't return too early.
   const group = snapshot.managed.find((managed) => managed.sid === sid)?.group
   const hold = listDrainHolds(snapshot).find(({ id }) => id === sid || id === group)
   return { affinities, prediction: predictions.find((prediction) => prediction.sid === sid), drainedNode: hold?.node }
@@ -234,6 +239,7 @@ async function readFromGuestNode(
   signal: AbortSignal,
 ): Promise<Partial<WhyFacts>> {
   const options = { signal, wait: 'urgent' } as const
+  // `observe` turns a failed request into `{ isKnown: false, reason }`. The last two reads need the configuration.
   const stateReading = observe(proxmox.guestState(guest, options))
   const configReading = observe(proxmox.guestConfig(guest, options))
   const [state, config, facts, lockFacts] = await Promise.all([
@@ -297,6 +303,7 @@ async function readLock(
   // Check what the backup has done to this guest. `elsewhere` means that it's working on another guest.
   if (backup) {
     const backupProgress = await readBackupProgress(proxmox, guest, backup, options)
+    // If the backup left the guest running, any pause must have another cause.
     if (backupProgress === 'left-running') backup = { ...backup, hasOtherPause: true }
     if (backupProgress !== 'elsewhere') return { lock, backup, backupProgress }
   }

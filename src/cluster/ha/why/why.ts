@@ -67,6 +67,7 @@ const reasonsReplacedByBackup: readonly WhyReason['code'][] = [
 /** Appends the reason for a running backup. It goes last, because a reason such as HA's `error` outlasts the backup. */
 function withBackup({ guest }: WhyFacts, reasons: WhyReason[]): WhyReason[] {
   if (!guest?.backup) return reasons
+  // `in-backup` means that the guest is off or paused during the backup. Otherwise, just mention the backup.
   if (judgeGuest(guest) !== 'in-backup') return [...reasons, reason('backup-runs')]
   return [...reasons.filter(({ code }) => !reasonsReplacedByBackup.includes(code)), explainBackup(guest)]
 }
@@ -79,6 +80,7 @@ const reasonsReplacedByJob: readonly WhyReason['code'][] = [
   'never-started',
 ]
 
+/** Appends the sentence about a Quorum job that is working on the guest or has stopped it (`ownAct`), if any. */
 function withQuorumJob({ ownAct }: WhyFacts, reasons: WhyReason[]): WhyReason[] {
   if (ownAct === undefined) return reasons
   return [
@@ -128,6 +130,7 @@ function explainCluster(facts: WhyFacts): WhyReason[] | undefined {
   const quorum = entries.find(({ type }) => type === 'quorum')
   if (quorum && !quorum.quorate) return [reason('no-quorum', { node: quorum.node })]
 
+  // Without an entry in the HA status, HA doesn't manage the guest.
   if (!entry) return guest && [explainUnmanaged(facts, guest)]
   if (entry.state === 'deleting') return [reason('let-go')]
   if (entry.requestState === 'ignored') return [reason('ignored')]
@@ -225,6 +228,7 @@ function explainHaState(facts: WhyFacts): WhyReason[] | undefined {
 
   if (crmState === 'freeze') return [reason(isOffline(facts, node) ? 'frozen-node-gone' : 'frozen', { node })]
 
+  // If the guest's node has failed, the prediction lets us report a missing target before HA has looked for one.
   const findsNoNode = isOffline(facts, node) && facts.prediction !== undefined && hasNoTarget(facts.prediction)
   if (crmState === 'recovery' || findsNoNode) return [explainNoTarget(facts, node)]
   if (crmState === 'fence') return [reason('fencing', { node })]
@@ -232,6 +236,7 @@ function explainHaState(facts: WhyFacts): WhyReason[] | undefined {
   const guestNode = facts.guest?.node ?? node
   if (isOffline(facts, guestNode) && crmState !== 'stopped') return [reason('node-offline', { node: guestNode })]
 
+  // `request_start_balance` is the move to a better node that HA can make before it starts a guest.
   const isMoving = ['migrate', 'relocate', 'request_start_balance'].includes(crmState)
   if (isMoving) {
     const target = facts.manager?.services[facts.sid]?.target ?? '?'
@@ -249,6 +254,7 @@ function explainPowerState(facts: WhyFacts, entry: HaStatusEntry, crmState: stri
   const requestedState = facts.resource?.state ?? entry.requestState
   if (crmState === 'stopped' && requestedState === 'stopped') return [reason('off-as-wanted', { node })]
 
+  // If the manager's state is still `stopped` here, a start was requested and the manager hasn't acted on it yet.
   const isStarting = entry.state === 'starting' || crmState === 'request_start' || crmState === 'stopped'
   if (isStarting) return [...explainTemplate(facts), explainStart(facts, node)]
   return undefined
@@ -384,6 +390,7 @@ function explainFailover(facts: WhyFacts): WhyReason[] {
   return [...reasons, reasons.length > 0 ? pinned : { ...pinned, repair: `ha group set ${rule} restricted:false` }]
 }
 
+/** Returns a command that removes the blocker, if there is one. A disk that could be replicated needn't be moved. */
 function findRepair(facts: WhyFacts, { code, isReplicable, values: { key } }: StartBlocker): string | undefined {
   if (code === 'ha-cdrom') return `${commandFor(facts, 'cdrom')} eject drive:${key}`
   return code === 'ha-local-disk' && !isReplicable ? `${commandFor(facts, 'disk move')} ${key}` : undefined
