@@ -89,6 +89,7 @@ export class AuditedJobEnds {
   async #read(): Promise<void> {
     const { log, broken, lost } = this.#options
     const { signal } = this.#closing
+    // `log.unread` holds the heads of the entries that this process has written but not yet read back.
     const unreadHeads = [...log.unread]
 
     // Every job waits for this read, so run the loss check in parallel with fetching the entries to save a round trip.
@@ -99,6 +100,8 @@ export class AuditedJobEnds {
     for await (const { id, seq, prev, mac, record } of this.#newEntries()) {
       await lossChecked
       signal.throwIfAborted()
+      // An entry has no `record` if its signature is invalid. We can't trust its number then, so report the expected
+      // one.
       if (!record) {
         broken((this.#lastEntry?.seq ?? 0) + 1)
         continue
@@ -148,6 +151,7 @@ export class AuditedJobEnds {
    * orders that were rejected or cancelled, and job results.
    */
   async #remember({ kind, job, card, result, revoked }: AuditRecord): Promise<void> {
+    // `ended` also holds the IDs of revoked sign-ins and dropped orders, since those must not be replayed either.
     if (revoked && (await this.#options.ended.of(revoked)) === undefined) await this.#options.ended.add(revoked, kind)
     // A change that was applied immediately has no job, so use the key of its card instead.
     const id = job ?? card

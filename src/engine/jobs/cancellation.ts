@@ -119,6 +119,7 @@ export class Cancellation {
   }
 }
 
+/** Returns the worker that runs a step: the second child job's worker for `2/apply`, or the job's own for `apply`. */
 const findWorkerOfStep = ({ worker, payload }: JobRequest, step: string): Worker =>
   worker.parts?.(payload)[parseStep(step).part - 1]?.worker ?? worker
 
@@ -137,6 +138,7 @@ export function predictCourse(job: JobRequest, stored: StoredRun): CancelCourse 
   if (stored.hasBegun && mustRestore(job)) return 'restoring'
 
   const latest = listWrites(stored).at(-1)
+  // There is nothing to wait for if nothing was sent, or if the latest change was left to a user (`noted`).
   if (!latest || latest.state === 'noted') return 'stopping'
 
   const { step, upid, state } = latest

@@ -76,6 +76,7 @@ async function checkAge(record: JobRecord, { runs, now }: Dependencies): Promise
   return ageMs > limitMs ? new UserError('order-too-old', { hours: limitMs / 3600_000, job: id }) : undefined
 }
 
+/** Returns why the requester may no longer run the job, or `undefined` if they still may. */
 async function checkRights(
   record: JobRecord,
   { whyNotAllowed }: Dependencies,

@@ -27,8 +27,8 @@ export class CurrentJobs {
   readonly #readJob: (id: string) => Promise<OwnJob | undefined>
   #jobs: OwnJob[] = []
   #rereadAtMs = 0
-  #reading: Promise<unknown> = Promise.resolve()
-  #nextReading: Promise<OwnJob[]> | undefined
+  #currentRefresh: Promise<unknown> = Promise.resolve()
+  #nextRefresh: Promise<OwnJob[]> | undefined
 
   constructor(runs: Runs, readJob: (id: string) => Promise<OwnJob | undefined>) {
     this.#runs = runs
@@ -37,16 +37,16 @@ export class CurrentJobs {
 
   /** Refreshes the cache and returns the unfinished and recently finished jobs, oldest first. */
   list(): Promise<OwnJob[]> {
-    this.#nextReading ??= this.#reading.then(async () => {
+    this.#nextRefresh ??= this.#currentRefresh.then(async () => {
       // Let the calling plan send its Proxmox requests first, so that this refresh runs while it waits for the
       // responses.
       await setImmediate()
-      this.#nextReading = undefined
+      this.#nextRefresh = undefined
       const jobs = this.#read()
-      this.#reading = Promise.allSettled([jobs])
+      this.#currentRefresh = Promise.allSettled([jobs])
       return jobs
     })
-    return this.#nextReading
+    return this.#nextRefresh
   }
 
   async #read(): Promise<OwnJob[]> {

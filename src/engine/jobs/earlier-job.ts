@@ -65,6 +65,7 @@ export async function findEarlierJob(
     if (heldLock !== undefined) return { lock: `${record.cluster}:${heldLock}`, holder: job.id }
 
     if (blocksOnSharedSubjects(job, record) && dependsOn(withoutWildcards(held))) {
+      // Pick one subject to show on the card as the reason for waiting.
       const subject = subjects.changes.find((changed) => held.uses.includes(changed)) ?? held.changes[0]
       return { lock: `${record.cluster}:${subject}`, holder: job.id }
     }
@@ -76,6 +77,8 @@ export async function findEarlierJob(
 function mayWaitFor(other: OwnOrder, record: JobRecord, command: Command): boolean {
   if (other.id === record.id) return false
 
+  // A command waits for all others, unless it lists the only ones that it waits for (`waitsOnlyFor`) or ones that it
+  // skips (`overtakes`). For example, `vm stop` overtakes `vm shutdown`.
   const isAwaitedCommand = command.waitsOnlyFor?.includes(other.path) ?? !command.overtakes?.includes(other.path)
   if (!isAwaitedCommand) return false
   return blocksOnSharedSubjects(other, record) || coversManyGuests(other)
@@ -83,7 +86,8 @@ function mayWaitFor(other: OwnOrder, record: JobRecord, command: Command): boole
 
 /** Returns whether a common subject is enough for `other` to hold `record` back, even without a common lock. */
 function blocksOnSharedSubjects(other: OwnOrder, record: JobRecord): boolean {
-  // The card would show the other job, which a user whose role is limited to pools may not be allowed to see.
+  // `within` holds the job's pools, and is only set if some roles are limited to pools. The card would show the other
+  // job, which a user with such a role may not be allowed to see.
   if (record.within) return false
   // Of the requester's own jobs, only drills apply. A command that specifies no node doesn't wait for a drill before
   // planning, but its plan may have found no other node than the drill's.

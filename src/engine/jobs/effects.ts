@@ -91,6 +91,7 @@ export class Effects {
     const storedUpid = stored.read<string>(`upid:${step}`)
     if (storedUpid) return { upid: storedUpid, adopted: false }
 
+    // No UPID is stored, but an earlier run may still have started the task. Search for it before sending the request.
     const earlierIntent = stored.read<Intent>(`intent:${step}`)
     let earlierUpid = await this.#findEarlierTask(effect, earlierIntent)
     earlierUpid ??= await this.findAfterLoss(() => findOwnTask(effect, this.#run))
@@ -129,6 +130,7 @@ export class Effects {
       send: () => effect.send(),
       mayHaveAppliedDespite: async (error) => mayHaveReachedDevice(error) || mayHaveSavedBeforeFailing(error, effect),
     })
+    // If the response was lost, the change only counts as made once we can see it in the cluster.
     if (delivery.kind === 'answered' || (await this.#waitForChange(effect))) return 'made'
     throw this.#outcomeUnknown(delivery.cause)
   }
@@ -259,6 +261,8 @@ export class Effects {
       ownedUntilMs = askedAtMs + (await confirmLease())
     }
 
+    // Confirm that we own the job and have enough of the lease left. If not, record that the request wasn't sent after
+    // all.
     try {
       await confirmOwner()
       const isLeaseEnding = ownedUntilMs - performance.now() < minLeaseShare * leaseMs

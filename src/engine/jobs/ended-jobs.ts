@@ -54,6 +54,7 @@ export class EndedJobs {
     // Start with tomorrow's file, because another process's clock may be slightly ahead.
     for (let daysAgo = -1; daysAgo < keepDays; daysAgo++) {
       const day = formatDay(now - daysAgo * dayMs)
+      // Only the files of tomorrow, today and yesterday can still be written to. Older ones are read once and cached.
       const mayStillGrow = daysAgo < 2
       if (mayStillGrow || !this.#days.has(day)) this.#readNewLines(day)
 

@@ -42,6 +42,7 @@ const getHashField = (expectation: Expectation): string =>
  * cluster is still coming up, the shutdown also keeps expecting the problems that the start expected.
  */
 function replaceWholeCluster(before: Expectation | undefined, next: Expectation): Expectation {
+  // Only inherit from a previous record that is still in effect, such as that of a shutdown when the start begins.
   const inherited = before && before.until > next.from ? before : undefined
   const running = { ...next, from: inherited?.from ?? next.from, jobEndsAt: next.until }
   if (findWholeClusterChange(next) === 'comes-up') return running

@@ -69,6 +69,7 @@ async function readOrderTime(
     bestEffort(readOrderNodeTime(), 'the clock of this host stands in'),
     client.nodeTime(node),
   ])
+  // Shift the time by the difference between the two clocks. If `node` is 5 s ahead, an order at 100 was at 105 there.
   if (orderNodeTime !== undefined) return record.since + nodeTime - orderNodeTime - clockSlackSeconds
 
   // The job's node is offline or the job has none, so work out the order's age with this host's clock instead.

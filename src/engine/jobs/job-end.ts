@@ -40,6 +40,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
       await showState(state, run, dependencies)
       break
     case 'failed': {
+      // A cancelled job can still fail, so stop or wait for the tasks that it has left running.
       if (run.cancellation.isRequested) await run.tasks.settleAll()
       await run.endExpectation({ succeeded: false })
       const { record, card } = run
@@ -52,6 +53,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
     }
     case 'cancelled': {
       const by = await ports.runs.read<Identity>(id, 'cancel')
+      // Stop or wait for the remaining tasks. Those whose result stays unknown are listed with the leftovers.
       const problems = (await run.tasks.settleAll()).map((error) => describeUnknownLeftovers(error, run.scope))
       await cleanUp(run, dependencies)
       const left = [...problems, await run.leftovers()].join('\n')
@@ -138,6 +140,7 @@ export async function showState(
   })
   if (hasSucceeded(state) && ports.offerNextStep)
     builtCard.message = await ports.offerNextStep(builtCard.message, record)
+  // Record the cluster's time, so that a later click can detect that a button's guest has been replaced since.
   builtCard.seenAtSeconds = await readButtonTimestamp(builtCard.message, run.scope.proxmox)
 
   const publishCard = async (): Promise<void> => {
