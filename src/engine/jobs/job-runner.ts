@@ -127,6 +127,7 @@ export class JobRunner {
   async #advance(run: Run, job: Job, token: string): Promise<void> {
     try {
       const attempt = job.attemptsMade + 1
+      // `#prepare` reports whether the job can start. If it can, the worker's result leads to a second transition.
       let state = transition(attempt, await this.#prepare(run))
       if (state.name === 'running') {
         this.#running.add(run)
@@ -191,6 +192,7 @@ export class JobRunner {
     const endedInAudit = await auditedEnds?.of(id)
     const proxmox = () => this.#options.proxmox(record.cluster)
     const board = this.#options.board(record.cluster)
+    // Also check this host's own list of the jobs that have sent a change, in case Redis has lost the stored steps.
     const hasBegun = stored.hasBegun || (await mayHaveActed(id, ports))
     const locks = new RunLocks(record, stored, { ...this.#options, runs: ports.runs })
 
@@ -214,10 +216,11 @@ export class JobRunner {
       return { type: 'needs-root' }
     }
 
-    const heldLock = await acquireLocks(locks.needed, record, { ...this.#options, runs: ports.runs })
-    if (heldLock) {
-      if (await this.#mayDeadlock(run, heldLock)) await jobs.releaseLocks(record)
-      return this.#handleBlocked(run, heldLock)
+    // `acquireLocks` returns the lock that another job is blocking, or nothing if this job now has them all.
+    const blocker = await acquireLocks(locks.needed, record, { ...this.#options, runs: ports.runs })
+    if (blocker) {
+      if (await this.#mayDeadlock(run, blocker)) await jobs.releaseLocks(record)
+      return this.#handleBlocked(run, blocker)
     }
 
     // Let a colleague's earlier job on the same node or guest go first, unless this job has already begun its work.

@@ -112,6 +112,7 @@ export class JobService implements Jobs {
       // Urgent jobs (those that the UPS automation starts) go to the front of the queue, because battery time is short.
       await this.queue.add(worker, {}, { jobId: id, lifo: isUrgent(record) })
     }
+    // Have the monitor watch for the entry's disappearance. A queue entry has no versions, so its revision is always 0.
     this.#track(id, { revision: 0 })
   }
 
@@ -367,6 +368,7 @@ export class JobService implements Jobs {
 
     const retryRecord = this.#createRetry(record, by)
     const { cluster, path, target, card, line } = record
+    // Each event can claim one retry ID. If it has claimed a different one, it has already started an earlier retry.
     const isRepeatedRequest = eventId !== undefined && !(await runs.claim(cluster, `retry:${eventId}`, retryRecord.id))
     if (isRepeatedRequest) return { id: record.id }
 

@@ -72,6 +72,7 @@ export function transition(attempt: number, event: JobEvent): JobState {
     }
     case 'finished': {
       const { verified, warnings = [] } = event.outcome
+      // `isKnown` is false if the worker couldn't read its result back from the cluster.
       return { name: verified?.isKnown !== false && warnings.length === 0 ? 'ok' : 'warning', outcome: event.outcome }
     }
     case 'error':

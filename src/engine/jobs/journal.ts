@@ -77,6 +77,7 @@ function getWriteState(intent: Intent | undefined, result: unknown): Write['stat
   return intent?.state === 'failed' ? 'failed' : 'open'
 }
 
+/** Returns whether a request may have changed something. It hasn't if it was never sent, or if it failed cleanly. */
 export const mayHaveChanged = (intent: Intent | undefined): boolean =>
   intent !== undefined && (intent.state !== 'failed' || intent.mayBePartlyDone === true)
 

@@ -44,6 +44,7 @@ export async function describeLeftovers(run: EndedRun): Promise<string> {
     // A retry takes over the failed job's card, so include the writes of the earlier jobs too.
     const jobs = await Promise.all([...listEarlierJobs(record), record.id].map((id) => findLeftovers(id, run)))
     const writes = jobs.flatMap((job) => job.writes)
+    // The last job is the current one. Only its details from the worker are shown.
     const { details, isComplete } = jobs.at(-1)!
 
     const lines = [...details, ...describeWrites(writes, run, strings)]
@@ -64,9 +65,13 @@ export function describeCause(cause: unknown, language: Language): string {
   return quote(cause instanceof Error ? cause.message : String(cause))
 }
 
+/** Returns the IDs of the jobs that this one retries. For `j-1-r2`, these are `j-1` and `j-1-r1`. */
 const listEarlierJobs = ({ card, run = 0 }: JobRecord): string[] =>
   Array.from({ length: run }, (_, earlierRun) => jobIdOf({ card, run: earlierRun }))
 
+/**
+ * Returns the worker's remarks about one job, and those of the job's writes that the worker doesn't report as undone.
+ */
 async function findLeftovers(
   id: string,
   run: EndedRun,
@@ -78,6 +83,7 @@ async function findLeftovers(
   // Read the task results before asking the worker, so that a task that we list as finished can't change what the
   // worker sees.
   const writes = await withTaskEnds(listWrites(stored), run)
+  // We only have the current job's worker, so we can't ask about an earlier job that used a different one.
   const isWorthAsking = record?.worker === run.record.worker && (isCurrent || writes.length > 0)
   const reported = isWorthAsking ? await askWorker(record, run) : []
 

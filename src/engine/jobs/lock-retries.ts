@@ -44,6 +44,7 @@ export class LockRetries {
       return await send()
     } catch (error) {
       if (!this.#mayRetry(attempt) || !(error instanceof UserError) || !isRepeatableCall(error.cause)) throw error
+      // The step may have sent several requests. Don't repeat it if one of them may have gone through.
       if (mayHaveChanged(await ports.runs.read<Intent>(record.id, `intent:${step}`))) throw error
 
       return this.#afterPause(attempt, () => this.sendCall(step, send, attempt + 1))

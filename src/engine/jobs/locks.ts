@@ -49,7 +49,10 @@ export class Locks {
   #lockKey = (name: string) => `${this.#prefix}:lock:${name}`
   #lineKey = (name: string) => `${this.#prefix}:waiters:${name}`
 
-  /** Adds a job to the lock's waiting line, unless it is already there. Must be called before `acquire`. */
+  /**
+   * Adds a job to the lock's waiting line, unless it is already there. Must be called before `acquire`.
+   * @param requestedAt The job's place in the line, normally a time in milliseconds. The lowest value goes first.
+   */
   async joinLine(name: string, jobId: string, requestedAt: number): Promise<void> {
     await this.#redis.zadd(this.#lineKey(name), 'NX', requestedAt, jobId)
   }

@@ -15,6 +15,7 @@ const switchLogLine = 'migration status: completed'
 export async function hasSwitched(proxmox: Proxmox, upid: string): Promise<boolean> {
   // A task ID has the form `UPID:node:pid:pstart:starttime:type:id:user:`. The type `qmigrate` is a VM migration.
   if (upid.split(':')[5] === 'qmigrate') {
+    // A `limit` of 0 fetches the whole log.
     const logRequest = proxmox.taskLog(upid, { start: 0, limit: 0 }, { wait: 'urgent' })
     const log = await bestEffort(logRequest, 'the task is stopped, as was asked')
     if (log?.lines.some((line) => line.endsWith(switchLogLine))) return true

@@ -124,6 +124,10 @@ export class StoredWork implements OwnWork {
       .sort((a, b) => b.createdAt - a.createdAt)
   }
 
+  /**
+   * Returns the part of a job that is cached, including its subjects (the guests, nodes and so on that it changes or
+   * uses).
+   */
   #describe(record: JobRecord): OwnOrder {
     const { id, card, cluster, path, values, worker, requester, requesterName = requester, createdAt } = record
     const subjects = listJobSubjects(record, this.#catalogue.get(path)?.command, listJobLocks(record, this.#catalogue))

@@ -107,6 +107,7 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
     // every Proxmox task.
     if (pending?.order.askedAt === undefined) return undefined
 
+    // Ignore an order that is known to have been rejected or cancelled, in case someone has restored it in Redis.
     const hasEnded = await this.#hasEnded(toEndedOrderId(jobIdOf(pending.order)))
     return hasEnded ? undefined : pending
   }

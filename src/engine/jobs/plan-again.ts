@@ -35,9 +35,11 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
     run.cancellation.throwIfRequested()
     await run.requireOwner()
   }
+  // Tell the planner whether Redis may have lost some of the job's steps.
   const history = run.scope.stored.lossAt === undefined ? 'complete' : 'lossy'
   const planned = await planning.replan?.(run.record, requireStillRunning, history)
 
+  // `go` means that the job may run with the new plan, so store that plan.
   if (planned?.kind === 'go') {
     // We don't need `requireOwner` here, because `runs.write` checks that this process still owns the job.
     run.signal.throwIfAborted()
@@ -83,9 +85,12 @@ async function mustKeepPlanAfterDataLoss(run: Run): Promise<boolean> {
   if (stored.lossAt === undefined || stored.hasBegun) return false
 
   const { isCumulative, createdAt, line } = record
+  // A cumulative change may have been applied just before the loss. A plan from before the loss is safe to keep, but
+  // one made afterwards could add to that change.
   if (isCumulative && createdAt > stored.lossAt) throw new UserError('decide-again', { line })
   if (isCumulative) return true
 
+  // For other plans, let the worker check in the cluster whether the job has already made its change.
   const { hasActed, appearTimeoutMs } = worker
   if (!hasActed) return false
   const checkHasActed = async () => ((await hasActed(createHookContext(run))) ? 'acted' : undefined)
