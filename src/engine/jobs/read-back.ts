@@ -25,6 +25,7 @@ function isFailedRead(error: unknown): error is Error {
   if (error instanceof Unreachable || error instanceof TruncatedReply) return true
   if (!(error instanceof PveError) || error.method !== 'GET') return false
 
+  // 501 means that this Proxmox version doesn't have the API call, which retrying won't change.
   return error.status >= 500 && error.status !== 501 && !isMissingObject(error)
 }
 
@@ -76,6 +77,7 @@ export async function recoverFromFailedRead(
   if (!isOutage && attempt < attemptsAfterServerError) {
     throw new Unavailable('read-failed', { service: `Proxmox ${record.cluster}`, cause: error })
   }
+  // We are out of attempts. If only the final check failed, report the result as unknown instead of failing the job.
   if (!isFinalCheck(step, worker.text[record.language] as WorkerStrings)) throw error
 
   return { verified: unobservedAfter(error) }

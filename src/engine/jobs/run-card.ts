@@ -102,6 +102,7 @@ export class RunCard {
   showStep(step: string): void {
     if (this.#hasParallelParts) return
     const progress = this.#progressAt(step, 0)
+    // Clear the log lines when a different step begins.
     if (this.#progress?.label !== progress.label) this.#log = []
     this.#advance(progress)
     this.#scheduleUpdate()
@@ -155,6 +156,7 @@ export class RunCard {
       order: lastCallWins,
       message: { ...message, job: id, thread },
     }
+    // Mention the requester when the job is waiting for them to act, but not again in reminders.
     if (message.state === 'waiting' && !isReminder) replyCard.mentions = [requester]
 
     // For Slack and Discord, drop replies that are only meant for scripts, and let replies with the same `topic` share
@@ -192,6 +194,7 @@ export class RunCard {
     const names = Object.keys(labels)
     const index = Math.max(0, names.indexOf(name))
     const doneFraction = (index + stepPercent / 100) / names.length
+    // In a job with parts or rounds, count those instead of steps. Halfway through part 2 of 4 is (1 + 0.5) / 4 = 38%.
     const section = part ?? this.round
     if (!section) return { step: index + 1, of: names.length, percent: Math.round(doneFraction * 100), label }
 

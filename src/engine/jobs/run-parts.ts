@@ -90,16 +90,17 @@ export async function runParallelParts(
   const turns = new GuestTurns(parent.scope, { locksByTurn, atOnce }, findStoredResult)
   await turns.begin()
 
-  const results = await mapParallel(requests, atOnce, async (request, i) => {
-    const context = { ...createPartContext(parent, i + 1, request), proxmox: sharedProxmox }
+  const results = await mapParallel(requests, atOnce, async (request, index) => {
+    const context = { ...createPartContext(parent, index + 1, request), proxmox: sharedProxmox }
     const lockAndRunPart = async (): Promise<PartResult> => {
-      await turns.waitForTurn(i + 1, i + 1)
-      return tryPart(parent, request, context, i + 1)
+      // Wait until the job holds this part's locks. The arguments are the number of the turn and of the part.
+      await turns.waitForTurn(index + 1, index + 1)
+      return tryPart(parent, request, context, index + 1)
     }
 
     try {
-      const result = await runStep(stepName, lockAndRunPart, i + 1)
-      await turns.endTurn(i + 1, result)
+      const result = await runStep(stepName, lockAndRunPart, index + 1)
+      await turns.endTurn(index + 1, result)
       parent.card.showCount(stepName, ++finishedCount, requests.length)
       return result
     } catch (error) {
@@ -136,6 +137,7 @@ async function tryPart(
   }
 }
 
+/** Returns whether the other parts can continue after this error, because it doesn't affect the whole cluster. */
 const concernsOnePart = (error: UserError | Unavailable): boolean =>
   error instanceof UserError || concernsOneCall(error)
 

@@ -81,6 +81,7 @@ export class RunTasks {
     if (exit === undefined) throw new UserError('task-vanished', { upid })
 
     const stopper = this.#getStopper(upid)
+    // If the task failed because we stopped it, report the cancel instead of the task's error.
     if (stopper.wasStopped(step, exit)) cancellation.throwIfRequested()
     // A migration that moved its guest despite our stop counts as a success, and its error becomes a warning.
     const isStoppedLate = stopper.guestSwitch === 'stopped-late'
@@ -164,6 +165,7 @@ export class RunTasks {
       if (stopper.wasStopped(step, end.exit)) this.#hasStoppedTask = true
       return end
     } catch (error) {
+      // After a cancel, keep the error for the job's card and throw `Cancelled` instead.
       if (cancellation.isRequested && !(error instanceof LostJob)) {
         this.#errorsByUpid.set(upid, error)
         cancellation.throwIfRequested()
@@ -236,6 +238,7 @@ class TaskStopper {
       const status = await waitFor(() => proxmox().task(this.#upid), times, { signal, now: ports.steadyNow })
       if (status?.exit !== undefined) return 'task-finished'
 
+      // Don't stop a migration that has already switched the guest over. Setting `guestSwitch` makes `#canStop` false.
       const isTooLate = this.#canStop(step) && (await hasSwitched(proxmox(), this.#upid))
       signal.throwIfAborted()
       if (isTooLate) this.guestSwitch = 'not-stopped'

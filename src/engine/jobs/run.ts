@@ -111,6 +111,7 @@ export class Run {
     throwIfInterrupted()
 
     const warnings = [...new Set([...(outcome.warnings ?? []), ...this.tasks.takeWarnings()])]
+    // The job completed although a user asked to cancel it, so say that first.
     if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.tasks.stopFailures)
 
     const verified = this.#unverifiedParts[0] ?? outcome.verified
@@ -221,6 +222,7 @@ export class Run {
     const signal = AbortSignal.any([this.signal, this.cancellation.createInterruption(part, request.worker)])
     const { ports, proxmox, record, stored } = this.scope
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
+    // What run-parts.ts needs to run child jobs as parts of this one.
     const parent = {
       record,
       request,
@@ -313,6 +315,10 @@ export class Run {
     return result
   }
 
+  /**
+   * Starts a Proxmox task and returns its UPID. After a crash, returns the task that an earlier run started instead of
+   * starting a second one.
+   */
   async #startTaskOnce(name: string, effect: TaskEffect, iteration?: number): Promise<string> {
     this.#beginStep(name)
     return this.#retries.startTask(toStepId(name, iteration), async (attemptId) => {
@@ -322,6 +328,7 @@ export class Run {
     })
   }
 
+  /** Makes a change that has no Proxmox task. Its result is stored as a step, so a later run doesn't send it again. */
   #applyOnce(name: string, effect: ChangeEffect, iteration?: number): Promise<'made' | 'there'> {
     const step = toStepId(name, iteration)
     const apply = () => this.effects.applyOnce(step, this.#withGuestCheck(effect))
@@ -358,6 +365,7 @@ export class Run {
 
   async #expectChanges(changes: readonly ExpectedChange[], { forMs, afterFailureMs }: ExpectationLimit): Promise<void> {
     const { id: job, cluster, card, target, thread = card, language } = this.record
+    // Events that the job causes are shown in the thread of its card.
     const shown = { card, target, thread, language }
     await this.scope.ports.expectations.begin({ job, cluster, changes, shown, afterFailureMs }, forMs)
   }

@@ -233,6 +233,7 @@ export class Runs {
 
   /** Stores a new job. Returns `false` and changes nothing if the job already exists. */
   async create(record: JobRecord): Promise<boolean> {
+    // Keep a scheduled job for longer, by the time that it has to wait.
     const waitSeconds = Math.ceil((readyAtOf(record) - record.createdAt) / 1000)
     const created = await this.redis.eval(
       createScript,
@@ -247,6 +248,7 @@ export class Runs {
       keepForSeconds + waitSeconds,
       this.#runKey(''),
     )
+    // Have the monitor report it if the job disappears from Redis.
     this.#track(record.id, { revision: 0 })
     return created === 1
   }
@@ -304,6 +306,7 @@ export class Runs {
       fields: Object.keys(fields),
       read: <T>(field: RunField) => this.#unwrap<T>(id, field, fields[field]),
     }
+    // Only a data loss that happened after the job was ordered can have affected it.
     if (record && record.askedAt <= lossAt) stored.lossAt = lossAt
     return stored
   }
