@@ -95,6 +95,7 @@ function parseValues(config: GuestConfig): ParsedConfig {
   const drives = parseDrives(config)
   const disks = drives.filter((drive): drive is Disk => ['disk', 'efi', 'tpm'].includes(drive.kind))
   const bootOrder = parseList(parseOptions(config.boot).order)
+  // `memory` is either `2048` or `current=2048`.
   const memoryMiB = Number(parseOptions(config.memory, 'current').current ?? defaultMemoryMiB)
   const { ctime } = parseOptions(config.meta)
 
@@ -105,6 +106,7 @@ function parseValues(config: GuestConfig): ParsedConfig {
     hostPaths: drives.filter((drive) => 'path' in drive),
     cdroms: drives.filter((drive) => drive.kind === 'cdrom'),
     cloudInit: drives.find((drive) => drive.kind === 'cloud-init'),
+    // `bootdisk` is the older way to name the boot disk.
     systemDisk: findSystemDisk(disks, ['rootfs', ...bootOrder, ...parseList(config.bootdisk)]),
     snippets: parseSnippets(config, drives),
     nics: parseNics(config),
@@ -115,6 +117,7 @@ function parseValues(config: GuestConfig): ParsedConfig {
     sockets: Number(config.sockets ?? 1),
     cpuType: parseOptions(config.cpu, 'cputype').cputype ?? defaultCpuType,
     memoryMiB,
+    // If `balloon` is 0 (off) or isn't set, the memory never shrinks.
     minMemoryMiB: Number(config.balloon) || memoryMiB,
     tags: parseList(config.tags),
     isAgentEnabled: isOn(parseOptions(config.agent, 'enabled').enabled),

@@ -59,6 +59,7 @@ export function changeStartup(stored: string | undefined, typed: string): string
     changes.set(part.name, part.value)
   }
 
+  // A removed part is `undefined` in `changes`, which overrides the stored value and is then left out.
   const { order, up, down } = { ...parseOptions(stored, 'order'), ...Object.fromEntries(changes) }
   return printOptions({ order, up, down }) || undefined
 }

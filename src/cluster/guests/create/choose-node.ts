@@ -68,6 +68,8 @@ export async function chooseNode(
     candidates = [namedNode]
   }
 
+  // `place` picks the node that will have the most free memory once Quorum's other jobs are done, and returns it as
+  // `nodes[0]`. It only considers closed nodes if there is no open one.
   const place = (among: readonly Node[]): Omit<GuestPlacement, 'name'> =>
     placeGuest(
       { nodes: listMostOpen(among, closed), memoryBytes: required.memoryBytes, prefers: 'emptiest' },
@@ -80,6 +82,7 @@ export async function chooseNode(
       : placeWithIso(proxmox, resources, { candidates: among, place }, required.iso)
 
   let choice = await chooseAmong(candidates)
+  // Check the networks on the chosen node only, and ask the other nodes if that fails.
   const { hasNetworks } = required
   if (hasNetworks && candidates.length > 1 && !(await hasNetworks(choice.placement.nodes[0]!))) {
     const hasNetworksResults = await requestEach(candidates, ({ name }) => hasNetworks(name))
@@ -107,6 +110,7 @@ export const byFreeMemory = (a: Node, b: Node): number =>
 const findLargest = (nodes: readonly Node[]) =>
   nodes.toSorted((a, b) => b.maxMemory - a.maxMemory || b.cpus - a.cpus || a.name.localeCompare(b.name))[0]
 
+/** Returns the values for an error that compares the node's size with what the guest needs. */
 const describeSizes = (node: Node, { cores, memoryBytes }: Requirements) => ({
   node: node.name,
   cores: node.cpus,

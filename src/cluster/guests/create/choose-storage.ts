@@ -60,6 +60,7 @@ export function suggestStorage(
 ): StorageOnNode | undefined {
   const [first] = usable
   const withRoom = usable.filter((entry) => entry.shared === first?.shared && freeBytesOn(entry) >= needBytes)
+  // `qcow2` means that snapshots need that image format, which only VMs can use.
   const takesSnapshots = ({ type }: StorageOnNode): boolean =>
     snapshotSupport(type) === 'always' || (snapshotSupport(type) === 'qcow2' && kind === 'qemu')
 

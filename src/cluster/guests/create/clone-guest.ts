@@ -70,6 +70,7 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
   const source = { node: sourceLocation.node, kind, vmid: payload.source }
 
   async function clone({ vmid }: ChosenGuest, attempt: number): Promise<GuestRef> {
+    // After a crash, `startTaskOnce` looks for a task that matches this, and only calls `send` if there is none.
     const cloneTask = {
       node: source.node,
       types: [taskType(source, 'clone')],
@@ -85,7 +86,8 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
     return { node, kind, vmid }
   }
 
-  // Wait until few enough other jobs are using the target storages, then clone.
+  // Wait until few enough other jobs are using the target storages. Then choose a VMID and call `clone` with it, again
+  // with another VMID if that one gets taken.
   return context.inStorageTurn({ step: 'clone', load: 'copies' }, () =>
     retryTakenVmid(context, () => findStartedClone(context, source.node), clone),
   )

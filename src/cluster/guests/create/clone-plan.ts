@@ -46,6 +46,7 @@ interface WantedClone {
 }
 
 interface PlannedClone {
+  /** The payload for the job that makes the clone. */
   order: ClonePayload
   /** The parts of the plan that are the same for every command that clones. */
   plan: Pick<RunPlan, 'node' | 'placement' | 'fields' | 'warnings' | 'risk'>
@@ -66,6 +67,7 @@ export async function planClone(
   const { guest } = source
   const { name, vmid, pool } = wanted
 
+  // Reject what Proxmox can't do, and find the storages that the disks go to.
   refuseLocked(source)
   refuseNodePaths(source)
   const full = isFullClone(source, wanted)
@@ -79,16 +81,19 @@ export async function planClone(
   await refuseTakenVmid(proxmox, vmid, signal)
 
   const storages = targets.map(({ storage }) => storage)
+  // Build the job's payload.
   const order: ClonePayload = { source: guest.vmid, kind: guest.kind, name, node, full, vmid, pool }
   if (wanted.storage !== undefined) order.storage = storages[0]?.storage
   // Request qcow2 on file-based storage. Otherwise the copy keeps its source's format, and raw files prevent snapshots.
   const isOnImageFiles = storages.length > 0 && storages.every(({ type }) => snapshotSupport(type) === 'qcow2')
   if (full && guest.kind === 'qemu' && isOnImageFiles) order.format = 'qcow2'
 
+  // Describe the clone for the user. Snippets aren't copied, so warn about those that the target node may not have.
   const unreachableSnippets = parseConfig(source.config).snippets.filter(
     ({ storage }) => node !== guest.node && !findStorageOnNode(source.storages, node, storage)?.shared,
   )
   const plan: PlannedClone['plan'] = {
+    // The clone task runs on the source's node, even if the clone ends up on another.
     node: guest.node,
     placement: { ...placement, name, storages: storages.map(toStorageLock) },
     fields: [
@@ -166,6 +171,7 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
     lacksBaseVolume(disk, findStorageOnNode(storages, guest.node, disk.storage)?.type),
   )
   const canLink = guest.template && !storageWithoutLinks && !diskWithoutBase
+  // By default, link if possible. Naming a storage implies a full clone, because a linked one can't change storage.
   if (wanted.full === undefined) return !canLink || wanted.storage !== undefined
 
   // The user explicitly asked for a linked clone, so report why if that isn't possible.

@@ -46,7 +46,8 @@ export async function readClosedNodes(
   const [drains, manager, withoutApi] = await Promise.all([
     services.drains.list(cluster),
     nodes.length > 1
-      ? bestEffort(proxmox.managerStatus({ signal }), 'the list of nodes has their HA state too')
+      ? // If the manager's status can't be read, `judgeIntake` falls back to the HA state in the node list.
+        bestEffort(proxmox.managerStatus({ signal }), 'the list of nodes has their HA state too')
       : undefined,
     nodes.length > 1 ? listNodesWithoutApi(proxmox, nodes, signal) : [],
   ])
@@ -72,7 +73,8 @@ export function openFirst<T extends { name: string }>(nodes: readonly T[], close
 }
 
 /**
- * Returns the names of the open nodes. If there are none, returns those closed for the same reason as the best node.
+ * Returns the names of the best available group of nodes: the open ones or, if there are none, those that are closed
+ * for the same reason as the first node of `openFirst`.
  */
 export function listMostOpen(nodes: readonly { name: string }[], closed: ClosedNodes): string[] {
   const names = openFirst(nodes, closed).map(({ name }) => name)

@@ -20,6 +20,7 @@ import { findCreatedGuest, jobMarker, mayBeOwnTask, type NewGuestPayload, verify
 export type ChosenGuest = Pick<GuestRef, 'vmid' | 'node'>
 type ChooseContext = WithSteps<'choose', NewGuestPayload>
 
+/** The `choose` step, which stores the chosen VMID and node. Each attempt is stored as its own iteration. */
 const chooseGuest = defineStep('choose').returning<ChosenGuest>()
 /** How many VMIDs a job tries before it gives up. */
 const maxAttempts = 20
@@ -147,6 +148,7 @@ async function claimVmid({ payload, proxmox, job, claim }: ChooseContext, attemp
  */
 function computeJitter(jobId: string, attempt: number): number {
   if (attempt === 1) return 0
+  // A simple string hash. The result is 0 to 15 on the second attempt, 0 to 23 on the third, and so on.
   const hash = [...jobId].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9973, attempt)
   return hash % (attempt * 8)
 }

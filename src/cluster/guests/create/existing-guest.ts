@@ -61,15 +61,15 @@ export async function describeExistingGuest(
   if (createdAtMs === undefined && !matchesTypedArguments(guest, args, typed)) return undefined
 
   const { exists, created } = texts[caller.language]
-  const facts = interpolate(exists, {
+  const summary = interpolate(exists, {
     guest: guestTitle(guest),
     node: guest.node,
     status: describeStatus(guest.status, strings),
     cores: guest.cpus,
     memory: formatSize(guest.maxMemory),
   })
-  if (createdAtMs === undefined) return facts
-  return `${facts} ${interpolate(created, { time: timestampMarkup(createdAtMs, caller) })}`
+  if (createdAtMs === undefined) return summary
+  return `${summary} ${interpolate(created, { time: timestampMarkup(createdAtMs, caller) })}`
 }
 
 /**
@@ -93,12 +93,14 @@ async function findCreationTime(context: Context, typed: Order['values']): Promi
  */
 function matchesTypedArguments(guest: Guest, args: ComparedArguments, typed: Order['values']): boolean {
   const matches: Record<string, boolean> = {
+    // The caller found the guest by its name, so it only remains to rule out a template.
     name: !guest.template,
     vmid: args.vmid === guest.vmid,
     node: args.node?.toLowerCase() === guest.node.toLowerCase(),
     pool: args.pool === guest.pool,
     cores: args.cores === guest.cpus,
     memory: args.memory === guest.maxMemory,
+    // The guest list doesn't say which storage a disk is on.
     disk: args.disk?.storage === undefined && args.disk?.bytes === guest.maxDisk,
     start: args.start !== true || guest.status === 'running',
   }

@@ -21,7 +21,9 @@ import { readCondition, warnOfCondition } from '../read-condition.ts'
 import { findChosenGuest } from './create-guest.ts'
 
 const addressPolling = { intervalMs: 2000, timeoutMs: 60_000 }
-/** The iteration number under which the `start` step stores whether the guest was already running. */
+/**
+ * The `start` step runs twice: this iteration stores whether the guest was already running, and iteration 1 starts it.
+ */
 const precheckIteration = 0
 
 /**
@@ -50,12 +52,12 @@ export async function waitForAddress(
   guest: GuestRef,
 ): Promise<string | undefined> {
   const addresses = await pollUntil(async () => {
-    const reading = await observe(proxmox.guestAddresses(guest))
-    if (reading.isKnown) return reading.value.length > 0 ? reading.value : undefined
+    const reported = await observe(proxmox.guestAddresses(guest))
+    if (reported.isKnown) return reported.value.length > 0 ? reported.value : undefined
 
     // Stop polling if we lack the privilege. Before Proxmox VE 9, tokens from `quorum setup` can't query the guest
     // agent.
-    return reading.reason.kind === 'privilege' ? [] : undefined
+    return reported.reason.kind === 'privilege' ? [] : undefined
   }, addressPolling)
   return addresses?.[0]
 }
@@ -76,6 +78,7 @@ export async function readStartedState(
 
   const warnings = warnOfCondition(context, { ...guest, name: payload.name }, reading)
   const fields = optionalField(strings.labels.status, warnings.length === 0 && describeStatus(reading.status, strings))
+  // `verified` is the job's evidence that it has checked the result on the cluster.
   return { verified: known(reading), fields, warnings }
 }
 

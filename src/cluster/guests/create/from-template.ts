@@ -123,6 +123,7 @@ export async function planFromTemplate(
   const node = placement.nodes[0]!
   const clone = await planClone(context, template, { ...args, node, storage }, { closed, placement })
 
+  // Build the job's payload. `config` is the configuration that the new VM will have.
   const config = { ...template.config, ...settings }
   // A custom cloud-init file for `user` overrides `ciuser` and `sshkeys`, so we then don't know who can log in.
   const hasUserSnippet = parseConfig(config).snippets.some(({ part }) => part === 'user')
@@ -135,9 +136,11 @@ export async function planFromTemplate(
     start: args.start ?? true,
     hasAgent: parseConfig(config).isAgentEnabled,
     address: args.ip === 'dhcp' ? undefined : args.ip?.split('/')[0],
+    // Only name a user if there is an SSH key to log in with.
     user: hasUserSnippet ? undefined : config.sshkeys && config.ciuser,
   }
 
+  // Describe the VM for the user, with warnings about its addresses and networks.
   if (order.nic) config[order.nic.key] = printOptions({ bridge: order.nic.bridge, tag: order.nic.vlan })
   const addresses = parseFixedAddresses(config)
   const inherited = addresses.filter(({ cidr }) => cidr !== args.ip)
@@ -169,6 +172,7 @@ function planSizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFact
     settings.cores = String(cores)
     // Proxmox multiplies `cores` by `sockets`, so use one socket to get exactly the requested number.
     settings.sockets = '1'
+    // `vcpus` is how many of the cores are plugged in, and must not exceed them.
     if (config.vcpus !== undefined) settings.vcpus = String(cores)
   }
   if (memory === undefined) return settings
@@ -235,6 +239,7 @@ async function planNic(
 ): Promise<NicSettings | undefined> {
   const networks = await proxmox.guestNetworks(node, { signal })
   const firstNic = chooseFirstNic(args, template, networks)
+  // The other NICs only have to fit if the VM is started right away. Otherwise the caller just warns about them.
   const neededNics = args.start === false ? [firstNic] : [firstNic, ...listOtherNics(template)]
   // Skip the check if the list is empty, because Proxmox hides all bridges from a token without `SDN.Audit`.
   if (networks.length > 0) for (const nic of neededNics) refuseUnfitBridge(networks, node, nic)
@@ -288,8 +293,10 @@ function describeOrder(
 function listShellLinesAfterClone(order: TemplatePayload, { config }: GuestFacts): string[] {
   const { nic, resize, vmid = 'VMID' } = order
   const settings = { ...order.settings }
+  // `qm set` takes the keys as a file name.
   if (settings.sshkeys) settings.sshkeys = 'FILE'
   if (nic) {
+    // Drop the template's MAC address, so that Proxmox generates a new one.
     const withoutMac = (config[nic.key] ?? 'virtio').replace(/=(?:\w\w:){5}\w\w/, '')
     settings[nic.key] = printOptions({ ...parseOptions(withoutMac), bridge: nic.bridge, tag: nic.vlan })
   }
