@@ -88,6 +88,7 @@ export class SecretBox implements Secrets {
   async request(ask: SecretAsk) {
     const { redis, recordCrypto, publicUrl, now } = this.#options
     const handle = `s-${this.#options.random(16).toString('hex')}`
+    // Reduce 48 random bits to six digits. With so many bits, the modulo has no noticeable bias.
     const code = String(this.#options.random(6).readUIntBE(0, 6) % 1_000_000).padStart(6, '0')
 
     const request: StoredRequest = { ...ask, until: now() + requestTtlMs }
@@ -141,6 +142,7 @@ export class SecretBox implements Secrets {
   /** Stores a secret that was submitted on the web page, provided that the code is correct. */
   async give(handle: string, code: string, text: string): Promise<SecretSubmitResult> {
     const request = await this.#findOpenRequest(handle)
+    // A request has no code if there is no public URL, and can then only be answered through `put`.
     if (request?.code === undefined) return 'gone'
     if (!isAcceptable(text)) return 'unfit'
 
@@ -226,4 +228,5 @@ const toEncryptionContext = (handle: string, { purpose, job, step, person }: Sec
   person,
 })
 
+/** Returns whether the secret is non-empty, short enough and free of control characters (`\p{Cc}`). */
 const isAcceptable = (text: string) => text !== '' && text.length <= maxSecretLength && !/\p{Cc}/u.test(text)

@@ -19,8 +19,9 @@ const renewIntervalMs = 10_000
 const checkIntervalMs = 100
 
 /**
- * Adds a job to the queue or renews its position, and returns how many jobs are ahead of it. Also drops expired jobs
- * from the front. KEYS: queue. ARGV: jobId, positionTtlMs, maxConcurrentJobs.
+ * Adds a job to the queue or renews its position, and returns how many jobs are ahead of it. Each job also has its own
+ * expiring key, `QUEUE:JOB`, and a job at the front is dropped once that key is gone. KEYS: queue. ARGV: jobId,
+ * positionTtlMs, maxConcurrentJobs.
  */
 const joinQueueScript = `
 redis.call('SET', KEYS[1] .. ':' .. ARGV[1], 1, 'PX', ARGV[2])
@@ -34,7 +35,8 @@ return redis.call('ZRANK', KEYS[1], ARGV[1])`
 
 /**
  * Implements `RunContext.inStorageTurn`: waits for a turn on each of the job's storages, then runs `work`. It recurses
- * once per storage, in alphabetical order, so that two jobs can't deadlock.
+ * once per storage, in alphabetical order, so that two jobs can't deadlock. The last parameter is only for that
+ * recursion, and holds the storages that are left.
  */
 export async function inStorageTurn<T>(
   options: RunScope,

@@ -112,6 +112,7 @@ export class RedisTaskBoard implements TaskBoard {
         wakeUp = new AbortController()
 
         const raw = await this.#redis.hget(`${this.#base}:states`, upid)
+        // Ignore a state that we have already seen, or whose signature is invalid.
         const state = raw === lastRaw ? undefined : this.#recordCrypto.unwrap<TaskState>('task', upid, raw)
         if (state) {
           lastRaw = raw
@@ -134,6 +135,7 @@ export class RedisTaskBoard implements TaskBoard {
   }
 
   async #track(upid: string): Promise<void> {
+    // The value `1` asks the poller for the task's log too. `HSET` returns 1 if the task wasn't tracked before.
     const isNew = await this.#redis.hset(`${this.#base}:tracked`, upid, '1')
     if (isNew === 1) await this.#redis.publish(`${this.#base}:notice`, 'tracked')
   }

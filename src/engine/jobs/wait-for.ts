@@ -41,6 +41,7 @@ export async function waitFor<T>(
  * certificate, a user error thrown by the worker, or a bug.
  */
 function isTemporaryFailure(error: unknown): boolean {
+  // 501 means that the API call doesn't exist in this Proxmox version, so waiting won't help.
   if (error instanceof PveError) return error.method === 'GET' && error.status >= 500 && error.status !== 501
 
   return error instanceof Unavailable || error instanceof TruncatedReply

@@ -79,7 +79,8 @@ export class Loop {
     const round = { progressAtMs: this.#nowMs }
     const problems = new Set<'failed' | 'excused'>()
     const fail = (error: unknown, about: object = {}): void => {
-      problems.add(signal.aborted ? 'excused' : this.#judge(error, about))
+      // An error doesn't count against the loop if the loop is being stopped.
+      problems.add(signal.aborted ? 'excused' : this.#logAndClassify(error, about))
     }
     const progress = (): void => {
       round.progressAtMs = this.#nowMs
@@ -106,7 +107,7 @@ export class Loop {
    * Logs an error and decides whether it counts against the loop. Errors caused by Proxmox or Redis are excused, except
    * in critical loops, which are needed most while the cluster is down.
    */
-  #judge(err: unknown, about: object): 'failed' | 'excused' {
+  #logAndClassify(err: unknown, about: object): 'failed' | 'excused' {
     const { log, isOutsideFault } = this.#ports
     const fields = { loop: formatLoopId(this.options), ...about, err }
     const text = `could not ${describeLoopWork(this.options, 'en')}`
@@ -128,6 +129,7 @@ export class Loop {
     if (this.#hasLastRoundSucceeded && msSinceLastError >= holdsBackMs + recoversAfterMs) this.#errors = undefined
 
     const state = this.#findState()
+    // Once a broken loop works again, create a new ID so that its next failure gets its own card.
     if (isBroken({ state })) this.#failure.hasBegun = true
     if (state === 'working' && this.#failure.hasBegun) this.#failure = { id: randomUUID(), hasBegun: false }
     return { name, cluster, state, failureId: this.#failure.id }

@@ -86,6 +86,7 @@ async function repeat(loop: Loop, work: Work, timing: LoopTiming, signal: AbortS
     const result = await loop.run(work, signal)
 
     const afterErrorMs = Math.max(intervalMs, minPauseAfterErrorMs)
+    // With an interval of one minute, failed rounds are retried after 5, 10, 20 and 40 s, and then every minute.
     const pausesMs = { succeeded: intervalMs, excused: afterErrorMs, failed: Math.min(retryMs, afterErrorMs) }
     retryMs = result === 'failed' ? 2 * retryMs : firstRetryMs
     await pause(pausesMs[result], signal)

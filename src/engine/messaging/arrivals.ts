@@ -37,6 +37,7 @@ export function openArrivals(redis: Redis, prefix: string, recordCrypto: RecordC
     },
     has: async (arrival) => (await redis.lpos(key, seal(arrival))) !== null,
     leave: async (arrival) => void (await redis.lrem(key, 0, seal(arrival))),
+    // Returns the card keys of each earlier paste of the same block.
     async recordPaste(blockId, cards) {
       const pastesKey = `${prefix}:pastes:${blockId}`
       const entry = recordCrypto.wrap('paste', blockId, { cards })

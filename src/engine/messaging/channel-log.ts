@@ -205,6 +205,8 @@ export class ChannelLog {
     const held = this.#held.list().filter((message) => message.channel === channel)
     if (held.length === 0) return this.#readStored(channel, seq, limit)
 
+    // Redis is probably down. If it can't be read, return just the held messages, which tell the user about the
+    // failure.
     const stored = await bestEffort(this.#readStored(channel, seq, limit), 'the held messages say that Redis fails', [])
     const unstored = held.filter((message) => message.seq > seq && !stored.some(({ id }) => id === message.id))
     return [...stored, ...unstored].sort((a, b) => a.seq - b.seq)

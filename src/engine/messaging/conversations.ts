@@ -26,6 +26,7 @@ redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2])
 return redis.call('GET', KEYS[1])`
 
 export class RedisConversations extends KeyspaceStore implements Conversations {
+  // `recordCrypto.name` is a keyed hash, so the Redis keys don't reveal who is talking where.
   #id = ({ identity, target }: Speaker): string => this.recordCrypto.name([identity, target])
   #key = (id: string): string => `${this.prefix}:conversation:${id}`
   #claimKey = (card: string): string => `${this.prefix}:offer-claim:${card}`
@@ -42,6 +43,10 @@ export class RedisConversations extends KeyspaceStore implements Conversations {
     return entries.flatMap((entry) => this.recordCrypto.unwrap<Turn>('turn', id, entry) ?? [])
   }
 
+  /**
+   * Reserves the offer on a card for one event, so that it is only accepted once. Returns `true` again if the same
+   * event is redelivered.
+   */
   async claim(card: string, event: string): Promise<boolean> {
     const claimant = this.recordCrypto.name(event)
     return (await this.redis.eval(claimScript, 1, this.#claimKey(card), claimant, eventLifetimeMs)) === claimant

@@ -38,7 +38,10 @@ export async function acquireLocks(
   return undefined
 }
 
-/** Extends a running job's lock. Returns `false` if the job no longer holds the lock or shares it with the holder. */
+/**
+ * Extends a running job's lock. Returns `true` if the job still holds the lock, or if another job holds it but lets
+ * this one run at the same time.
+ */
 export async function keepLock(lock: string, record: JobRecord, dependencies: LockDependencies): Promise<boolean> {
   if (await dependencies.locks.extend(lock, record.id)) return true
   const holder = await dependencies.locks.holderOf(lock)
@@ -47,9 +50,11 @@ export async function keepLock(lock: string, record: JobRecord, dependencies: Lo
 
 /** Returns whether the job that holds a lock allows the job in `record` to run at the same time. */
 async function sharesLocks(holder: string, record: JobRecord, { catalogue, runs }: LockDependencies): Promise<boolean> {
+  // A forced stop may run alongside the shutdown that it overrules.
   if ((await judgeHolder(record, holder, { catalogue, runs })) === 'run-beside') return true
 
   const holderRecord = await runs.record(holder)
+  // Otherwise, the holder's worker decides from the results of its steps so far which kinds of job may run.
   const listAllowedWorkers = holderRecord && catalogue.worker(holderRecord.worker)?.sharesLocksWith
   if (!listAllowedWorkers) return false
   return listAllowedWorkers(await runs.results(holder)).includes(record.worker)
@@ -71,6 +76,7 @@ async function acquireLock(
     const holder = (await locks.holderOf(lock)) ?? (await locks.firstInLine(lock))
     // If no other job is ahead of us, the lock was released between the two requests, so try again.
     if (holder !== undefined && holder !== id) {
+      // Free a lock that a finished job has left behind, so that our next attempt can get it.
       if (await hasEnded(holder, dependencies)) await locks.release(lock, holder)
       return holder
     }

@@ -88,6 +88,7 @@ export class GuestTurns {
     try {
       for (;;) {
         signal.throwIfAborted()
+        // A cancel ends the wait, unless this part has already sent a change and must follow it up.
         if (!cancellation.hasSent(part)) cancellation.throwIfRequested()
 
         const blocker = await locks.acquire(this.#locksByTurn[turn - 1]!)
@@ -96,6 +97,7 @@ export class GuestTurns {
         const onlyFollowsTask = cancellation.isRequested && cancellation.hasSent(part)
         if (blocker === undefined || onlyFollowsTask) return
 
+        // Show the lock's name without its `cluster:` prefix.
         note = interpolate(waitingFor, { owner: blocker.holder, lock: blocker.lock.slice(record.cluster.length + 1) })
         if (card.note === undefined) card.note = note
         await pause(lockCheckIntervalMs, AbortSignal.any([signal, cancellation.signal]))
