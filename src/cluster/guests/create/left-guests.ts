@@ -32,7 +32,9 @@ interface FailedJobPayload {
 }
 
 type FailedJob = Pick<RunContext<FailedJobPayload, never>, 'payload' | 'proxmox' | 'job' | 'strings'> & {
+  /** The stored results of the job's steps. */
   results: StoredSteps
+  /** The IDs of the Proxmox tasks that the job started. */
   upids: readonly string[]
 }
 
@@ -63,17 +65,21 @@ export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]
   const isComplete = config !== undefined && config.lock === undefined && !isEmpty(config)
   const upids = context.upids.filter((upid) => mayCreate(upid, vmid))
 
-  // A guest with this VMID exists, but without our job's ID in its description. Work out whether it is ours.
+  // A guest with this VMID exists, but its description doesn't have the ID of this job or of one of its other runs.
+  // Work out whether it is ours.
   if (config && !hasMarker(config, firstJobOf(job.id))) {
     const tasks = await requestEach(upids, (upid) => proxmox.task(upid))
+    // If all our tasks failed because someone else had the VMID, we created nothing.
     const lostEveryRace = tasks.every(({ type, exit = '' }) => !type.endsWith('restore') && isLostRace(exit, vmid))
     if (lostEveryRace) return [{ undone: 'create' }, { undone: 'clone' }]
+    // A finished guest of ours would have the job's ID by now.
     if (isComplete) return []
 
     const proofs = await requestEach(upids, (upid) => isLeftByTask(proxmox, { node, kind, vmid }, upid))
     if (!proofs.includes(true)) return [interpolate(strings.newGuest.unprovenGuest, { vmid })]
   }
 
+  // The guest is ours or doesn't exist.
   const values = { guest: guestTitle({ kind, vmid, name: payload.name }), node, vmid }
   const guestLines = config
     ? [interpolate(strings.guests.leftGuest, values)]
@@ -85,6 +91,7 @@ export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]
   if (isTakenElsewhere)
     return [interpolate(strings.common.leftUnknown, { reason: interpolate(strings.common.vmidInUse, { vmid }) })]
 
+  // If a container's volumes went to several storages, search all of the node's.
   const storage = payload.mounts ? undefined : payload.storage
   const search = { vmid, node, storage, upids, configs: config ? [config] : [] }
   return [...guestLines, ...(await describeLeftDisks(proxmox, search, job.language))]
@@ -106,6 +113,7 @@ export async function isLeftByTask(proxmox: Proxmox, { node, vmid }: GuestRef, u
   const { type, id, starttime, node: taskNode } = parseUpid(upid)
   if (taskNode !== node) return false
 
+  // A task that ended normally, even with an error, leaves no unfinished guest. Only a VM restore does.
   if (type !== 'qmrestore') {
     const { exit } = await proxmox.task(upid)
     if (exit !== undefined && !abruptExitPattern.test(exit)) return false

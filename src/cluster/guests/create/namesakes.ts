@@ -38,6 +38,7 @@ export function warnOfNamesakes<T extends NamingPlan>(
     // Add a field as well as the warning, because the job's result message keeps the fields but drops the warnings.
     fields: [...plan.fields, { name: newGuest.sameName, value: `VMID ${vmids}` }],
     warnings: [interpolate(common.nameInUse, { name, vmids }), ...plan.warnings],
+    // This risk level is what makes the user confirm.
     risk: 'endangers',
     state: { state: plan.state ?? null, hasNamesake: true },
     essentials: plan.essentials && { ...plan.essentials, hasNamesake: true },

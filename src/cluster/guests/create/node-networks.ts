@@ -13,6 +13,7 @@ import { type Connection, canConnect, describeNic } from '../network.ts'
 
 /**
  * Returns the node's networks, or `[]` if the request fails. Proxmox also returns none to a token without `SDN.Audit`.
+ * Ignoring a failure is safe, because no message then claims that the guest can start.
  */
 const readNetworks = ({ proxmox, signal }: CommonPlanContext, node: string): Promise<GuestNetwork[]> =>
   bestEffort(proxmox.guestNetworks(node, { signal, wait: 'probe' }), 'no card says that the guest can start', [])

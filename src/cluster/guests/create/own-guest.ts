@@ -27,7 +27,10 @@ export interface NewGuestPayload {
 
 type Context = Pick<WithSteps<never, NewGuestPayload>, 'payload' | 'proxmox' | 'job'>
 
-/** The step that stores the guest of an earlier run. It uses iteration 0, because attempts to create one start at 1. */
+/**
+ * The step that stores the guest that a failed run left behind, or `null`. It is stored as iteration 0 of `choose`,
+ * because the attempts to create a guest use iterations 1 and up.
+ */
 const findEarlierGuest = defineStep('choose', 0).returning<GuestRef | null>()
 const maxListedTasks = 500
 
@@ -52,7 +55,8 @@ export async function verifyOwnGuest({ payload, proxmox, job }: Context, guest: 
   const config = await proxmox.guestConfig(guest)
   if (hasMarker(config, job.id)) return
 
-  // A user may already have edited the marker out, so accept a matching name unless another job's marker is there.
+  // A user may already have edited the marker out, so accept a matching name unless another job's marker is there. An
+  // empty job ID matches any marker.
   const hasOtherMarker = hasMarker(config, '')
   const hasOtherName = config[nameKey(guest.kind)] !== payload.name
   if (hasOtherMarker || hasOtherName) throw new UserError('vmid-taken', { vmid: guest.vmid })

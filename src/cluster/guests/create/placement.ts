@@ -63,6 +63,7 @@ export function placeGuest<T extends Choice>(choice: T, cluster: Cluster, { jobs
   // Avoid nodes that an unfinished job is draining, rebooting or shutting down, unless there are no others.
   const isBeingChanged = (subject: string): boolean =>
     jobs.some(({ endedAt, subjects }) => endedAt === undefined && subjects.changes.includes(subject))
+  // Such a job declares that it changes the subject `guests-on:pve1`.
   const undisturbed = allowed.filter((node) => !isBeingChanged(`guests-on:${node.toLowerCase()}`))
   const nodes = undisturbed.length > 0 ? undisturbed : allowed
 
@@ -85,11 +86,14 @@ class MemoryForecast {
 
   /** Subtracts `bytes` from the node's future free memory, less whatever `guest` already uses on that node. */
   reserve(node: string, bytes: number, guest: Guest | undefined): void {
-    const shownBytes = guest?.node === node ? (guest.hostMemory ?? guest.memory ?? 0) : 0
-    this.#bytesLater.set(node, this.#getBytesLater(node) - Math.max(0, bytes - shownBytes))
+    const alreadyUsedBytes = guest?.node === node ? (guest.hostMemory ?? guest.memory ?? 0) : 0
+    this.#bytesLater.set(node, this.#getBytesLater(node) - Math.max(0, bytes - alreadyUsedBytes))
   }
 
-  /** Returns the first node that will have enough free memory (`usual`) or about the most (`emptiest`). */
+  /**
+   * Returns the first node that will have enough free memory. If `prefers` is `usual`, that means enough for the guest.
+   * If it is `emptiest`, it means within `noiseBytes` of the node with the most.
+   */
   choose({ nodes, memoryBytes, prefers }: Choice): string {
     const first = nodes[0]!
     // If the usual node is already too full, the admin presumably overcommits memory and still expects that node.
@@ -139,6 +143,7 @@ function forecastMemory({ nodes, guests }: Cluster, jobs: readonly OwnJob[]): Me
   return forecast
 }
 
+/** Returns the guests that the job starts. A bulk job lists them in `guests`, and any other has a single `vmid`. */
 function listStarts({ path, payload }: OwnJob): readonly { vmid: number }[] {
   if (path !== 'vm start' && path !== 'ct start') return []
 

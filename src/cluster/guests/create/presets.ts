@@ -114,6 +114,7 @@ export function newVolume(
   options: Options = {},
 ): string {
   const format = prefersQcow2(key, storageType, version) ? 'qcow2' : undefined
+  // The key `''` makes `printOptions` write the value without a name.
   return printOptions({ '': `${storage}:${sizeGiB}`, ...options, format })
 }
 
@@ -147,6 +148,7 @@ const windows11Hardware = (spec: VmSpec): Options => ({
   ostype: 'win11',
   bios: 'ovmf',
   machine: 'q35',
+  // Proxmox ignores the size (1) of these two volumes. The pre-enrolled keys turn Secure Boot on.
   efidisk0: newVolume(spec, 'efidisk0', 1, { efitype: '4m', 'pre-enrolled-keys': 1 }),
   tpmstate0: newVolume(spec, 'tpmstate0', 1, { version: 'v2.0' }),
 })

@@ -122,6 +122,7 @@ export async function planFromImage(
   const spec = { ...planned, version, name: args.name, pool: args.pool, iso: undefined }
   const params = {
     ...vmOptions(spec),
+    // With `import-from`, the size must be 0. The disk gets the image's size, and the job grows it afterwards.
     scsi0: newVolume(spec, 'scsi0', 0, { 'import-from': file.volid, iothread: 1 }),
     ide2: `${storage}:cloudinit`,
     boot: 'order=scsi0',
@@ -174,6 +175,7 @@ export function planProvisioning(
 ) {
   const { name, vmid, ip = 'dhcp', start = true } = args
   const address = ip === 'dhcp' ? undefined : ip.split('/')[0]
+  // Only name a user if there is an SSH key to log in with.
   const order = { kind, node, name, vmid, download, start, address, user: sshKeys && user, lifetime: args.for }
 
   const fields = [...plan.fields, { name: texts.system, value: basename(volid) }]

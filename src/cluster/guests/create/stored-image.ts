@@ -95,6 +95,7 @@ export async function findStoredImage(
       return { volid: volume.volid, bytes: volume.size, nodes }
     })
 
+  // Narrow the images down to those with this name, and then to those that the requested node can read.
   const matches = filterByName(images, given)
   if (matches.length === 0) throw explainMissingImage(given, images, [...unread.keys()])
 
@@ -127,6 +128,7 @@ function filterByName(images: readonly StoredImage[], given: string): StoredImag
 function explainMissingImage(given: string, images: readonly StoredImage[], unread: readonly string[]): UserError {
   if (unread.length > 0) return imageError('image-unread', { given, storages: unread.join(', ') })
 
+  // Suggest names in the form that the user typed: volume IDs contain a colon, and file names don't.
   const names = new Set(images.map((image) => (given.includes(':') ? image.volid : getFileName(image))))
   const similar = closestMatches(given, [...names, ...cloudImageNames])
   if (similar.length > 0) return imageError('no-such-image-near', { given, near: similar.join(', ') })

@@ -33,6 +33,7 @@ function chooseDrive(facts: GuestFacts, wanted: WantedSlot): DiskSlot {
   const { systemDisk } = parseConfig(facts.config)
   // Default to the bus of the system disk, because the guest OS is sure to have a driver for it.
   const bus = wanted.bus ?? diskBuses.find((prefix) => systemDisk?.key.startsWith(prefix)) ?? 'scsi'
+  // A disk can only have its own I/O thread if it has its own controller.
   const hasOwnController = bus === 'virtio' || (bus === 'scsi' && facts.config.scsihw === 'virtio-scsi-single')
   return { key: freeSlot(facts, bus), options: hasOwnController ? { iothread: '1' } : {} }
 }

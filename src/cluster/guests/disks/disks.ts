@@ -79,6 +79,7 @@ export async function growDisk(
   // Resizing starts a task for containers and since Proxmox VE 8. Otherwise it takes effect immediately.
   const hasTask = guest.kind === 'lxc' || (await proxmox.capabilities()).version.major >= 8
   if (hasTask) await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })
+  // There is no task to find after a crash, so `applyOnce` asks `isDone` whether the request was already applied.
   else await applyOnce('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
   if (!(await isDone())) throw new UserError('not-there-after', { what: `${disk}: ${formatSize(bytes)}` })
   return bytes
@@ -92,6 +93,7 @@ export async function readFailoverRisk(
 ): Promise<Pick<GuestPlan, 'warnings' | 'risk'>> {
   if (!state.haManaged) return {}
 
+  // Check a configuration with only the new drive, so that the guest's existing problems aren't reported.
   const config = { [key]: value }
   const startFacts = await readStartFacts(proxmox, [config], signal)
   const nodeNames = nodes.map(({ name }) => name)

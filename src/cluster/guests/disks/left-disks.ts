@@ -56,6 +56,7 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
     if (search.storage !== undefined) return entry.storage === search.storage
     return entry.content.some(isDiskContent)
   })
+  // `hidden` lists those of the `unread` storages whose disks our token isn't allowed to see.
   const { volumes, unread, hidden } = await readVolumes(proxmox, storages, { vmid })
 
   // Don't report a storage as unreadable if our token can't allocate space on it, since we can't have left a disk
@@ -76,6 +77,7 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
   // only suggest deleting it if the log of one of our tasks mentions it.
   const loggedNames = leftVolids.length > 0 ? await readLoggedDiskNames(proxmox, upids) : []
   const lines = leftVolids.map((volid) => {
+    // If the guest exists, the disk is merely missing from its configuration.
     if (configs.length > 0) return interpolate(texts[language].detached, { volid })
 
     const isOwn = listDiskNames(volid).some((name) => loggedNames.includes(name))
@@ -117,6 +119,7 @@ export async function describeLeftCopies({
 
 function listVolids(config: GuestConfig): string[] {
   const volids = parseConfig(config).drives.flatMap((drive) => ('volid' in drive ? drive.volid : []))
+  // `vmstate` is the volume that holds the saved memory of a snapshot or a hibernated VM.
   if (config.vmstate !== undefined) volids.push(config.vmstate)
   return volids
 }
