@@ -33,6 +33,7 @@ export default defineCommand({
   aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
   risk: 'reads',
+  // A user whose role is limited to resource pools can use this too, but only sees the jobs in those pools.
   pools: 'shown',
   cluster: false,
   args: z.object({ job: arg.job().optional() }),
@@ -131,6 +132,7 @@ export default defineCommand({
 
     /** Formats the job's stored error in the user's language, and adapts its hint to the original command. */
     async function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
+      // The order is the stored request that started the job. A command that the hint suggests gets its arguments.
       const order = await services.work.find(job.id)
       const failedCommand = order && toRefusedLine({ ...order, line: order.path }, services.catalogue)
       const workerErrors = services.catalogue.worker(job.worker)?.text[caller.language].errors

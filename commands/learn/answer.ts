@@ -42,6 +42,7 @@ export default defineCommand({
       },
     },
   },
+  // Answering changes the student's progress, so `isChange` makes a free-text request wait for a click.
   phrases: { en: ['the answer of the lesson'], es: ['respuesta de la lección'], isChange: true },
   examples: [{ input: 'learn answer b', refuses: 'course-off' }],
   plan(context) {

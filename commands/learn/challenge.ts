@@ -12,6 +12,7 @@ import { requireLesson, requireStudent } from '../../src/features/course/progres
 export default defineCommand({
   aliases: { es: ['reto', 'desafío'] },
   role: 'anyone',
+  // Replacing the student's own simulated cluster doesn't count as a change, since no real cluster is touched.
   risk: 'reads',
   cluster: false,
   args: z.object({ lesson: arg.integer({ min: 1, max: maxLessons }).optional() }),

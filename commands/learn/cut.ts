@@ -14,6 +14,7 @@ import { requireStudent } from '../../src/features/course/progress.ts'
 
 export default defineCommand({
   aliases: { es: ['cortar', 'desenchufar'] },
+  // Needs no role or confirmation, because the fault is only simulated.
   role: 'anyone',
   risk: 'reads',
   cluster: false,

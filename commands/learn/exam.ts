@@ -72,6 +72,7 @@ export default defineCommand({
     if (args.what === undefined) return runningAttempt ? examPart.show(context) : planStart(context)
     if (args.what === 'finish' && runningAttempt) return planFinish(runningAttempt, context)
 
+    // Show a result. `counted` is the attempt that counts for the grade. `finish` also gets here if no exam is running.
     const card = findResultCard(args.what === 'practice' ? 'practice' : 'counted', progress, caller.language)
     if (card) return answer(card)
     if (runningAttempt) throw userError('exam-not-handed-in')

@@ -73,6 +73,7 @@ export default defineCommand({
       },
     },
   },
+  // A report changes the student's exam, so `isChange` makes a free-text request wait for a click.
   phrases: { en: ['report a fault in the exam'], es: ['reportar una falla del examen'], isChange: true },
   examples: [{ input: 'learn report frozen web1', refuses: 'course-off' }],
   plan({ args: { cause, name }, caller: { language }, services, userError }) {
@@ -90,6 +91,8 @@ export default defineCommand({
       throw userError('not-a-subject', { arg: 'name', given: name, names })
     }
 
+    // Add or withdraw the report. The attempt stores each as a diagnosis, such as
+    // `{ cause: 'frozen', subject: 'web1' }`.
     const { diagnoses: earlierDiagnoses = [] } = attempt
     const changedDiagnosis =
       cause === 'none' ? earlierDiagnoses.find((diagnosis) => diagnosis.subject === subject) : { cause, subject }

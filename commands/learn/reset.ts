@@ -9,6 +9,7 @@ import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'
 export default defineCommand({
   aliases: { es: ['reiniciar', 'restablecer'] },
   role: 'anyone',
+  // The reset only affects the student's own simulated cluster, so it doesn't count as a change.
   risk: 'reads',
   cluster: false,
   args: z.object({}),

@@ -78,6 +78,7 @@ export default defineCommand({
     const knownHosts = [...nodes, ...standaloneNames.map((name) => ({ name }))]
     const selectedNode = args.node === undefined ? undefined : findAnyNode(knownHosts, args.node, cluster).name
 
+    // Gather the facts about members and standalone hosts, and add how many seconds each one's clock is off.
     const [facts, measurements, spares] = await Promise.all([
       readNodes(proxmox, selectedNode, signal),
       standaloneNames.length > 0 ? services.measureHosts(cluster, standaloneNames, signal) : undefined,
@@ -154,6 +155,7 @@ function chooseCardState({
 function tabulateTopics(findings: readonly NodeFinding[], standaloneNames: readonly string[], strings: Strings) {
   const texts = strings.hosts
 
+  // A finding's `found` and `todo` are the keys of two texts: what was measured, and what to do about it.
   const describeResult = (finding: NodeFinding) => fillFinding(texts.found[finding.found], finding)
 
   function describeAdvice(finding: NodeFinding): string | undefined {

@@ -139,6 +139,7 @@ export default defineCommand({
       const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
       const next = wouldCopyingHelp ? `node drain ${node} local:true` : `node status ${node}`
       const reasons = stayFields.map(({ name, value }) => `${name} ${value}`).join('; ')
+      // On a single node, `wordForNodes` selects a message that doesn't assume there is another node to move to.
       throw userError('nothing-moves', { node, stays: reasons, next, ...wordForNodes(facts.model.nodes) })
     }
 
@@ -162,6 +163,7 @@ export default defineCommand({
       'pvesh get /cluster/resources --type vm',
     ]
 
+    // `bounces` marks the moves that HA would undo. The job doesn't need it, because it gets `failbacks` instead.
     return planJob(nodeDrain.job({ node, failbacks, moves: moves.map(({ bounces, ...move }) => move) }), {
       title: translate('title', { node, moves: moves.length, stays: stayFields.length }),
       node,

@@ -135,6 +135,7 @@ export default defineCommand({
     const { lines, isCut } = log.outcome === 'read' ? log : { lines: [], isCut: false }
     const wantedText = search?.toLowerCase() ?? ''
     const matches = lines
+      // For `service:kernel`, skip lines with a PID: they come from a process that only calls itself "kernel".
       .filter(({ program, pid }) => service !== 'kernel' || (program === 'kernel' && pid === undefined))
       .filter(({ program, text }) => `${program}: ${text}`.toLowerCase().includes(wantedText))
     const shownLines = formatLogLines(matches.slice(-args.lines), caller)

@@ -142,6 +142,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['node:{nodes}', 'guests-on:{nodes}', 'bridge:{iface?}'], uses: ['member:*'] },
+  // Without `iface` the command only lists interfaces, so it doesn't wait for other work.
   readsWithout: 'iface',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({
@@ -245,6 +246,7 @@ export default defineCommand({
       if (isCritical) warnings.push(translate('carries', { node, iface }))
     }
     for (const { node } of changes) {
+      // An active HA agent (LRM) can reset its node even though no HA guest is running there any more.
       if (ha.manager?.lrms[node]?.state === 'active') warnings.push(translate('watched', { node }))
     }
 
@@ -325,6 +327,7 @@ function refuseIfHaGuestsRun({ entries, nodes }: HaSnapshot, node: string): void
   if (sids.length === 0) return
 
   const canDrain = nodes.some((other) => other.name !== node && isUp(other))
+  // If there is no other node to drain to, `textCode` selects a different message for the same error code.
   const textCode = canDrain ? undefined : 'network-last-node'
   throw new UserError('network-drain-first', { node, sids: sids.join(', '), textCode })
 }

@@ -147,8 +147,10 @@ export default defineCommand({
   aliases: { es: ['preparar'] },
   role: 'admin',
   risk: 'changes',
+  // Only opening the installation needs an approval. The plan enforces that, and this just tells the help text.
   somePlansNeed: ['approval'],
   cluster: false,
+  // The host isn't in a cluster yet, so an admin whose role is limited to certain clusters can't use this.
   everything: true,
   args: z.object({
     host: arg.name(),
@@ -239,6 +241,7 @@ export default defineCommand({
       // The installation erases a disk, so require an approval.
       risk: 'destroys',
       state: { settings: completeSettings, machine: [serial, mac, disk, filesystem] },
+      // `once` identifies this request, so that a replay after a crash can't make the answer file available again.
       async act(once) {
         const until = Date.now() + minutesByDuration[duration] * 60_000
         const { identity: by, language } = caller
