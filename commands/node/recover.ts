@@ -116,6 +116,7 @@ export default defineCommand({
     const [snapshot, status, incidents] = await Promise.all([
       readHa(proxmox, signal),
       proxmox.clusterStatus({ signal }),
+      // Proxmox no longer lists the names of a dead node's guests, but the open incidents do. We can do without them.
       bestEffort(
         services.incidents.list({ cluster, live: true, limit: maxIncidents }),
         'restarts are then unknown',
@@ -127,6 +128,7 @@ export default defineCommand({
 
     const isQuorate = hasQuorum(status)
     const offlineNodes = listAbsentNodes(status.members)
+    // This can differ from `isQuorate`: after `cluster expect` has lowered the votes, 1 of 3 nodes can have quorum.
     const hasMajority = 2 * offlineNodes.length < status.members.length
 
     // Restoring quorum is only safe if every missing node is off, not just the one that the user asked about.
@@ -137,6 +139,7 @@ export default defineCommand({
       readDiskKinds(stranded, { proxmox, volumeReader: services.volumes(cluster), resources: snapshot }),
     ])
 
+    // `node rescue` can't help a guest whose disks exist only on the dead node.
     const areAllLocal = guestsByDisk.get('local')?.length === stranded.length
     const canRescue = hasSharedDisks(snapshot) || !areAllLocal
     const heldGuests = findHeldGuests(snapshot, node)
@@ -151,6 +154,7 @@ export default defineCommand({
     const uncertain = recoverable.filter(({ recovery }) => recovery?.outcome === 'unknown')
     const context = { strings, language: caller.language }
 
+    // Build the steps in the order listed at the top of this file.
     const steps: Field[] = []
     if (respondingNode)
       steps.push({ name: translate('network'), value: translate('networkText', { node: respondingNode }) })

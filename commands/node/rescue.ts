@@ -124,7 +124,9 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   subjects: wholeNode,
+  // A rescue is urgent, so it waits for no other commands than these.
   waitsOnlyFor: ['node shutdown', 'node rescue'],
+  // The user has to run the `mv` commands, so the job can't be scheduled for later.
   needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [nodeRescue],
@@ -165,6 +167,7 @@ export default defineCommand({
     // Choose the target. A "closed" node is one that is drained, in maintenance mode or not ready for HA.
     const drainedNodes = drains.map((drain) => drain.node)
     const closed = findClosedNodes(snapshot, drainedNodes)
+    // Count the memory of ZFS's cache as free when comparing the nodes.
     const wantedTarget = args.target ?? chooseTarget(await readNodesWithoutCaches(proxmox, snapshot), closed)
     const target = findNode(snapshot.nodes, wantedTarget, cluster).name
     const isClosedByHa = closed.has(target) && closed.get(target) !== 'drained'
@@ -185,6 +188,7 @@ export default defineCommand({
 
     const movable = requestedGuests.filter((guest) => findDiskStorages(guest).length > 0)
     const staying = requestedGuests.filter((guest) => !movable.includes(guest))
+    // The placeholder values for the messages about guests that stay. Undefined if all of them can move.
     const stayingValues = staying[0] && { target, guests: staying.map(guestTitle).join(', '), first: staying[0].vmid }
     if (movable.length === 0 && unread.size > 0)
       throw new UserError('storages-unread', { storages: [...unread.keys()].join(', ') })

@@ -125,6 +125,7 @@ export default defineCommand({
     }
 
     if (repository) {
+      // A handle is Proxmox's ID for a standard repository, such as `no-subscription` or `ceph-squid-no-subscription`.
       const allHandles = new Set([repository, ...changes.flatMap(({ ceph }) => ceph.handles)])
       fields.push({ name: translate('repository'), value: [...allHandles].join(', ') })
 
@@ -143,6 +144,7 @@ export default defineCommand({
       }
     }
 
+    // The payload has the first node's changes at the top level, and those of any further nodes in `others`.
     const [first, ...others] = changes.map(({ node, disable, ceph }) => ({
       node,
       cephRepositories: ceph.handles,

@@ -117,11 +117,11 @@ export default defineCommand({
     const listedGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
     // Query the node's status and its guests in parallel. We only wait for the guests if the node responds.
     const liveStatesRequest = readFromNodes(proxmox, isOffline ? [] : listedGuests)
-    const hostReading = isOffline
+    const hostStatus = isOffline
       ? unobserved('offline')
       : await observe(proxmox.hostStatus(node, { signal, wait: 'probe' }))
 
-    const liveStates: Awaited<typeof liveStatesRequest> = hostReading.isKnown ? await liveStatesRequest : new Map()
+    const liveStates: Awaited<typeof liveStatesRequest> = hostStatus.isKnown ? await liveStatesRequest : new Map()
     const guests = listedGuests.map((guest) => withLiveStatus(guest, liveStates.get(guest.vmid)))
 
     const boots = await readBootingNodes(proxmox, [listedNode])
@@ -138,8 +138,9 @@ export default defineCommand({
       : []
 
     // The node is offline or didn't return its status.
-    if (!hostReading.isKnown) {
-      const { reason } = hostReading
+    if (!hostStatus.isKnown) {
+      const { reason } = hostStatus
+      // After a timeout, an error response or a missing privilege, the node may well be running, so report that reason.
       const mayBeUp = reason.isTimeout || reason.kind === 'error' || reason.kind === 'privilege'
       const needsPerson = isOffline && (await services.powerDevices.listUnwakeableNodes(cluster, [node])).includes(node)
       const isCutOff = isOffline && (await proxmox.cutOffNodes([node], { signal })).includes(node)
@@ -159,13 +160,14 @@ export default defineCommand({
         return answer({
           ...spareNodeCard(node, strings),
           fields: quorumFields,
+          // Only offer the first button, "Power on".
           actions: needsPerson ? [] : buttons.slice(0, 1),
         })
       return answer(addGuestTable(card, guests, strings))
     }
 
     // The node responded. Collect the warnings and build the full message.
-    const host = hostReading.value
+    const host = hostStatus.value
     const warnings: string[] = bootText ? [bootText] : []
     if (drains.some((drain) => drain.node === node)) warnings.push(interpolate(strings.hosts.drained, { node }))
     const isInMaintenance =

@@ -53,6 +53,7 @@ export default defineCommand({
   requesterRole: 'admin',
   risk: 'destroys',
   subjects: { changes: ['node:{node}'], uses: ['guest:*', 'ha'] },
+  // Don't wait for an update that is already running. `plan` rejects the second one instead.
   overtakes: ['node update'],
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: updateArgs,
@@ -175,6 +176,7 @@ export default defineCommand({
     if (usesRoot) await requireRootAccess(services, cluster, nodes, signal)
 
     const facts = await readRunningFacts(proxmox, nodes, signal)
+    // Don't move guests to a drained node that this update leaves out, since it stays drained.
     const avoid = drainedNodes.filter((node) => !nodes.includes(node))
     const drains = nodes.map((node) => ({ node, ...planDrain(facts, node, { copies: args.local, avoid }) }))
     for (const drain of drains) requireDrainable(drain, args, facts.model, strings)
@@ -248,6 +250,7 @@ export default defineCommand({
         ]),
         clicks: nodes.map((node) => translate(isSingleNode ? 'aloneClick' : 'click', { node })),
       },
+      // The approval is only valid while the same guests would have to be restarted.
       state: restartingMoves.map(({ sid }) => sid).sort(),
     })
   },

@@ -30,6 +30,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: wholeNode,
+  // Powering a node on is urgent, so only wait for a shutdown to finish.
   waitsOnlyFor: ['node shutdown'],
   permissions: [readPermissions.guests, readPermissions.nodes],
   workers: [nodeWake],
@@ -87,6 +88,7 @@ export default defineCommand({
   examples: [{ input: 'node wake pve3', refuses: 'host-is-on' }],
   async plan({ args, proxmox, cluster, translate, services, signal, userError }) {
     const { powerDevices } = services
+    /** Plans the job with the power device. `clockNode` timestamps the job, and `noNode` means Quorum's own clock. */
     const planByDevice = (payload: { node: string; isClusterSilent?: true }, clockNode: string): Plan => {
       const { node } = payload
       const device = powerDevices.powerControl(node).restore === 'redfish' ? redfish : webhook
@@ -118,6 +120,7 @@ export default defineCommand({
     const powerControl = powerDevices.powerControl(node)
     if (hasPowerDevice(powerControl)) return planByDevice({ node }, sender ?? noNode)
     if (sender === undefined) throw userError('nobody-wakes', { node })
+    // Throw if quorum.yaml has a power device for a node of this name, but it may be another cluster's.
     refuseAmbiguousDevice(powerControl)
 
     // If we know of no Wake-on-LAN address, only flag that as a likely failure (`obstacle`) and still try. Someone may

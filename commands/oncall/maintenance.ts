@@ -159,6 +159,7 @@ export default defineCommand({
   aliases: { es: ['mantenimiento'] },
   role: 'operator',
   risk: 'changes',
+  // A window doesn't change the cluster, so it never waits for other commands.
   waitsOnlyFor: [],
   permissions: [readPermissions.nodes, readPermissions.guests],
   args,
@@ -293,6 +294,7 @@ function planNodeWindow(context: Context, node: string, { nodes }: Resources): P
     title: translate('title', { node }),
     fields,
     explain,
+    // The window's ID is derived from `once`, the ID of this request, so a replay after a crash adds no second window.
     async act(once) {
       const { id } = await services.oncall.openWindow({ ...window, node }, once)
       const text = translate(hasSecondNode(nodes) ? 'pages' : 'onlyNodePages')

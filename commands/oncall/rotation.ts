@@ -21,6 +21,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'changes',
   cluster: false,
+  // There is one rotation for all clusters, so an admin whose role is limited to some of them can't use this.
   everything: true,
   args: z.object({
     people: arg.text().optional(),
@@ -99,6 +100,7 @@ export default defineCommand({
     const now = oncall.now()
     const swaps = await oncall.swaps()
 
+    // Lists the people, starting with the one whose week it is. The empty array leaves out the swaps.
     const listPeople = (rotation: WeeklyRotation): string => listEscalationOrder(now, { rotation, tz }, []).join(' → ')
     const describeTitle = (rotation: WeeklyRotation | undefined): string =>
       rotation ? translate('shown', { people: listPeople(rotation) }) : translate('none')
