@@ -167,27 +167,34 @@ async function readOrDiscard(lane: string, key: string, { cards, log }: Delivery
 async function sendCard(stored: StoredCard, options: DeliveryOptions): Promise<SendResult> {
   const { cards, sender } = options
   const card = await presentCard(stored, options)
-  const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
-  if (card.posted === undefined) return postCard(card, root, options)
+  // Find the platform's ID for the message that starts the card's thread.
+  const threadRoot = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
+  if (card.posted === undefined) return postCard(card, threadRoot, options)
 
-  const edit = await trySend(sender.edit(card, card.posted, root))
+  const edit = await trySend(sender.edit(card, card.posted, threadRoot))
   if (edit.kind === 'done') await finishCard(card, edit.value ?? card.posted, options)
   return edit
 }
 
-async function postCard(card: StoredCard, root: string | undefined, options: DeliveryOptions): Promise<SendResult> {
+async function postCard(
+  card: StoredCard,
+  threadRoot: string | undefined,
+  options: DeliveryOptions,
+): Promise<SendResult> {
   const { cards, sender } = options
+  // `posting` is still set if an earlier attempt didn't finish, so its message may exist already.
   const mayBePosted = card.posting && !card.wasThrottled
   if (!mayBePosted) await cards.markPosting(card.key)
 
-  const post = await trySend(sender.post(card, card.posting, root))
+  const post = await trySend(sender.post(card, card.posting, threadRoot))
   // A rate-limited attempt posted nothing. Record that, so that the next attempt can skip the extra edit described
   // below.
   if (post.kind === 'throttled' && !mayBePosted) await cards.markPosting(card.key, 'throttled')
   if (post.kind !== 'done') return post
 
   // The sender may have found a message from an earlier attempt, which shows an older state. In that case, mark only
-  // the first version as sent, so that the card stays in its lane and is edited next.
+  // the first version as sent, so that the card stays in its lane and is edited next. For a card that is being posted
+  // again, the first version is the one at which its old message was abandoned.
   const firstVersion = card.replaced?.version ?? 1
   if (mayBePosted && card.version > firstVersion) await cards.markSent({ ...card, version: firstVersion }, post.value)
   else await finishCard(card, post.value, options)

@@ -143,6 +143,7 @@ async function handleEvent(job: Job<JobData>, options: InboxOptions): Promise<vo
     return
   }
   if (now() - entry.at > eventLifetimeMs) return ignore('an event waited in the inbox for more than a day')
+  // BullMQ increments `stalledCounter` each time that a process stops responding while it handles the job.
   if (job.stalledCounter >= maxCrashes) return ignore('an event killed every process that took it up')
 
   if (entry.kind === 'said') await dispatch.handleLine({ ...entry.event, at: entry.at })

@@ -54,7 +54,10 @@ const filesDelayMs = 250
 /** Retry practically forever, so that each card's latest state is sent even after an outage that lasts hours. */
 const jobOptions = { attempts: 100_000, backoff: { type: 'delivery' }, removeOnComplete: true, removeOnFail: true }
 
-/** Returns the ID of the card's lane, in the form `TARGET|KEY`. */
+/**
+ * Returns the ID of the card's lane, in the form `TARGET|KEY`. `KEY` is the card that starts the thread, or the first
+ * card of the pasted block that it belongs to.
+ */
 export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
   `${card.target}|${firstCardOfBlock(card.thread ?? card.key)}`
 /** Returns the platform prefix of a target or lane ID, such as `slack`. */
@@ -259,6 +262,7 @@ export class CardStore {
 
   async setButtonVisibility(card: Card, action: ActionId, visibility: ButtonVisibility): Promise<void> {
     const keys = this.#listScriptKeys(card)
+    // The mark is signed, so that someone with access to Redis can't hide a button.
     const mark = visibility === 'hidden' ? this.#recordCrypto.wrap('hidden', card.key, action) : ''
     await this.#redis.eval(buttonScript, keys.length, ...keys, card.key, `hidden:${action}`, mark, laneOf(card))
   }

@@ -64,6 +64,7 @@ export function answerQuestions<Q, A>(
     },
     options,
   )
+  // `true` closes the worker without waiting for the questions that it is answering.
   return { close: () => worker.close(true) }
 }
 

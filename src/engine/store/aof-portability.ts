@@ -22,12 +22,13 @@ const probeIntervalMs = 25
 /** Matches what a server logs when the data is intact but uses a format or command that it doesn't know. */
 const foreignDataPattern = /Can't handle|Wrong signature|Unknown RDB|Unknown command|Bad file format .*\.rdb/
 
+/** Returns the first bytes of the first append-only file as text, or an empty string if there is no such file. */
 async function readHeader(folder: string): Promise<string> {
   const [firstFile] = await listAofFiles(folder)
   if (firstFile === undefined) return ''
 
-  const reading = buffer(createReadStream(firstFile, { end: headerBytes }))
-  const header = await bestEffort(reading, 'a new folder has no file yet', Buffer.alloc(0))
+  const headerRead = buffer(createReadStream(firstFile, { end: headerBytes }))
+  const header = await bestEffort(headerRead, 'a new folder has no file yet', Buffer.alloc(0))
   return header.toString('latin1')
 }
 
@@ -60,6 +61,7 @@ export async function replaceSnapshot(folder: string, socketPath: string, warn: 
 }
 
 async function rewriteAof(socketPath: string): Promise<void> {
+  // Don't reconnect. Connection errors reject the commands below, so the `error` event can be ignored.
   const redis = new Redis({ path: socketPath, retryStrategy: () => null })
   redis.on('error', () => {})
   try {

@@ -35,6 +35,8 @@ export async function repairAof(folder: string): Promise<RepairResult> {
   const content = await readOrEmpty(path)
   const state = scanAof(content)
   if (state.kind === 'damaged-middle') return { kind: 'refused', message: describeDamage(path, state) }
+  // The file is intact, or its last write is incomplete, which Redis handles itself. A damaged snapshot can't be
+  // repaired.
   if (state.kind !== 'damaged-end') return { kind: 'untouched' }
 
   // Don't change anything if one of the earlier files is damaged as well.

@@ -42,6 +42,7 @@ export function scanAof(file: Buffer): AofState {
   let isInTransaction = false
   for (let at = firstCommandAt; at < file.length; ) {
     const command = readCommand(file, at)
+    // A string is a `ParseFailure`. Whether we can repair the file depends on what follows the damage.
     if (typeof command === 'string') {
       if (hasCommandAfter(file, at)) return { kind: 'damaged-middle', atByte: at }
 
@@ -139,6 +140,7 @@ function findSnapshotEnd(file: Buffer): number | undefined {
   let low = 0
   let high = 0
   for (let at = 0; at + checksumBytes < file.length; at++) {
+    // One step of a table-driven CRC: `crc = (crc >> 8) ^ table[(crc ^ byte) & 0xff]`.
     const index = (low ^ file[at]!) & 0xff
     low = ((low >>> 8) | (high << 24)) ^ lowTable[index]!
     high = (high >>> 8) ^ highTable[index]!

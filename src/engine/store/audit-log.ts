@@ -42,7 +42,8 @@ const duplicateSearchDepth = 200
 /**
  * Appends entries if the stored head is still the one that the writer expects. If another process has appended first,
  * returns the new head so that the writer can sign its entries again. Returns `''` once the entries are stored, even if
- * an earlier attempt stored them and its response was lost.
+ * an earlier attempt stored them and its response was lost. To detect that, it compares the batch's last `mac` with
+ * that of each recent entry (`row[2][6]`).
  *
  * - KEYS: stream, head
  * - ARGV: expected head, new head, duplicate search depth, then `entry`, `prev` and `mac` for each entry
@@ -201,6 +202,7 @@ export class AuditLog {
    */
   async hasLost({ id, seq }: { id: string; seq: number }): Promise<boolean> {
     if ((await this.#options.redis.xrange(this.#keys.stream, id, id)).length > 0) return false
+    // The floor starts with the number of the last archived entry, which is what `parseInt` reads.
     return seq > (Number.parseInt((await this.floor()) ?? '', 10) || 0)
   }
 

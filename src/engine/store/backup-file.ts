@@ -42,6 +42,7 @@ export class NewerBackup extends Error {
   override readonly name = 'NewerBackup'
 }
 
+/** Returns a keyed hash (HMAC) of the checksum. */
 const sign = (key: Buffer, checksum: string): string => new RecordCrypto(key).name(['backup', checksum])
 
 /**
@@ -91,6 +92,7 @@ export async function readBackupFile(path: string): Promise<SignedBackup> {
   let backup: StoreBackup | undefined
   try {
     for await (const line of createInterface({ input })) {
+      // The first line is the header, which creates `backup`. Every line except the signature goes into the hash.
       if (backup) {
         const entry = bodyLine.parse(JSON.parse(line))
         if ('signature' in entry) return withSignature(backup, hash.digest('hex'), entry.signature)
