@@ -85,12 +85,14 @@ function useLayout(): RefObject<HTMLDivElement | null> {
 
 /** Sets the first layout that fits: one line per row, wrapped cells, or stacked rows. */
 function chooseLayout(box: HTMLElement): void {
+  // The stylesheet picks the layout from `data-layout`, so each call applies that layout and then measures it.
   const fits = (layout: 'plain' | 'wrapped'): boolean => {
     box.dataset.layout = layout
     return box.scrollWidth <= box.clientWidth && !hasBrokenValue(box)
   }
   if (fits('plain')) return
 
+  // Measure the stacked layout, and use the wrapped one only if it fits and isn't much taller.
   box.dataset.layout = 'stacked'
   const maxHeightPx = box.offsetHeight * wrappedHeightAllowance
   if (!fits('wrapped') || box.offsetHeight >= maxHeightPx) box.dataset.layout = 'stacked'

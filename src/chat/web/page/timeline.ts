@@ -56,6 +56,8 @@ function withoutReplaced(timeline: Timeline): Timeline {
   const shown = new Map<string, ShownMessage>()
   for (const { entry, index, parent, formerIds } of remainingSlots) {
     const threadId = slotsById.get(parent ?? '')?.entry.id ?? parent
+    // Take the time from the position's original message, so that a successor keeps the time of the card that it
+    // replaced.
     shown.set(entry.id, { ...entry, at: entries[index]!.at, threadId, formerIds } as ShownMessage)
   }
   return shown
@@ -98,9 +100,11 @@ function assignSlots(entries: readonly ChatMessage[]): Map<string, Slot> {
 /** Groups the messages into threads. A reply whose parent isn't loaded becomes a thread of its own. */
 export function groupIntoThreads(allMessages: Timeline): Thread[] {
   const timeline = withoutReplaced(allMessages)
+  // Drop the messages that are only for API clients, and keep only the last one about each topic.
   const shown = foldReplies([...timeline.values()])
   const threadsByRootId = new Map<string, Thread>()
   const userMessageTexts = new Set<string>()
+  // Create a thread for each top-level message, and then attach the replies to them.
   for (const entry of shown) {
     const { author, message } = entry
     if (author !== 'quorum') userMessageTexts.add(message.title)

@@ -59,6 +59,7 @@ export interface LabNode {
 }
 
 interface LabGuest {
+  /** Proxmox's ID for the guest, such as `vm:100` or `ct:101`. */
   sid: string
   vmid: number
   name: string
@@ -66,6 +67,7 @@ interface LabGuest {
   node: string
   status: string
   template?: boolean
+  /** The guest's HA state, such as `started`, if HA manages it. */
   ha?: string | { state?: string }
 }
 
@@ -101,6 +103,7 @@ export interface PanelNode {
   name: string
   /** `poweredOff` and `networkCut` only occur in a simulation, since we can't tell why a real node is offline. */
   condition: 'online' | 'offline' | 'unknown' | 'poweredOff' | 'networkCut'
+  /** Set for a spare node, which is powered off on purpose. */
   isOffOnPurpose?: true
   votes?: { count: number; isQuorate: boolean }
   load?: { cpuPercent: number; memoryPercent: number }
@@ -140,6 +143,7 @@ export interface CourseState {
 }
 
 export interface Lesson {
+  /** The lesson's number, or 0 for the exam. */
   number: number
   title: string
   explanation: string

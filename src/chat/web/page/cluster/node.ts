@@ -75,6 +75,7 @@ export function GuestList({
   </ul>`
 }
 
+/** The icon for each status, with `stop` as the default. `still` is a simulated guest that can't reach its disk. */
 const guestIcons: Record<string, ClusterIconName> = {
   running: 'play',
   template: 'template',

@@ -50,6 +50,7 @@ export const isTestedNodeOff = ({ nodes }: Lab): boolean =>
 function evaluateStep(planned: TourStep, messages: ChatMessage[], lab: Lab): { state: StepState; step: TourStep } {
   const isAwaitingUser = (state: StepState): boolean => state === 'ready' || state === 'failed'
 
+  // First evaluate the step's original command.
   const plannedState = evaluatorsByKind[planned.kind](planned, messages, lab)
   // A reply such as "pve2 is already a member" doesn't quote its command, so the command appears to be unanswered.
   const isUnanswered = plannedState === 'running' && !messages.some(({ message }) => isInProgress(message))
@@ -57,6 +58,7 @@ function evaluateStep(planned: TourStep, messages: ChatMessage[], lab: Lab): { s
   if (!isAwaitingUser(plannedState)) return { state: plannedState, step: planned }
   if (planned.isReached?.(lab)) return { state: 'done', step: planned }
 
+  // The original command is yet to succeed. Switch to a variant if the lab's state calls for one, and evaluate that.
   const cards = messages.map(({ message }) => message)
   const step = planned.adapt?.(lab, cards) ?? planned
   const state = evaluatorsByKind[step.kind](step, messages, lab)
@@ -70,6 +72,8 @@ const evaluatorsByKind: Record<TourStep['kind'], (step: TourStep, messages: Chat
     const isCardForStep = ({ message }: ChatMessage): boolean => isCommandOf(step, message.request?.line ?? '')
     const isAnswer = (later: ChatMessage): boolean => isCardForStep(later) || later.message.state === 'refused'
 
+    // Get the state of each attempt from the first reply to it. One success is enough, and otherwise the last one
+    // counts.
     const attempts = messages.flatMap((message, index) =>
       isUserMessageFor(step, message) || isCardForStep(message)
         ? stateFromReply(messages.slice(index).find(isAnswer)?.message)
@@ -98,6 +102,7 @@ const isInProgress = ({ state }: Message): boolean => state === 'queued' || stat
 /** Maps the bot's reply to a step state. If there is no reply yet, the command counts as running. */
 function stateFromReply(card: Message | undefined): StepState {
   if (!card) return 'running'
+  // HA already has the requested settings, so the step's goal is met.
   if (card.error?.code === 'ha-nothing-to-change') return 'done'
 
   const hasButton = (id: string): boolean => card.actions?.some((action) => action.id === id) ?? false

@@ -47,6 +47,7 @@ const showsWebGroupExists = ({ state, request, error }: Message): boolean =>
     ? error.says.split(/[^\w-]+/).includes('web')
     : state === 'ok' && /^ha (?:group|grupo) (?:create|crear) (?:\w+:)?web /.test(request?.line ?? '')
 
+/** Returns whether HA manages web1 but hasn't finished moving it to the tested node. */
 function awaitsMove(lab: Lab): boolean {
   const { node, ha } = findGuest(lab, 'web1') ?? {}
   return ha !== undefined && (node !== testedNode || ha === 'migrate' || ha === 'relocate')

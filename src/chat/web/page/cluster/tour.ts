@@ -105,6 +105,7 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
     page.scrollToNewest()
     if (lab.clock.speed < tourSpeed) await postAs(speaker, '/api/lab/clock', { speed: tourSpeed })
     await (step.kind === 'power-cut' ? switchPower('off') : postMessage(speaker, channel, step[language].button))
+    // Switch back to the requester, in case the user approved the previous step as the colleague.
     change({ user: requester })
   }
 

@@ -51,6 +51,7 @@ export const isLearnLine = (text: string): boolean => /^\s*\/?(?:pve\s+)?(?:lear
 export function Links({ member, onClose }: { member: Member; onClose: () => void }): VNode | null {
   const { language, channel: openChannel } = usePage()
   const rooms = roomsOf(member, language)
+  // Under `quorum class`, go to the user's first room. Otherwise only leave another student's channel (`learn.…`).
   useEffect(() => {
     if (!rooms[0] || rooms.some(({ channel }) => channel === openChannel)) return
     if (courseKind === 'class') location.replace(hrefOf(rooms[0].channel, 'panel'))

@@ -49,6 +49,7 @@ export function StudentChat({ speaker, student: { identity, name }, onClose }: S
   const backButton = useRef<HTMLButtonElement>(null)
   useEffect(() => backButton.current?.focus(), [])
 
+  // We pass `isThread` so that the list shows every reply instead of collapsing long threads.
   return html`<div class="toolbar">
       <button type="button" class="button" ref=${backButton} onClick=${onClose}><${Icon} name="back" />${strings.back}</button>
       <h2>${title}</h2><span class="none">${strings.readOnly}</span>
