@@ -52,6 +52,7 @@ export async function findColleague(typed: string, channel: Target, directory: D
 
   const name = typed.replace(/^@/, '')
   const platform = channel.split(':')[0]!
+  // Look for a team member with this name, preferring an exact match.
   const person =
     access.people.find((member) => member.name === name) ??
     access.people.find((member) => isSamePerson(member.name, name))

@@ -95,6 +95,7 @@ const validPaths = [
  */
 export function parseAccessPath(input: string): string {
   const guest = /^(?:vm|ct):(\d+)$/i.exec(input.trim())?.[1]
+  // Add a leading slash, collapse repeated slashes, and remove a trailing one.
   const path = guest === undefined ? `/${input.trim()}`.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '') : `/vms/${guest}`
   if (validPaths.some((pattern) => pattern.test(path))) return path
   throw new UserError('access-path', { given: input })
@@ -147,6 +148,7 @@ function listPathPrefixes(path: string): string[] {
   return ['/', ...parts.map((_, i) => `/${parts.slice(0, i + 1).join('/')}`)]
 }
 
+/** A request to add or remove ACL entries. It is also a `Grantee`, so it can be passed wherever one is expected. */
 export interface EntryChange extends Grantee {
   path: string
   roles: readonly string[]
@@ -173,6 +175,7 @@ export function isApplied(acl: readonly AclEntry[], change: EntryChange): boolea
   return roles.every((role) => subjectEntries.some((entry) => entry.role === role && entry.propagate === propagate))
 }
 
+/** Returns the combined privileges of the held roles. `roles` has the definitions of all roles. */
 export const privilegesOf = (heldRoles: readonly HeldRole[], roles: readonly AccessRole[]): Set<string> => {
   const heldNames = heldRoles.map(({ role }) => role)
   // NoAccess overrides all other roles.

@@ -50,6 +50,7 @@ export function findWantedAccess(input: string, path: string, catalogue: Catalog
   if (entries.length === 0)
     throw new UserError('access-wish', { given: input, wishes: Object.keys(activities).join(', ') })
 
+  // Collect what these commands need, both to read and to make changes, and split it by whether `path` can cover it.
   const permissions = entries.flatMap((entry): readonly Permission[] => {
     const { read, act } = permissionsOf(entry, catalogue)
     return [...read, ...act]

@@ -60,12 +60,14 @@ export async function planMember(request: Request, services: Services): Promise<
   let chatRole = grants.length === 0 ? 'viewer' : chatRoleBefore
   if (request.role) {
     if (fileRole && !isRoleAtLeast(request.role, fileRole)) throw grantedInFile(name, fileGrants)
+    // Don't store a role that quorum.yaml already gives.
     const isGivenByFile = fileRole === 'admin' || isGrantedDirectly(fileGrants, request.role, [name, ...accounts])
     chatRole = isGivenByFile ? undefined : request.role
   }
   const losesAdmin = chatRoleBefore === 'admin' && chatRole !== 'admin'
   if (person && losesAdmin && !team.hasAdminBesides(person)) throw memberError('last-admin', { name })
 
+  // Classify the change. An account without `colleague.person` is unnamed, so it either joins a person or gets a name.
   let kind: MemberPlan['kind'] = chatRole === chatRoleBefore ? 'unchanged' : 'role'
   if (!colleague.person && person) kind = 'second-account'
   else if (!colleague.person && kind === 'unchanged' && request.name !== undefined) kind = 'name'
@@ -73,6 +75,7 @@ export async function planMember(request: Request, services: Services): Promise<
   // Everything needs approval except a role change that stores less than operator. A second account shares the person's
   // role, and a name decides whether two accounts count as two approvers.
   const needsApproval = kind !== 'role' || isRoleAtLeast(chatRole, 'operator')
+  // Build the record to store. It lists the accounts from quorum.yaml separately from those added in the chat.
   const configuredAccounts = team.configuredAccountsOf(person)
   const member: Member = {
     name,
@@ -101,6 +104,8 @@ async function choosePerson(
   if (typedName !== undefined && !isPersonName(typedName)) throw nameError('bad-name', { arg: 'name' })
   const name = typedName ?? (await suggestName(colleague, services))
   const namesake = services.access.people.find((other) => isSamePerson(other.name, name))
+  // If the admin typed an existing name, the account becomes that person's. If we only guessed the name, reject it,
+  // because it may be someone else.
   if (namesake && typedName === undefined) {
     const line = ['team add', account, role].filter(Boolean).join(' ')
     const quoted = namesake.name.includes(' ') ? `"${namesake.name}"` : namesake.name

@@ -49,6 +49,7 @@ export function GradebookTables({ speaker, onChoose }: { speaker: Speaker; onCho
 
   const { titles, passMark } = gradebook
   const signs = [...gradebook.signs, `${failedSign} ${strings.belowPassMark(passMark)}`]
+  // The index of the first lesson in each table: 0, 14, 28 and so on.
   const firstIndexes = [...titles.keys()].filter((index) => index % lessonsPerTable === 0)
   return html`<p class="none legend"><strong>${strings.cellLegend}</strong>${signs.map((sign) => html`<span>${sign}</span>`)}</p>
     ${firstIndexes.map((first) => html`<${GradeTable} gradebook=${gradebook} first=${first} onChoose=${onChoose} />`)}

@@ -119,6 +119,7 @@ function MessageForm({ post }: { post: Post }): VNode {
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
 }
 
+/** Wraps the text in quotes whose closing mark it doesn't contain. If it has them all, replaces its `"` with `”`. */
 function quote(text: string): string {
   const pair = quotePairs.find((marks) => !text.includes(marks[1]!))
   return pair ? `${pair[0]}${text}${pair[1]}` : `"${text.replaceAll('"', '”')}"`

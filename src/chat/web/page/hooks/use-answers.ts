@@ -44,8 +44,13 @@ export function useAnswers(threads: readonly Thread[]): Answers {
   }
 }
 
+/**
+ * Returns the responses to the click: the new or decided cards in its thread, or else the first new card in the
+ * channel.
+ */
 function listAnswers({ card, earlierIds }: Press, threads: readonly Thread[]): ChatMessage[] | undefined {
   const isNew = ({ id }: ChatMessage): boolean => !earlierIds.has(id)
+  // The clicked card was waiting for a decision, and has been edited since.
   const isDecided = ({ id, revision }: ChatMessage): boolean =>
     id === card.id && revision > card.revision && card.message.state === 'waiting'
 

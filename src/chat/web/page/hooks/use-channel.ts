@@ -47,6 +47,7 @@ export function useChannel(channel: string, readUntil: string | undefined): Chan
     document.addEventListener('visibilitychange', handleVisibilityChange)
     const subscription = follow(channel, {
       onMessages(messages, isFirst) {
+        // Only the first batch after opening the channel or returning to the page moves the "new messages" divider.
         const until = seenUntil
         seenUntil = undefined
         newest = newestOf([{ at: newest }, ...messages])

@@ -21,6 +21,7 @@ const nonDecidingActions = new Set(['log', 'note'])
 /** Tracks a message's clicks. Buttons stay disabled until the message is edited or gets a reply, or the click fails. */
 export function useClicks(listed: ChatMessage, replies: number): Clicks {
   const { act } = usePage()
+  // Changes when the message is edited or gets a reply, which discards the clicks that we recorded before.
   const moment = `${listed.revision}/${replies}`
   const [sent, setSent] = useState<{ moment: string; ids: string[] }>({ moment, ids: [] })
   const [fault, setFault] = useState<ApiError>()

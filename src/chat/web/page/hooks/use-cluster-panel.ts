@@ -47,6 +47,7 @@ export function useClusterPanel(
   const lab = usePolling<Lab>(speaker, labAddress, labIntervalMs)
   const real = usePolling<{ clusters: ClusterOverview[] }>(speaker, realAddress, realIntervalMs)
   const clusters = real.value?.clusters ?? []
+  // `lost` means that the last request failed. We then keep the panel, and mark it as outdated.
   const hasLab = lab.link === 'live' || lab.link === 'lost'
 
   // Load the panel's code lazily, once there is something to show. If that fails, the next response triggers a retry.

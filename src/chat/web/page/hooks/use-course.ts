@@ -14,6 +14,8 @@ const retryMs = 2000
 export function useCourse(speaker: Speaker): Course | undefined {
   const [course, setCourse] = useState<Course>()
   useEffect(() => {
+    // Starts out false if the course is off, so that nothing is loaded. Also becomes false when the effect is cleaned
+    // up.
     let isCurrent = courseKind !== 'off'
     async function load(): Promise<void> {
       if (!isCurrent) return

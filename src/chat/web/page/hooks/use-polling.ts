@@ -57,6 +57,7 @@ async function fetchOnce<T>(speaker: Speaker, address: string): Promise<Partial<
     return { value: await getAs<T>(speaker, address, AbortSignal.timeout(timeoutMs)), link: 'live' }
   } catch (thrown) {
     if (!(thrown instanceof Fault)) return { link: 'lost' }
+    // The student has no cluster yet, or the session has ended. Show nothing, but keep polling.
     if (thrown.error.code === 'not-started' || thrown.error.code === 'sign-in') return initialState
     return thrown.status === 404 ? { value: undefined, link: 'absent' } : { link: 'lost' }
   }

@@ -31,6 +31,7 @@ export function useUnread(
     const belongsToOpenChannel = timeline.values().next().value?.channel === openChannel
     if (belongsToOpenChannel && newest > (read[openChannel] ?? '')) change({ read: { ...read, [openChannel]: newest } })
   }, [openChannel, newest])
+  // On the first visit, treat everything that has been posted so far as read.
   useEffect(() => {
     if (since === undefined && channels.length > 0) change({ since: newestOf(channels) || new Date().toISOString() })
   }, [channels])
