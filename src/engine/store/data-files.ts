@@ -14,8 +14,9 @@ export const storedFile = z.object({ path: z.string(), base64: z.string() })
 export type StoredFile = z.output<typeof storedFile>
 
 /**
- * The folders that record which jobs have run. A restore appends to them instead of replacing them, so that a job that
- * has run since the backup doesn't run again.
+ * The folders that record which jobs have run: those that finished on this host, those that have sent a change, and
+ * those that the audit trail reports as finished. A restore appends to them instead of replacing them, so that a job
+ * that has run since the backup doesn't run again.
  */
 const jobLists = ['ended-jobs', 'acted-jobs', 'told-ends']
 
@@ -82,6 +83,7 @@ export async function restoreDataFiles(dataDir: string, prefix: string, files: r
   for (const { path, base64 } of files) {
     const fullPath = join(dataDir, path)
     await mkdir(dirname(fullPath), { recursive: true, mode: 0o700 })
+    // Appending works for all files, because the ones that are to be replaced were deleted above.
     await appendFile(fullPath, Buffer.from(base64, 'base64'), { mode: 0o600, flush: true })
   }
 }

@@ -17,7 +17,13 @@ import type { Redis } from './redis.ts'
  */
 export const lossKey = (prefix: string): string => `${prefix}:data-loss`
 
-/** The Lua function that implements `readLossTime`. It is exported so that other scripts can include it. */
+/**
+ * The Lua function that implements `readLossTime`. It is exported so that other scripts can include it.
+ *
+ * If the key names the current server, the function returns the stored time. If it names another server, Redis has
+ * restarted, so it stores and returns the current time. If the key is missing, this is a new installation and it stores
+ * 0.
+ */
 export const lossTimeLua = `
 local function readLossTime(key)
   -- Some hosted services name no run_id or refuse INFO. They count as one server that never restarts.
@@ -52,6 +58,7 @@ export async function recordLoss(redis: Redis, prefix: string): Promise<void> {
  * reconnect may have been lost even though later ones were stored.
  */
 export function watchReconnect(redis: Redis): () => boolean {
+  // ioredis creates a new socket (`stream`) for each connection attempt.
   const { stream } = redis
   return () => redis.stream !== stream
 }

@@ -43,6 +43,7 @@ export function reconnectAll(address: RedisAddress): void {
     // Lift the listener limit, because ioredis adds a listener for every further command that the replica rejects.
     redis.stream.setMaxListeners(0)
     redis.emit(leavingEvent)
+    // `true` makes ioredis reconnect afterwards.
     redis.disconnect(true)
   }
 }

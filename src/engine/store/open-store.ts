@@ -42,6 +42,7 @@ export async function openStore(store: StoreOptions): Promise<void> {
   const formatFile = new FormatFile(store.dataDir, store.prefix)
   // Take one step at a time and then read the mark again, since another process may be migrating too.
   for (;;) {
+    // Unlike `GET`, `MGET` doesn't throw if someone has replaced the key with one of another type.
     const sealed = (await store.redis.mget(formatKey(store.prefix)))[0] ?? ''
     const { data: mark } = formatMark.safeParse(store.recordCrypto.verify('format', '', sealed))
 
@@ -53,6 +54,7 @@ export async function openStore(store: StoreOptions): Promise<void> {
     } else if (mark.format === 3) {
       await migrateFormat3(store, mark, sealed)
     } else {
+      // The data is up to date. Record on this host that we have seen its format mark.
       return formatFile.add(mark.hasAdopted ? 'adopted' : 'opened')
     }
   }
@@ -88,6 +90,7 @@ async function detectFormat(store: StoreOptions, formatFile: FormatFile): Promis
 
 const hasAny = async (conversions: AsyncGenerator<Conversion>): Promise<boolean> => !(await conversions.next()).done
 
+/** Returns whether any card is signed, which shows that a later release has run, because format 1 didn't sign cards. */
 async function hasSignedCard({ redis, prefix }: StoreOptions): Promise<boolean> {
   for await (const { key } of scanKeys(redis, `${prefix}:card:`, 'hash')) {
     if (await redis.hexists(key, 'sealed')) return true

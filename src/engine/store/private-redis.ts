@@ -182,6 +182,7 @@ async function claimFolder(path: string, folder: string): Promise<Server> {
     )
   }
 
+  // Nothing is listening, so any socket file was left behind by a killed process.
   await rm(path, { force: true })
   const server = createServer((socket) => socket.on('error', () => {}).end(`${process.pid}`)).unref()
   server.listen(path)

@@ -126,6 +126,8 @@ export class RecordCrypto {
     if (typeof encrypted !== 'string') return undefined
 
     const bytes = Buffer.from(encrypted, 'base64url')
+    // Node skips invalid base64 characters, so encode the bytes again to reject any text that isn't exactly what we
+    // wrote.
     if (bytes.length < headerLength || bytes.toString('base64url') !== encrypted) return undefined
 
     const salt = bytes.subarray(0, saltLength)

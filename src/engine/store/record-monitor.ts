@@ -107,6 +107,7 @@ export class RecordMonitor {
   /** Checks the next few records of each kind and returns the lost ones. Each loss is only reported once. */
   async check(): Promise<LostRecord[]> {
     const checks = [...this.#records].flatMap(([kind, records]) => {
+      // Continue the current pass over this kind's records, or start a new one if it is finished.
       const unchecked = this.#unchecked.get(kind) ?? []
       const ids = unchecked.length > 0 ? unchecked : [...records.keys()]
       this.#unchecked.set(kind, ids.slice(readsPerKindAndCheck))
@@ -144,6 +145,8 @@ export class RecordMonitor {
     }
     if (!stored && known.mayBeDeleted) return undefined
 
+    // Stop monitoring the record, so that the loss is only reported once. Don't report it at all if it was forgotten
+    // during the read, such as by `clear`.
     const isStillMonitored = records.delete(id)
     if (!isStillMonitored) return undefined
     return stored ? 'rolled-back' : 'missing'

@@ -275,6 +275,7 @@ export function readRecord(purpose: string, id: string, value: unknown): RecordR
   const { error } = schema.safeParse(value)
   if (!error) return { state: 'current', value }
   try {
+    // If this kind of record has no upgrade, `upgraded` is `undefined` and fails to parse as well.
     const upgraded = fromFormat1?.(value, id)
     schema.parse(upgraded)
     return { state: 'upgraded', value: upgraded }

@@ -22,6 +22,7 @@ export async function inspectRedis(redis: Redis): Promise<RedisInfo> {
     'hosted servers forbid CONFIG, and the setting then stays unknown',
     [],
   )
+  // `CONFIG GET` returns a flat list such as `['appendfsync', 'everysec']`.
   const namesAndValues = config as string[]
   return {
     info,
@@ -50,6 +51,7 @@ export async function refuseOldServerAt(address: RedisAddress): Promise<void> {
   if (redis) await refuseOldServer(redis).finally(() => redis.disconnect())
 }
 
+/** Parses the `name:value` lines of an `INFO` response, skipping the `# Section` headings. */
 const parseInfo = (text: string): Record<string, string> =>
   Object.fromEntries(
     text

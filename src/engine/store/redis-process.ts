@@ -104,6 +104,7 @@ export async function launchRedis(options: {
   if (repair.kind === 'repaired') options.warn(repair.message)
 
   const logPath = join(folder, 'redis.log')
+  // With `sh -c`, the argument after the script (`quorum-redis`) is only its name, `$0`.
   const args = ['-c', guardScript, 'quorum-redis', binary, logPath, ...buildServerArguments(folder, socketPath)]
   const hasSnapshot = await beginsWithSnapshot(folder)
   if (hasSnapshot) args.push(...listSnapshotArguments(binary))
@@ -113,11 +114,13 @@ export async function launchRedis(options: {
   guard.stdin?.on('error', () => {})
 
   const exit = once(guard, 'exit')
+  // Each startup step below races against this promise, so that it fails as soon as the server exits.
   const rejectOnExit = exit.then(async ([code]) => {
     throw new NoPrivateRedis(await describeExit(code, logPath))
   })
   rejectOnExit.catch(() => {})
 
+  // Closing the pipe tells the guard to stop the server. `ref` keeps this process alive until it has.
   const end = async () => {
     guard.ref()
     guard.stdin?.end()

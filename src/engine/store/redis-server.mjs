@@ -41,6 +41,7 @@ export function findServer(names = serverNames) {
   const installed = names.flatMap((name) => {
     const { stdout } = spawnSync('/bin/sh', ['-c', findScript, name], { encoding: 'utf8', timeout: 10_000 })
     const [path] = (stdout ?? '').split('\n')
+    // The first line is the path. The second is the version, such as `Redis server v=7.2.4 sha=…`.
     return path ? [{ path, version: / v=([\d.]+)/.exec(stdout)?.[1], isValkey: /^Valkey /m.test(stdout) }] : []
   })
   return installed.find(({ version }) => !isTooOld(version)) ?? installed[0]
