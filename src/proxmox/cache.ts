@@ -49,6 +49,7 @@ export function withCache(
 
   async function readCached<T>(key: string, call: () => Promise<T>): Promise<T> {
     const { value, last } = findOrRequest(key, call)
+    // With no earlier response to fall back on, we have to wait for this one.
     if (!last) return value as Promise<T>
 
     const staleValue = delay(staleAfterMs, last.value, { ref: false })

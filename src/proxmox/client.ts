@@ -190,9 +190,11 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
     ...backupReads(client),
     ...cephReads(client),
     ...clusterCalls,
+    // Fill in the guests and nodes for which Proxmox has no current statistics, by asking the nodes directly.
     resources: async (callOptions?: CallOptions) =>
       missingStatistics.fill(await clusterCalls.resources(callOptions), callOptions),
     ...guestReads(client),
+    // Hide the nodes that HA still lists although they have been removed from the cluster.
     ...withoutRemovedNodes(haReads(client), getMembers),
     haAffinities: createAffinityReader(haReads(client), now),
     ...healthReads(client),

@@ -68,6 +68,7 @@ async function readIdentity(proxmox: Proxmox, options?: CallOptions): Promise<Id
   return { ...status, authority }
 }
 
+/** Returns whether a node that both sides know by name has a different IP address on each. */
 function hasOtherAddresses(actual: Identity, expected: Identity): boolean {
   return actual.members.some(({ name, ip }) => {
     const expectedIp = expected.members.find((member) => member.name === name)?.ip
@@ -75,5 +76,6 @@ function hasOtherAddresses(actual: Identity, expected: Identity): boolean {
   })
 }
 
+/** Serializes the cluster's name and its online nodes, so that they can be compared. */
 const describeState = ({ cluster, members }: Identity): string =>
   JSON.stringify([cluster?.name, listUpNodes(members).toSorted()])

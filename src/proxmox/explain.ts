@@ -72,6 +72,9 @@ function explainCertificate(error: CertificateMismatch | CertificateUntrusted): 
 const isCephTimeout = ({ path, text }: PveError): boolean =>
   /^\/(?:cluster|nodes\/[^/]+)\/ceph\//.test(path) && text.endsWith('got timeout')
 
+/**
+ * Returns whether listing a storage's content timed out. 596 is `pveproxy`'s status for a forwarded call that failed.
+ */
 const isStorageTimeout = ({ method, path, status, text }: PveError): boolean =>
   method === 'GET' && path.endsWith('/content') && status === 596 && text === 'Connection timed out'
 
@@ -106,6 +109,7 @@ function explainPveError(error: PveError, service: string, caller: Caller): User
     )
 
   if (isCephTimeout(error)) return toUserError('pve-ceph-no-answer')
+  // A token's ID has the form `user@realm!name`, so the part before `!` is its owner.
   if (error.status === 401) return toUserError('unauthorized', { owner: caller.user.split('!')[0] })
 
   if (error.status === 403) {
@@ -115,6 +119,7 @@ function explainPveError(error: PveError, service: string, caller: Caller): User
     return path === undefined ? toUserError('forbidden-unsaid') : toUserError('forbidden', { path, privilege })
   }
 
+  // `fields` has an error for each rejected parameter. Proxmox also reports a failed hotplug this way.
   const parameterErrors = Object.entries(error.fields)
   const hotplug = parameterErrors.find(([, text]) => explainLine(text)?.code === 'hotplug-failed')
   if (hotplug)

@@ -26,6 +26,7 @@ interface HashChange {
 }
 
 export async function rewriteHash(redis: Redis, key: string, { onlyIf, set, remove = [] }: HashChange): Promise<void> {
+  // The script deletes after it writes, so leave out the fields that are also being set.
   const removed = remove.filter((field) => !(field in set))
   await redis.eval(hashScript, 1, key, ...onlyIf, removed.length, ...removed, ...Object.entries(set).flat())
 }

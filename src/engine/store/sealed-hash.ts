@@ -102,6 +102,7 @@ export class SealedHash<T extends object> {
     for (;;) {
       const current = await this.#read(field)
       const value = change(current.value)
+      // Returning the same object means that there is nothing to change.
       if (value === current.value) return value
 
       // Use at least the current time as the revision, so that it still increases if a record is recreated after its

@@ -99,6 +99,7 @@ export async function readSnapshot(redis: Redis, prefix: string): Promise<Stored
       const allRows = pagedRows.concat(rows)
       rows = allRows.slice(allRows.length - streamLength)
     }
+    // A negative TTL means that the key doesn't expire.
     const expiresAtMs = ttlMs < 0 ? undefined : nowMs + ttlMs
     keys.push({ key, type: storedKey.shape.type.parse(type.toString()), expiresAtMs, rows })
   }
@@ -133,6 +134,7 @@ export async function writeSnapshot(redis: Redis, prefix: string, keys: readonly
   for (const key of existingKeys) transaction.del(key)
 
   for (const { key, type, rows, expiresAtMs } of keys) {
+    // `XADD` takes only one entry, while the other commands take many.
     const rowsPerCommand = type === 'stream' ? 1 : maxRowsPerCommand
     for (let i = 0; i < rows.length; i += rowsPerCommand) {
       const values = rows.slice(i, i + rowsPerCommand).flat()

@@ -27,6 +27,7 @@ export async function probeWrite(redis: Redis, prefix: string): Promise<StoreFau
     return 'writable'
   } catch (error) {
     const { name, message } = error as Error
+    // A `ReplyError` means that Redis responded with an error. With any other error, it didn't respond at all.
     if (name === 'ReplyError') return findWriteRefusal(message) ?? 'refused'
 
     const isConnected = redis.status === 'ready' || redis.status === 'connect'

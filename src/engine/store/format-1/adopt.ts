@@ -85,6 +85,7 @@ async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCry
   await rewriteHash(redis, key, {
     onlyIf: ['message', hash.message!],
     set: fieldsToSet,
+    // Delete the unsigned fields that `sealed` replaces.
     remove: ['key', ...Object.keys(card)],
   })
 }
@@ -109,6 +110,7 @@ async function* findWebMessages(
   const bodies = await redis.hgetall(key)
   const times = await redis.hgetall(`${prefix}:chan:${channel}:times`)
   const getTime = (field: string): number => Number(times[field]) || 0
+  // An unsigned message is plain JSON, while a signed one starts with its signature.
   const unsigned = Object.entries(bodies).filter(([, json]) => json.startsWith('{'))
   // Format 1 had no list of channels. Convert the newest message first, so that its time becomes the channel's time in
   // that list.

@@ -62,6 +62,7 @@ function upgradeOutcome(stored: unknown, schedule: Fields, dueAt: number): Field
   // The run took place. The current format stores its whole job, so rebuild that from the schedule.
   const { how: _how, job: id, ...plan } = outcome
   const { cluster, requester, approvedBy, approvedIn, target, language, tz, line, order: payload } = schedule
+  // A job's ID is its card's key with `j-` in place of `c-`.
   const order = {
     card: orderCardKey(id.slice(2)),
     path: 'drill schedule',

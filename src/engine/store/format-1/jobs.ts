@@ -33,6 +33,7 @@ export function upgradeJob({ orderBase, ...job }: OldJob, tz: string): Fields {
   }
 }
 
+/** Renames the predictions that were approved with a drill schedule, which format 1 called `fates`. */
 export const upgradeApprovedEffects = (schedule: Fields): Fields => ({
   ...schedule,
   approved: rename(schedule.approved, { fates: 'predictions' }),

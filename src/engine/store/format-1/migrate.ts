@@ -64,6 +64,7 @@ async function* findSingleValues({ redis, prefix }: StoreContext): AsyncGenerato
   for await (const { key } of scanKeys(redis, `${prefix}:watch:`, 'hash')) {
     const watcher = key.replace(/:kept$/, '')
     const [revision, lastCursor] = await redis.hmget(key, 'revision', 'last')
+    // The watcher's state is signed together with its revision and the cursor of its last event.
     yield readHashField('watch-memory', `${watcher}#${revision}.${lastCursor ?? 0}`, key, 'memory')
     yield readStringKey('watch-beat', watcher, `${watcher}:beat`)
   }
@@ -85,6 +86,7 @@ async function convertJob(
 ): Promise<void> {
   const progress: Fields = {}
   for (const [field, sealed] of Object.entries(hash)) {
+    // Collect the progress fields that have a valid signature.
     const stored = /^(step|intent|upid):/.test(field) && recordCrypto.verify(`run ${field}`, id, sealed)
     if (stored) progress[field] = parseFields(stored).value
   }
@@ -117,6 +119,7 @@ async function* findSchedules(migration: StoreContext): AsyncGenerator<Conversio
   }
 }
 
+/** Reads the validly signed events of a schedule's runs. See `upgradeSchedule` for the field names. */
 async function readTicks(key: string, scheduleId: string, { redis, recordCrypto }: StoreContext): Promise<Fields> {
   const ticks: Fields = {}
   for (const [name, sealed] of Object.entries(await redis.hgetall(key))) {

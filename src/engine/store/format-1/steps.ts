@@ -16,6 +16,7 @@ import type { OldJob } from './jobs.ts'
 /** A step's new name and result. `repeat` drops the stored step, because it only reads or is safe to run again. */
 type StepUpgrade = 'repeat' | { name?: string; result?(stored: unknown, payload: Fields): unknown }
 
+/** Format 1 stored only the chosen VMID. The result now also includes the node, which we take from the payload. */
 const chosenGuest: StepUpgrade = { result: (vmid, { node }) => ({ vmid, node }) }
 const nodeStates: Fields = { back: 'back', away: 'still-down', 'never-gone': 'never-down' }
 
@@ -61,8 +62,10 @@ const stepUpgrades: Readonly<Record<string, Readonly<Record<string, StepUpgrade>
 export function upgradeProgress(job: OldJob, progress: Fields, nowMs: number): Fields {
   const upgraded: Fields = {}
   for (const [field, value] of Object.entries(progress)) {
+    // For example, `upid:3/create#2` splits into `upid`, `3/`, `create` and `#2`.
     const [, type, part = '', name = '', iteration = ''] = /^(\w+):(\d+\/)?(.*?)(#\d+)?$/.exec(field) ?? []
     const { worker, payload } = part === '' ? job : findChildJob(job, Number.parseInt(part, 10))
+    // Look for an upgrade of this iteration first. Its `name` is complete, so the old iteration isn't appended to it.
     const iterationUpgrade = stepUpgrades[worker]?.[name + (iteration || '#1')]
     const upgrade = iterationUpgrade ?? stepUpgrades[worker]?.[name] ?? {}
     if (upgrade === 'repeat') continue
@@ -75,6 +78,7 @@ export function upgradeProgress(job: OldJob, progress: Fields, nowMs: number): F
   return upgraded
 }
 
+/** Returns the worker and payload of a child job. Those of `blueprint-validate` are all drills. */
 function findChildJob(job: OldJob, partNumber: number): Pick<OldJob, 'worker' | 'payload'> {
   if (job.worker === 'blueprint-validate') return { worker: 'drill', payload: {} }
   const part = z.array(z.unknown()).parse(job.payload.parts)[partNumber - 1]

@@ -59,6 +59,7 @@ export function upgradeWatchState(value: unknown): Fields {
   }
 }
 
+/** Converts each row of a table, which the watcher stores as a list of pages that each map keys to rows. */
 function mapTable(value: unknown, convert: (row: unknown) => Fields): Fields {
   const table = z.looseObject({ pages: z.array(z.unknown()) }).parse(value)
   return { ...table, pages: table.pages.map((page) => mapValues(page, convert)) }
