@@ -64,6 +64,7 @@ const endsHolds = z
   })
   .optional()
 
+/** Returns the schema of a change to one kind of section. */
 function defineChange<Section extends string, Settings extends z.ZodType>(section: Section, settings: Settings) {
   return z.object({
     what: z.literal(section),
@@ -131,7 +132,7 @@ function sortKeys(_key: string, value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** Removes the changes that have no effect. */
+/** Removes the changes that have no effect. One that only removes drain marks (`endsHolds`) is kept. */
 export const withoutUnchanged = (changes: readonly HaChange[]): HaChange[] =>
   changes.filter((change) => !areEqual(change.was, change.to) || 'endsHolds' in change)
 

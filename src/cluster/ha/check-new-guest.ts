@@ -74,6 +74,7 @@ export async function checkNewGuest(
   // Find what would prevent a start on those nodes. `wordBlocker` adapts the advice to this cluster's storage.
   const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => {
     const values = { ...wordBlocker(blocker, facts), ...blocker.values, name, guest: vmid }
+    // `textCode` selects another message, here to say that Proxmox was too slow, without changing the error code.
     if (blocker.isLate) return { code: blocker.code, values: { ...values, textCode: 'ha-start-late' } }
     return { code: blocker.code, values }
   })
@@ -82,6 +83,7 @@ export async function checkNewGuest(
   // Report all problems together, so that the user doesn't fix one only to be rejected for the next.
   if (!anyway) refuseAll(blockers.map(({ code, values }) => UserError.unchecked(code, values)))
 
+  // Everything else is only a warning, as are the blockers if the user passed `anyway`.
   const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
   const risks = await readGuestStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
 

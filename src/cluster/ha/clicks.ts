@@ -26,6 +26,7 @@ function describeClick(change: HaChange, strings: Strings): string {
 /** Returns the settings that the user would enter in the web interface for this change. */
 function listSettings(change: HaChange, strings: Strings): string[] {
   const { clicks } = strings.ha
+  // Reuse the fields that the chat shows, without the `vm:100: ` prefix in their names.
   const settings = describeChanges([change], strings)
     .filter(({ isForPrograms }) => !isForPrograms)
     .map(({ name, value }) => `${name.replace(`${change.id}: `, '')} ${value}`)

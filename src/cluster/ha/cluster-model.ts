@@ -116,6 +116,7 @@ export interface ManagedGuest {
   state?: string
   /** The node that the guest left because that node entered maintenance mode. */
   maintenanceNode?: string | undefined
+  /** Whether HA would currently recover the guest, and if not, why. */
   protection?: Protection
 }
 
@@ -162,6 +163,7 @@ export function modelHa(ha: HaSnapshot, convertGuest: (guest: Guest) => ModelGue
 
   const model: ClusterModel = {
     nodes: ha.nodes.map((node) => modelNode(node, ha, verdict)),
+    // Assume quorum unless the status list's `quorum` entry says otherwise.
     quorate: ha.entries.every(({ type, quorate }) => type !== 'quorum' || quorate),
     votes: [],
     disarmed: disarmedState(ha) !== undefined,
@@ -223,6 +225,7 @@ export function modelUnreadGuest(guest: Guest): ModelGuest {
 
 export function modelGuest(guest: Guest, snapshot: PlacementFacts): ModelGuest {
   const basics = modelUnreadGuest(guest)
+  // A guest that a backup has stopped will be started again, so count it as running.
   if (snapshot.stoppedByBackup?.includes(guest.vmid)) basics.running = true
 
   const config = snapshot.configs.get(guest.vmid)

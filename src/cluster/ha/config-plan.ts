@@ -96,7 +96,10 @@ function announceMoves(snapshot: HaSnapshot, changes: readonly HaChange[], strin
   )
 }
 
-/** Warns if HA may move the guest off a node that isn't accepting guests. `planChanges` announces all other moves. */
+/**
+ * Warns if the guest is on a node that isn't accepting guests, such as one in maintenance mode, and HA may move it
+ * away. `planChanges` announces all other moves.
+ */
 export function moveWarnings(
   snapshot: HaSnapshot,
   changes: readonly HaChange[],
@@ -108,6 +111,7 @@ export function moveWarnings(
   const { affinities } = applyChanges(snapshot, changes)
   const preferred = preferredNodes(affinities, sid, receivingNodes(snapshot))
   const hasBetterNode = preferred.length > 0 && !preferred.includes(node)
+  // Without failback, HA leaves the guest where it is, unless a strict rule forbids that node.
   const mayStay = !failback && allowedNodes(affinities, sid, [node]).includes(node)
   if (!hasBetterNode || mayStay) return []
 
@@ -129,6 +133,7 @@ export function refuseConflicts(
   const { affinities, managed } = applyChanges(snapshot, changes)
   const nodes = snapshot.nodes.map(({ name }) => name)
 
+  // `snapshot.rules` is missing on clusters that still use groups.
   const hasNativeGroups = !snapshot.rules
   const conflicts = conflictsWith(findConflicts(affinities, { nodes, managed, mayBeEmpty, hasNativeGroups }), rule)
   // For a guest that HA doesn't manage, adapt the error's advice to this cluster.

@@ -33,6 +33,7 @@ export interface Conflict {
     | 'ha-no-guests'
     | 'ha-not-managed'
     | 'ha-needs-two'
+    // The codes above concern one rule on its own. Most of those below involve a second rule, named in `values.other`.
     | 'ha-two-preferences'
     | 'ha-together-and-apart'
     | 'ha-apart-too-many'
@@ -127,6 +128,7 @@ function checkNodesExist(rule: NodeAffinity, context: RuleContext): Conflict[] {
 
   return unknownNodes.map(({ node }) => {
     const conflict = createConflict('ha-unknown-node', rule.name, { node, nodes: context.nodes.join(', '), repair })
+    // `textCode` selects another wording of the message, while the code stays the same.
     if (rule.avoidsNodes) conflict.values.textCode = 'ha-avoids-unknown-node'
     else if (context.hasNativeGroups) conflict.values.textCode = 'ha-group-unknown-node'
     return conflict

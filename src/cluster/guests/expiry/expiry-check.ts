@@ -89,6 +89,7 @@ async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { c
   const eventsByVmid = await readVmidEvents(proxmox, { guests, nodes }, reachableVmids)
 
   const valid = await requestEach(expiries, async (expiry) => {
+    // A reminder from an earlier release has no `seenAtSeconds`, so we assume that its guest is the current one.
     const { vmid, snapshot, at, seenAtSeconds = Number.POSITIVE_INFINITY } = expiry
     const guest = guests.find((candidate) => candidate.vmid === vmid)
     if (guest && !online.has(guest.node)) return []
@@ -163,6 +164,7 @@ async function askWhetherToKeep(
 async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: DispatchServices) {
   const { vmid, order } = expiry
   const strings = services.strings[order.language]
+  // Build the request as if that user had typed it. The key is the same after a crash, so no second job results.
   const shutdown: Order = {
     ...order,
     card: orderCardKey(services.hash(['expired', order.card, vmid])),
@@ -179,6 +181,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
   }
 
   try {
+    // Take the same path as a typed command: check the user's role, plan, and queue the job.
     const located = await locateOrder(shutdown, services)
     await requireRequesterRole(located, services)
     const plan = await planOrder(located, services)
@@ -188,6 +191,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
 
     // The guest is locked, for example by a backup. Keep the reminder so that the next check tries again.
     if (error.code === 'guest-locked') return
+    // A guest that is already off still gets the plain "has expired" message.
     if (error.code !== 'not-running') {
       message.state = 'warning'
       message.text = strings.guests.expiry.notShutDown
@@ -205,6 +209,7 @@ async function postCard({ order, vmid, dueAt }: ScheduledExpiry, message: Messag
   const { target, language, cluster, requester } = order
   const key = `e-${services.hash([order.card, vmid, dueAt])}`
   const fields = [{ name: services.strings[language].common.asker, value: services.access.nameOf(requester) }]
+  // Record the time, so that a button isn't later applied to another guest that has taken over the VMID.
   const seenAtSeconds = await readButtonTimestamp(message, () => services.clusters.get(cluster))
 
   await services.outbox.put({
@@ -214,6 +219,7 @@ async function postCard({ order, vmid, dueAt }: ScheduledExpiry, message: Messag
     cluster,
     seenAtSeconds,
     message: { ...message, fields },
+    // `order` here is the message's stage, not a command. This message is never updated.
     order: CardStage.final,
   })
 }

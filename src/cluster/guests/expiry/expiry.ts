@@ -72,6 +72,7 @@ export async function scheduleExpiry(
   const { payload, job, expiries, strings, proxmox } = context
   const at = computeExpiry(context)
   if (at === undefined) return []
+  // `localhost` is whichever node answers the request.
   const seenAtSeconds = await proxmox.nodeTime('localhost')
   await expiries.add(wholeJobId(job.id), {
     ...toGuestId(guest),

@@ -27,6 +27,7 @@ export function explainNoSnapshots({ guest, config, state, storages }: GuestFact
     (disk) => snapshotSupport(getStorageType(disk)) !== 'always' && formatOf(disk) !== 'qcow2',
   )
   const [firstUnsupported] = unsupportedDisks
+  // We have no fix to suggest for a physical disk or bind mount, or if all disks look fine.
   if (!firstUnsupported || hostPaths.length > 0) return new UserError('snapshots-unsupported', { vmid })
 
   // If every such disk can be converted to qcow2 where it is, suggest that.
@@ -49,6 +50,7 @@ export function explainNoSnapshots({ guest, config, state, storages }: GuestFact
   const [target] = suitable
   if (!target) return new UserError(state.haManaged ? 'no-shared-snapshot-storage' : 'snapshots-unsupported', values)
 
+  // `to` goes after `storage:` in the suggested `vm disk move` command.
   const to = canBeQcow2(diskToMove, target.type) ? `${target.storage} format:qcow2` : target.storage
   const suitableNames = suitable.map(({ storage }) => storage).join(', ')
   return new UserError('disk-without-snapshots', { ...values, able: suitableNames, to })

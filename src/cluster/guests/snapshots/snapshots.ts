@@ -32,6 +32,7 @@ export function findSnapshotOfDay(
   day: ChosenDay,
 ): GuestSnapshot {
   const toDated = ({ name, takenAt }: GuestSnapshot) => ({ name, atSeconds: takenAt })
+  // Without any snapshots, `findSnapshot` throws `no-snapshots`.
   if (typedName !== undefined || snapshots.length === 0) {
     const named = findSnapshot(snapshots, typedName, vmid)
     day.requireIncludes(toDated(named), vmid)
