@@ -23,6 +23,7 @@ import type { ClusterStatus } from '../../src/proxmox/port.ts'
 const maxButtonCount = 4
 
 export default defineWorker({
+  /** `node` is where the user should run the command, `voteCount` the new number, and `offline` the dead nodes. */
   payload: z.object({ node: z.string(), voteCount: z.int(), offline: z.array(z.string()) }),
   permissions: [readPermissions.cluster],
   interruptible: true,
@@ -74,6 +75,7 @@ export default defineWorker({
     }
 
     return runStep('wait', async () => {
+      // Post the command in the job's thread, then poll for quorum. `status` is undefined if the wait times out.
       const status = await askToPaste(
         context,
         node,

@@ -36,6 +36,7 @@ const wrongPasswordEs = { ...wrongPasswordEn, says: clusterErrorsEs['root-passwo
 
 export default defineWorker({
   payload: NewHost.extend({
+    // `link0`, `link1` and so on: the host's address on each of corosync's networks.
     ...forEachLink(() => z.string().optional()),
     /** Whether the requester has accepted losing the data that exists only on this host. */
     lose: z.boolean(),
@@ -65,6 +66,7 @@ export default defineWorker({
 
     try {
       const name = await runStep(identifyHost, identify)
+      // Replace `context.root`, which would use configured passwords, with logins that only use entered ones.
       const root = openNewHostAccess(payload, proxmox, { name, password })
       return await clusterJoin.run({ ...context, root, payload: { ...payload, host: name } })
     } catch (error) {

@@ -25,6 +25,7 @@ import { defineWorker } from '../../src/core/worker.ts'
 export default defineWorker({
   payload: z.object({
     host: z.string(),
+    // `link0`, `link1` and so on: the host's address on each of corosync's networks.
     ...forEachLink(() => z.string().optional()),
     /** Whether the user has agreed to lose the users, tokens and storages that exist only on this host. */
     lose: z.boolean(),
@@ -126,6 +127,7 @@ export default defineWorker({
       const fingerprint = { name: translate('fingerprint', { node: host }), value: node.fingerprint ?? '' }
       await addCardFields([fingerprint])
 
+      // The join has succeeded. Collect anything else that the user should know about.
       const warnings = wasMember
         ? []
         : await warnOfLackingStorages(proxmox, { host, members: clusterToJoin.members, lostStorages }, job.language)
@@ -133,6 +135,7 @@ export default defineWorker({
       if (needsRepair) warnings.push(translate('wasRepaired', { host }))
       if (!needsRepair && failure) warnings.push(translate('taskFailed', { host, failure }))
       if (!needsRepair && wasMember) warnings.push(translate('wasThere'))
+      // `shown` is false until the host presents the certificate that the cluster has on record for it.
       if (!node.shown) warnings.push(translate('unproven', { host }))
       // The join replaced the host's certificate, so a fingerprint that is pinned in quorum.yaml is now out of date.
       if (root.isPinned({ host, cluster: job.cluster })) warnings.push(translate('pin', { host, by: membership.by }))

@@ -86,7 +86,8 @@ export default defineWorker({
     forgetRemovedNodes,
   }) {
     const { node, replication } = payload
-    // `failbacks` is missing if an earlier release stored this step.
+    // `witnesses` are two members that report the node as offline. `failbacks` is missing if an earlier release stored
+    // this step.
     const {
       cluster,
       witnesses,
@@ -110,6 +111,8 @@ export default defineWorker({
         await applyOnce('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
       }
 
+      // `what` and `id` say where failback was disabled, such as `resource` and `vm:100`. The drain left a marker in
+      // that entry's comment, so we're done when the marker is gone.
       for (const [i, failback] of failbacks.entries()) {
         const { what, id } = failback
         const isDone = async (): Promise<boolean> => !(await isMarkedByDrain(proxmox, failback, node))

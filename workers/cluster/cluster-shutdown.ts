@@ -24,6 +24,7 @@ export default defineWorker({
     { path: '/nodes/{node}', privileges: ['Sys.Modify', 'Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
+  // A cancel ends the job's waits, until it has sent its first request in the step that shuts down the nodes.
   interruptible: true,
   pointOfNoReturn: 'nodes',
   // On battery power, there is no time to wait for other jobs to release their locks.

@@ -37,6 +37,7 @@ export default defineWorker({
     { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
+  // A cancel ends the job's waits, until it has sent its first request in the step that restores HA.
   interruptible: true,
   pointOfNoReturn: 'ha',
   locks: () => ['power'],
@@ -60,6 +61,8 @@ export default defineWorker({
     // Give up if the UPS is on battery and either this start is automatic or the battery is running low.
     await requirePower(context)
 
+    // Each phase returns what it found, such as the guests that couldn't be started (`obstacles`), for the later phases
+    // and the final report.
     const missingNodes = await runStep('nodes', () => bringNodesBack(context, record))
     const ceph = await runStep('ceph', () => restoreCeph(context, record, missingNodes))
     const obstacles = await runStep('guests', () => startGuests(context, record, { missingNodes, ceph }))
@@ -78,6 +81,7 @@ export default defineWorker({
     if (isCancelledEarly) await expectClusterToStayOff(context)
   },
   async leftovers({ proxmox, translate }) {
+    // Use a short timeout, because the nodes may still be off.
     const options = { wait: 'probe' } as const
     const [entries, flags] = await Promise.all([
       observe(proxmox.haStatus(options)),

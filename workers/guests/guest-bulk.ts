@@ -108,6 +108,7 @@ export default defineWorker({
     const errors = results.flatMap(({ error }) => error ?? [])
     if (errors.length === guests.length) throw explainTotalFailure(guests, errors, { strings, userError })
 
+    // Build a table row (guest, problem, next step) for each child that failed or had warnings.
     const problemRows = results.flatMap(({ error, warnings = [] }, i) => {
       const problem = (error ? [error.says, error.raw ?? ''] : warnings).join(' ').trim()
       return problem === '' ? [] : [[guestTitle(guests[i]!), problem, error?.hint ?? '']]
@@ -132,6 +133,7 @@ export default defineWorker({
     const getChildState = (n: number) => {
       const stored = results.get(runEach.forIteration(n))
       if (stored) return stored.error ? 'leftFailed' : 'leftDone'
+      // Every child worker begins with a `find` step, so a child without one hasn't done anything.
       return results.child(n).has('find') ? 'leftBegun' : 'leftWaiting'
     }
 

@@ -70,6 +70,7 @@ export default defineWorker({
       send: () => proxmox.updateGuest(guest, { ...paramsOfChanges(changes), digest }),
     })
 
+    // Verify that the changes were saved. For a running guest, also report which of them only apply after a reboot.
     return runStep('check', async () => {
       const [missing, pending, { status }] = await Promise.all([
         findMissingChange(),

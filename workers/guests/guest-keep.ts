@@ -31,6 +31,7 @@ export default defineWorker({
     lifetime: z.int().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Config.Options', 'VM.Snapshot'] }],
+  // Giving a guest an expiry date may take it out of service later, so the plan warns if Quorum itself runs in it.
   interrupts: ({ vmid, snapshot, lifetime }) =>
     snapshot === undefined && lifetime !== undefined ? [{ vmid, effect: 'expires' }] : [],
   locks: listGuestLocks,

@@ -33,6 +33,7 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
     { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
   ],
+  // Containers can't migrate while running, so Proxmox stops them and starts them again on the target.
   interrupts: ({ vmid, kind, running }) => (running && kind === 'lxc' ? [{ vmid, effect: 'restarts' }] : []),
   locks: listGuestLocks,
   text: {

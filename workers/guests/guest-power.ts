@@ -121,6 +121,7 @@ type PowerOutcome = OutcomeWith<'guest' | 'now'>
 /** The stored result of the `find` step. It only has `node` unless the job may be skipped or resumes the guest. */
 interface InitialState {
   node: string
+  /** The guest's status and condition (such as `works`, `stopped` or `frozen`) before the action. */
   before?: ConditionReading
   isSkipped?: boolean
   wasFrozen?: boolean
@@ -264,6 +265,7 @@ async function failStart({ addCardFields, strings }: Context, error: UserError):
   throw error
 }
 
+/** Watches a resumed VM for a few seconds, and throws `frozen-again` if its disk still fails. */
 async function checkNotFrozenAgain(
   { payload, proxmox, pollUntil, userError }: Context,
   guest: GuestRef,
@@ -283,8 +285,9 @@ async function checkState({ payload, proxmox, strings }: Context, guest: GuestRe
 }
 
 /**
- * Returns whether the action had no effect. A guest that did start but isn't working normally isn't treated as a
- * failure. It gets a warning that describes its state instead.
+ * Returns whether the action had no effect. `stateAfter` holds each action's expected state, such as `running` for
+ * `reboot`. A guest that did start but isn't working normally isn't treated as a failure. It gets a warning that
+ * describes its state instead.
  */
 function hasFailed(action: PowerAction, { condition }: ConditionReading): boolean {
   if (action === 'resume') return condition !== 'works'

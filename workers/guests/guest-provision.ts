@@ -92,6 +92,7 @@ export default defineWorker({
     const { payload, proxmox, runStep, startTaskOnce, waitForTask, strings, translate } = context
     const { kind, name, params, download, diskBytes, user } = payload
 
+    // Create the guest, unless this is a retry and the failed run has already created it.
     const guest = await resumeOrCreate(context, async () => {
       if (download) await waitForTask('download', await startTaskOnce('download', downloadEffect(proxmox, download)))
       return createGuest(context, { kind, action: 'create', params })
@@ -99,6 +100,7 @@ export default defineWorker({
     const { vmid, node } = guest
     const values = { guest: guestTitle({ ...guest, name }), node }
 
+    // For a temporary guest, store the expiry reminder. `fields` then holds the date to show.
     const fields = await scheduleExpiry(context, { ...guest, name })
     if (diskBytes !== undefined) {
       await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })

@@ -19,8 +19,10 @@ import type { ReplicationRun } from '../../src/proxmox/replies/health.ts'
 const waitMinutes = 30
 
 export default defineWorker({
+  /** `replication` is the replication job's ID, such as `100-0`. With `mayEnable`, a disabled job is enabled first. */
   payload: GuestId.extend({ replication: z.string(), mayEnable: z.boolean() }),
   permissions: [
+    // This privilege only exists since Proxmox VE 9.
     { path: '/vms/{vmid}', privileges: ['VM.Replicate'], since: 9 },
     { path: '/storage', privileges: ['Datastore.Allocate'] },
   ],
