@@ -58,6 +58,7 @@ export default defineWorker({
         call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
         id: String(guest.vmid),
         isDone,
+        // Proxmox refuses to change a locked guest, so removing the lock itself needs `skiplock`.
         send: () => rootClient.updateGuest(guest, { delete: key, digest, skiplock: key === 'lock' || undefined }),
       })
     } finally {

@@ -53,6 +53,7 @@ export default defineWorker({
     const params = {
       snapname: snapshot,
       description: withExpiry(payload.description, computeExpiry(context)) || undefined,
+      // `vmstate` includes the memory in the snapshot, which only VMs support.
       vmstate: (payload.withMemory && guest.kind === 'qemu') || undefined,
     }
     await runTask(context, 'take', {

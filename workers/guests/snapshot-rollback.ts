@@ -56,8 +56,10 @@ export default defineWorker({
 
     return runStep('check', async () => {
       const targetSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
+      // `isCurrent` means that the guest's present state is based on this snapshot.
       if (!targetSnapshot?.isCurrent) throw new UserError('not-there-after', { what: snapshot })
 
+      // Resolves to `true` once the guest runs, or to the error of a failed start. Either one ends the polling.
       const hasStartedOrFailed = async () =>
         (await proxmox.guestState(guest)).status !== 'stopped' || readStartError(proxmox, guest, job.ordered.at)
       if (start) await pollUntil(hasStartedOrFailed, { intervalMs: 1000, timeoutMs: startTimeoutMs })

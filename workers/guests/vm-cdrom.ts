@@ -99,6 +99,8 @@ export default defineWorker({
       isDone: async () => hasRequestedConfig((await readVm()).config),
       send: async () => {
         const { guest, config } = await readVm()
+        // `discIn` returns `undefined` both for an unused key and for one that holds something other than a CD-ROM
+        // drive.
         const currentDisc = discIn(config, drive)
         const holdsOtherDevice = currentDisc === undefined && config[drive] !== undefined
         if (currentDisc !== oldDisc || holdsOtherDevice) {

@@ -28,6 +28,7 @@ export default defineWorker({
     en: {
       steps: { find: 'Find the source', choose: 'Choose a VMID', clone: 'Clone the disks', check: 'Check the new VM' },
       done: '{guest} {created} on {node}',
+      // Spanish has a different form of "created" for VMs and for containers.
       strings: { qemu: 'created', lxc: 'created' },
     },
     es: {

@@ -134,6 +134,7 @@ export default defineWorker({
       const stoppedResult: VerifiedGuest = { verified: known(guest), fields: [], warnings: [] }
       const { verified, fields, warnings } = payload.start ? await readStartedState(context, guest) : stoppedResult
 
+      // The installation image is in drive `ide2`, and the Windows drivers are in `ide0`.
       fields.push(...optionalField(translate('after'), suggestEjecting(vmid, { ide2: iso, ide0: drivers })))
       fields.push(...(await scheduleExpiry(context, { ...guest, name })))
       if (wantsDrivers(preset) && !drivers) warnings.push(translate('noDrivers', { node, vmid, url: driversUrl }))

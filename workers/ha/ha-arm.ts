@@ -36,6 +36,8 @@ export default defineWorker({
        */
       sids: z.array(z.string()).optional(),
     }),
+    // With `freeze`, HA's guests can't be started or stopped while it is disarmed. With `ignore`, users manage them by
+    // hand.
     z.object({ to: z.literal('disarmed'), mode: z.enum(['freeze', 'ignore']) }),
   ]),
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
@@ -74,7 +76,8 @@ export default defineWorker({
      * someone has removed from HA or set to another state is left alone.
      */
     async function returnToHa(sids: readonly string[]): Promise<number> {
-      const shutdownJob = (await power.readShutdown(job.cluster))?.shown.job
+      // Remember which shutdown job the record belongs to, so that we can tell below whether it has been replaced.
+      const shutdownJobId = (await power.readShutdown(job.cluster))?.shown.job
       const statesBefore = await readHaStates(proxmox)
       for (const sid of sids.filter((sid) => statesBefore.get(sid) === 'ignored')) {
         const effect = buildStateChange({ proxmox, job }, { sid, from: 'ignored', to: 'started' })
@@ -86,7 +89,7 @@ export default defineWorker({
       // Remove these guests from the record that `cluster start` works from, unless a new shutdown has begun in the
       // meantime and needs its full record.
       const record = await power.readShutdown(job.cluster)
-      if (record && record.shown.job === shutdownJob)
+      if (record && record.shown.job === shutdownJobId)
         await power.saveShutdown(job.cluster, withoutReturned(record, returnedSids))
       return returnedSids.length
     }
@@ -120,6 +123,7 @@ export default defineWorker({
 
     return runStep('done', async () => {
       const checkDone = async () => (await hasRequestedState()) || undefined
+      // `verified` is unknown if HA's status couldn't be read. Its value is `undefined` if the wait timed out.
       const verified = await observe(pollUntil(checkDone, { intervalMs: 1000, timeoutMs: stateTimeoutMs }))
       if (!verified.isKnown) return { verified }
       if (verified.value && payload.to === 'armed') await waitUntilThawed()

@@ -166,8 +166,8 @@ export default defineWorker({
     const values = describeWrites(context)
     if (deletedDrafts.length > 0 || !verified.isKnown) return { verified, values }
 
-    // `observe` turns a failed request into an "unknown" result. Returning that as `verified` makes the job finish with
-    // a warning instead of failing.
+    // Find the migrations that the changes cause, and wait for them. `observe` turns a failed request into an "unknown"
+    // result. Returning that as `verified` makes the job finish with a warning instead of failing.
     const pendingMoves = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), dueMovesIteration)
     const moves = await waitForMoves(context, pendingMoves.isKnown ? pendingMoves.value : [])
     if (!moves.isKnown) return { verified: moves, values }
@@ -191,6 +191,8 @@ export default defineWorker({
     const areWritten = await Promise.all(changes.map((change) => isWritten({ payload, proxmox }, change)))
     const lines = changes.filter((_, index) => areWritten[index]).map(({ what, id }) => translate('left', { what, id }))
 
+    // `last` is the stage that is still missing, so its `was` is the guest's current state and its `to` the requested
+    // one.
     for (const { last, group } of await listHalfWritten({ payload, proxmox })) {
       const states = { state: last.was!.state, wanted: last.to!.state }
       lines.push(translate('leftStaged', { id: last.id, guest: vmidOfSid(last.id), group, ...states }))
@@ -310,6 +312,7 @@ function describeMoves({ translate }: Context, moves: FollowedMove[]) {
  */
 async function waitForState(context: Context, awaits: AwaitedGuest, savedOutcome: Outcome & { fields: Field[] }) {
   const { payload, job, proxmox, pollUntil, translate, userError } = context
+  // Poll until HA has either applied the state to each guest or given up on it.
   const guests = [awaits, ...(payload.alsoAwaits ?? [])]
   const initialServices = await readServices(context, guests)
   const filterByProgress = (services: Service[], progress: Progress) =>
@@ -340,6 +343,7 @@ async function waitForState(context: Context, awaits: AwaitedGuest, savedOutcome
   for (const { state, vmid } of filterByProgress(services, 'pending'))
     warnings.push(translate('notYet', { state: state === 'gone' ? '?' : state, guest: vmid }))
 
+  // Build the outcome. If there are warnings, the title only says that the change was saved.
   const titles = guests.map(({ sid, name }) => titleOfSid(sid, name)).join(', ')
   const what = payload.group === undefined ? titles : translate('inGroup', { guests: titles, group: payload.group })
   const placed = applied.filter(({ node }) => node)

@@ -45,6 +45,7 @@ export default defineWorker({
     failsBack: z.boolean().optional(),
   }),
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  // `relocate` stops a guest and starts it on the target. Containers are always moved that way, even with `migrate`.
   interrupts: ({ sid, along, how }) =>
     [sid, ...along]
       .filter((moved) => how === 'relocate' || kindOfSid(moved) === 'lxc')
@@ -155,6 +156,8 @@ export default defineWorker({
       }
       if (!finalLocation) throw userError('still-moving', values)
 
+      // The guest has settled. If it isn't on the target or is in HA's `error` state, look at its tasks to find out
+      // why.
       const { node } = finalLocation
       const hasArrived = node === target && finalLocation.state !== 'error'
       const migrations = hasArrived ? [] : await readMigrations(proxmox, guest, job.ordered.at)

@@ -51,6 +51,7 @@ export default defineWorker({
       },
     })
 
+    // Read the option back, and throw the given error if it doesn't show the new policy.
     const verified = await confirmChange({ runStep, pollUntil }, 'set', isDone, userError('policy-not-saved', { to }))
     return { verified, values: { to } }
   },

@@ -19,6 +19,7 @@ export const readProxyCertificateEnd = async (proxmox: Proxmox, node: string): P
   (await proxmox.certificateDates(node)).find(({ filename }) => filename === proxyCertificate)?.expiresAtSeconds
 
 export default defineWorker({
+  /** `oldEndSeconds` is when the certificate was due to expire at planning time, in Unix seconds. */
   payload: z.object({ node: z.string(), oldEndSeconds: z.number() }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],

@@ -81,12 +81,14 @@ export default defineWorker({
     await runStep('mark', async () => {
       const earlierDrain = (await drains.list(job.cluster)).find((drain) => drain.node === node)
       const seenAtSeconds = await proxmox.nodeTime(node)
+      // Keep the guests of an earlier drain of this node, except those that we're about to record again.
       const earlierGuests = (earlierDrain?.guests ?? []).filter(({ sid }) => !moves.some((move) => move.sid === sid))
       const guests = [...earlierGuests, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
       await drains.save(job.cluster, { node, drainedAtMs: earlierDrain?.drainedAtMs ?? Date.now(), guests })
     })
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
+    // Each entry says where the setting is stored, such as `{ what: 'resource', id: 'vm:100' }` or an HA group.
     for (const [i, failback] of failbacks.entries()) {
       const disableFailback = {
         call: `PUT /cluster/ha/${failback.what}s/${failback.id}`,

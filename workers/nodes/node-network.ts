@@ -113,10 +113,12 @@ export default defineWorker({
           const guestBridges = await readGuestBridges(proxmox, (guest) => guest.node === node)
           refuseUsedBridge(guestBridges, { node, iface }, job.language)
         }
+        // With `isAlone`, a cluster that doesn't respond is reported as this node being offline, instead of throwing.
         return readNodeState(proxmox, node, { isAlone: true })
       }
       const stateBefore = await runStep('before', checkNode, iteration)
 
+      // Save the change as pending, then read the diff that a reload would apply.
       const request = {
         call: `${chooseHttpMethod(nodeChange)} /nodes/${node}/network`,
         id: iface,
