@@ -52,6 +52,7 @@ export function describeDraft({ name, ...settings }: SavedDraft, strings: String
 function describeChange(change: HaChange, vocabulary: Vocabulary, strings: Strings, nameOf: NameOf): Field[] {
   const { labels } = strings.ha
   const { no, none } = strings.common
+  // All these records map a label to a formatted value, as in `{ 'Max. restarts': '1' }`.
   const defaults: Record<string, string> = {
     ...describeSettings(defaultResource, vocabulary, strings),
     [labels.strict]: no,
@@ -68,6 +69,7 @@ function describeChange(change: HaChange, vocabulary: Vocabulary, strings: Strin
     const newValue = newValues[label] ?? none
     const field: Field = { name: label, value: change.was ? `${oldValue} → ${newValue}` : newValue }
 
+    // Users see `short` if it is set, while scripts get `value`.
     const short = shortValues[label]
     if (short && short !== field.value) field.short = short
     const isDefault = !change.was && newValue === defaults[label]
@@ -120,6 +122,7 @@ function describeSettings(settings: HaChange['to'], vocabulary: Vocabulary, stri
 
   if (settings.nodes.length > 0) {
     values[settings.avoidsNodes ? labels.avoidedNodes : labels.nodes] = formatRankedNodes(settings.nodes, ' ')
+    // `restricted` and `nofailback` are Proxmox's own names for a group's settings, so they aren't translated.
     values[vocabulary === 'groups' ? 'restricted' : labels.strict] = settings.strict ? yes : no
   }
 
@@ -192,6 +195,7 @@ function formatGroupCommand({ id, was: before, to: after, endsHolds }: GroupChan
   if (!after) return `ha-manager groupremove ${id}`
 
   const parts = ['ha-manager', before ? 'groupset' : 'groupadd', id, `--nodes ${formatRankedNodes(after.nodes)}`]
+  // Only mention a flag if it is on or was on, since off is the default.
   if (after.strict || before?.strict) parts.push(`--restricted ${Number(after.strict)}`)
   if (after.nofailback || before?.nofailback) parts.push(`--nofailback ${Number(after.nofailback)}`)
   if (endsHolds) parts.push(formatCommentOption(endsHolds.comment))

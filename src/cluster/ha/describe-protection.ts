@@ -47,7 +47,7 @@ const texts = defineTexts({
   },
 })
 
-/** Returns the HA IDs of the guests that are unprotected for this reason (`gap`). */
+/** Returns the HA IDs of the guests that HA can't start or recover for this reason (`gap`), such as `no-quorum`. */
 export const listGuestsWithGap = ({ guests }: HaVerdict, gap: HaGap): string[] =>
   [...guests].filter(([, protection]) => hasGap(protection, gap)).map(([sid]) => sid)
 

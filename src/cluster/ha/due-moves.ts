@@ -69,7 +69,10 @@ export function findDueMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, pe
   const model = applyChangesToModel(modelHa(snapshot), snapshot, pending)
   const openNodes = openNodesOf(model).map(({ name }) => name)
 
-  return predictMoves(model, [...sids])
-    .filter(({ sid, from }) => sids.has(sid) && openNodes.includes(from))
-    .map((move) => ({ ...move, rule: findAppliedAffinity(model.affinities, move.sid)?.name }))
+  return (
+    predictMoves(model, [...sids])
+      // Leave out the guests whose current node is offline or isn't accepting guests.
+      .filter(({ sid, from }) => sids.has(sid) && openNodes.includes(from))
+      .map((move) => ({ ...move, rule: findAppliedAffinity(model.affinities, move.sid)?.name }))
+  )
 }

@@ -75,6 +75,7 @@ export function planFailback(
   const possibleMoves: MoveFromNode[] = []
   for (const home of new Set(candidates.map((guest) => guest.home))) {
     const guests = candidates.filter((guest) => guest.home === home)
+    // `failbackSids` is for guests whose failback an undrain turns back on, so it is empty here.
     const { moves, stays } = planReturn(facts, { node: home, sids: guests.map(({ sid }) => sid), failbackSids: [] })
 
     for (const guest of guests) {
@@ -144,12 +145,14 @@ function applyResourceRules({ affinities, managed }: ClusterModel, possibleMoves
       possibleMoves.some((candidate) => candidate.sid === other && candidate.target === home)
     const staying = along.filter((other) => !isReturningToo(other) && !ignoredSids.has(other))
 
+    // `move.ha` means that HA manages the guest. The rules don't apply to other guests.
     if (move.ha && blocking.length > 0) {
       failback.left.push({ sid, name, home, reason: 'apart', others: blocking.map((other) => other.sid).join(', ') })
     } else if (move.ha && staying.length > 0) {
       failback.left.push({ sid, name, home, reason: 'together', others: staying.join(', ') })
     } else {
       failback.moves.push(move)
+      // Record the move, so that the next guests are checked against it.
       nodeBySid[sid] = home
     }
   }

@@ -79,6 +79,7 @@ export async function followMoves(
       .filter(({ sid }) => sources.has(sid))
       .map((location) => ({ ...location, from: sources.get(location.sid)! }))
 
+    // Stop waiting for guests whose migration has failed since this job was ordered.
     const failedVmids = tasks
       .filter((task) => /^(?:q|vz)migrate$/.test(task.type) && task.starttime >= job.ordered.at && hasFailed(task))
       .map(({ id }) => Number(id))

@@ -56,9 +56,10 @@ interface ConfigPayload {
   changes: HaChange[]
   savedDrafts?: SavedDraft[]
   deletedDrafts?: string[]
-  /** The job waits for this guest and those in `alsoAwaits` to start. `group` is only used in the result's title. */
+  /** The job waits for this guest and those in `alsoAwaits` to start. */
   awaits?: { sid: string; name: string; state: 'started' }
   alsoAwaits?: { sid: string; name: string }[]
+  /** The group's name, for the title of the job's result. */
   group?: string
 }
 
@@ -94,6 +95,7 @@ export async function planSavingGroup(
 ): Promise<Plan> {
   const { snapshot, groups, cluster, services, strings } = facts
   refuseWithoutQuorum(snapshot, cluster)
+  // The group lists nodes to avoid, while `nodes:` lists nodes to run on, so it would invert the group's meaning.
   if (currentGroup.avoidsNodes && args.nodes !== undefined)
     throw avoidsNodesError(currentGroup.name, currentGroup.nodes)
 
@@ -290,6 +292,7 @@ export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group
   return planJob(worker.job({ changes, deletedDrafts: [group.name] }), plan)
 }
 
+/** Deletes the rule, and turns failback back on for the guests that only had it off because of this group. */
 function deleteRule({ snapshot, groups }: GroupFacts, { name, sids }: NodeGroup): HaChange[] {
   const rule = snapshot.rules!.find((candidate) => candidate.rule === name)!
   const members = snapshot.managed.filter(({ sid }) => sids.includes(sid))

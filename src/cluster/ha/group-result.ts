@@ -94,6 +94,7 @@ export function describeGroupResult(
   const changesOnlyGuests = changes.every(({ what }) => what === 'resource')
   const draftName = changesOnlyGuests ? savedDrafts.at(-1)?.name : undefined
   const savedName = changes.flatMap(findSavedGroup).at(-1) ?? draftName
+  // An upgrade to Proxmox VE 9 may have renamed the group to `ha-group-NAME`.
   const storedName = savedName && findStoredName(snapshot, savedName)
   const group = toAffinities(snapshot).nodeAffinities.find(({ name }) => name === storedName)
 
@@ -141,6 +142,7 @@ function findSavedGroup(change: HaChange): string[] {
 /** Returns whether the change affects anything about a group or rule other than its list of guests. */
 function changesGroupSettings({ what, was, to }: HaChange): boolean {
   if (what === 'resource') return false
+  // Blank out the guests on both sides, so that only the other settings are compared.
   return !areEqual(was && { ...was, sids: [] }, to && { ...to, sids: [] })
 }
 
@@ -172,6 +174,7 @@ function listLocations(
 
       if (offlineNodes.includes(location.node)) return { ...location, kind: 'offline' }
       if (ignoredSids.has(sid)) return { ...location, kind: 'ignored' }
+      // The guest should have moved, but hadn't when the job stopped waiting.
       if (move?.isDue) return { ...location, kind: 'stuck' }
       if (move && move.from !== move.node) return { ...location, kind: 'moved', from: move.from }
 

@@ -68,6 +68,7 @@ function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly GroupDraft[])
     const { name, nodes, strict, sids } = affinity
     const draft = drafts.find((candidate) => candidate.name === name)
     const isHeldByDrain = hasDrainMark(snapshot.rules?.find(({ rule }) => rule === name)?.comment)
+    // Use the stored setting if there is one. Otherwise infer it: failback is off if it is off for every member.
     const nofailback = draft?.nofailback ?? (!isHeldByDrain && sids.every(neverFailsBack))
     return { name, nodes, strict, avoidsNodes: affinity.avoidsNodes || undefined, sids, nofailback, isHeldByDrain }
   })
@@ -138,6 +139,7 @@ export function failbackAfterJoining(
   if (staysInGroup) return resource.failback
   if (newGroup?.nofailback || newGroup?.isHeldByDrain) return false
 
+  // A drain has turned the guest's failback off, so leave it to the drain to restore it.
   if (hasDrainMark(resource.comment)) return resource.failback
   // Turn failback back on if it was only off because of the group that the guest is leaving.
   return currentGroup?.nofailback || currentGroup?.isHeldByDrain || resource.failback

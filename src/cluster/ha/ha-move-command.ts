@@ -91,6 +91,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
     aliases,
     role: 'operator',
     risk: 'changes',
+    // The move depends on the HA configuration, so it takes turns with jobs that change it.
     subjects: { uses: ['ha'] },
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
     args: z.object({ guest: arg.guest(), node: arg.node() }),
@@ -130,6 +131,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       const moveBackObstacles = movesBackAtOnce ? findMoveBackObstacles(facts, movedSids, moveBack, localization) : []
       if (movesBackAtOnce || unknownRules.length > 0) payload.failsBack = true
 
+      // Describe the move and its side effects for the user.
       const fields = [{ name: strings.labels.node, value: `${sourceNode} → ${node}` }]
       if (along.length > 0) fields.push({ name: translate('along'), value: along.join(', ') })
 
@@ -152,6 +154,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
         warnings,
         explain: { shell: [`ha-manager ${how} ${sid} ${node}`], clicks: [click] },
       }
+      // Require a confirmation if the move causes downtime, or if the move back could fail.
       if (stopsRunningGuest(snapshot, payload) || moveBackObstacles.length > 0) plan.risk = 'endangers'
 
       return planJob(worker.job(payload), plan)

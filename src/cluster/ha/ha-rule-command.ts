@@ -66,6 +66,8 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     aliases,
     role: 'operator',
     risk: 'changes',
+    // Take turns with jobs that change this rule (if the user named it) or HA, or that move guests off any node, since
+    // HA may send the guests anywhere.
     subjects: { changes: ['group:{name?}'], uses: ['ha', anyNode] },
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
