@@ -22,6 +22,7 @@ import { readPermissions } from '../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../src/core/values/args.ts'
 
 const Args = z.object({
+  // A number without a unit is in MiB.
   memory: arg.size({ bare: 'M' }).optional(),
   cores: arg.integer({ min: 1, max: 512 }).optional(),
   disk: arg.disk().optional(),
@@ -159,6 +160,7 @@ function resolveGuestSize(
     cores,
     memoryBytes: Math.floor(memory / MiB) * MiB,
     diskBytes: (disk ? Math.ceil(disk.bytes / GiB) : defaults.diskGiB) * GiB,
+    // The sizes that the user typed, as opposed to the defaults.
     given: (['memory', 'cores', 'disk'] as const).filter((size) => args[size] !== undefined),
     storage: disk?.storage && findStorage(storageConfigs, disk.storage, cluster).storage,
   }

@@ -165,6 +165,7 @@ export default defineWorker({
     nooutPermission,
   ],
   locks: ({ node }) => ['ha', `node:${node}`],
+  // While we wait for the node to return, users must still be able to run `node wake` and change the HA configuration.
   sharesLocksWith: listWorkersForAbsentNode,
   text,
   async run(context) {
@@ -180,6 +181,7 @@ export default defineWorker({
     const outage = { context, prediction, command }
 
     const nooutOwner = action === 'reboot' && prediction.stopsOsds ? await setNoout(context) : 'nobody'
+    // Suppress the predicted alerts and send the command. Once it is sent, they stay suppressed even if this job fails.
     await expectUntilJobEnds(outage, downTimeoutMs)
     const delivery = await new CommandSender(outage).sendOnce()
 
@@ -269,7 +271,8 @@ class CommandSender {
       : undefined
     const state = awaitedState ?? (await readState(outage))
 
-    // Don't guess if the node may already be booting again, or if perhaps only this process can't reach it.
+    // Don't guess if the node is on but has no working API (it may already be booting again), or if no member responds
+    // although we haven't sent anything (perhaps only this process can't reach the cluster).
     const isSilenceUnexplained = state.seenBy === undefined && !this.#mayBeSent
     if (lacksApi(state) || isSilenceUnexplained)
       throw new Unavailable('node-unreachable', { service: `Proxmox ${outage.context.job.cluster}` })
@@ -288,6 +291,7 @@ class CommandSender {
     try {
       await sendPowerCommand(context, command, () => proxmox.hostPower(node, action))
     } catch (error) {
+      // If the request definitely didn't arrive, there will be no outage, so stop suppressing alerts when the job ends.
       if (!mayHaveArrived(error)) await expectUntilJobEnds(this.#outage, downTimeoutMs)
       throw error
     }
@@ -326,6 +330,8 @@ async function finishShutdown(
   // If the node was already offline, we never told it to shut down, so it may still be running guests.
   if (delivery === 'never-sent' && power !== 'powered-off') warnings.push(translate('checkConsole', { node }))
 
+  // Only a BMC can confirm that the node is off. Otherwise say what we saw: that a member lists it as offline (`left`),
+  // or just that it stopped responding (`offAlone`).
   const offlineTextKey = seenBy === undefined ? 'offAlone' : 'left'
   const now = translate(power === 'powered-off' ? 'off' : offlineTextKey)
   const needsPerson = (await context.powerDevices.listUnwakeableNodes(job.cluster, [node])).includes(node)

@@ -103,6 +103,7 @@ export default defineWorker({
       return refuseIfPowered(powerDevices, [node])
     })
 
+    // Each poll updates `moved`, so that after a timeout we still know which guests did arrive.
     let moved: typeof guests = []
     const haveAllMoved = async (): Promise<true | undefined> => {
       const current = await proxmox.resources({ avoid: [node] })
@@ -137,6 +138,7 @@ export default defineWorker({
       for (const { guest, config } of configuredGuests) {
         const name = config.name ?? config.hostname ?? String(guest.vmid)
         const title = guestTitle({ ...guest, name })
+        // Pass the dead node as the guest's node, because `findStartBlockers` skips the node that the guest is on.
         const blockers = findStartBlockers({ ...guest, node }, config, facts, [target])
         const blockingKeys = blockers
           .filter(({ code }) => code !== 'ha-template')
@@ -176,6 +178,7 @@ export default defineWorker({
     const listed = (await proxmox.resources({ avoid: [node] })).guests
     const current = listed.filter((guest) => guests.some(({ vmid }) => vmid === guest.vmid))
     const moved = current.filter((guest) => guest.node !== node)
+    // If every guest is still on the dead node, the pasted commands had no effect, so the card needn't list that step.
     if (moved.length === 0) return current.length === guests.length ? [{ undone: 'paste' }] : []
 
     const ignoredSids = await readIgnoredSids(proxmox)

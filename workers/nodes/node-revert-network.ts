@@ -39,6 +39,7 @@ export default defineWorker({
       send: () => proxmox.revertNetwork(node),
     })
 
+    // Poll until the pending changes are gone, and throw the given error if they remain.
     const verified = await confirmChange(
       { runStep, pollUntil },
       'revert',

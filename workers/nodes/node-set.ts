@@ -85,6 +85,7 @@ export default defineWorker({
       await powerDevices.noteWakeAddress(job.cluster, node, wakeonlan)
     }
 
+    // Enable the replacement repositories on every node, and only then disable the enterprise ones.
     const handles = changes.flatMap(({ node, cephRepositories = [] }) =>
       repository ? [repository, ...cephRepositories].map((handle) => ({ node, handle })) : [],
     )

@@ -87,6 +87,7 @@ export default defineWorker({
     const { node, failbacks, moves = [] } = context.payload
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
+    // Each entry says where the setting is stored, such as `{ what: 'resource', id: 'vm:100' }` or an HA group.
     for (const [i, failback] of failbacks.entries()) {
       const { what, id } = failback
       const enableFailback = {

@@ -39,8 +39,10 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
     terminalPermission,
   ],
+  // With `usesRoot`, the job runs apt through a root login. Otherwise it asks the user to paste the command.
   needsRoot: ({ usesRoot }) => usesRoot,
   needsPerson: ({ usesRoot }) => !usesRoot,
+  // A cancel ends the job's waits (`interruptible`), but never stops a running Proxmox task (`unstoppable`).
   unstoppable: true,
   interruptible: true,
   locks: ({ nodes }) => ['ceph', 'cluster', 'ha', ...nodes.flatMap((node) => [`node:${node}`, `apt:${node}`])],
@@ -102,6 +104,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
     const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
       results.child(partNumber(payload.nodes, node, phase)).has(step)
     const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
+    // `stayingSids` are the guests that can't migrate, and so are shut down with their node.
     const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && !isWorking(guest))
     return [
       ...nodeLines,

@@ -87,6 +87,8 @@ export default defineWorker({
         const hasNewKernel = updatesPerNode[i]?.some(({ name }) => /^(?:proxmox|pve)-kernel-\d/.test(name))
         if (hasNewKernel) warnings.push(translate('kernel', { node }))
       }
+      // Compare the `pve-manager` version that each node would be updated to (an empty string if it has no such
+      // update).
       const managerVersions = new Set(
         updatesPerNode.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''),
       )

@@ -91,6 +91,8 @@ export default defineWorker({
     const hasDevice = hasPowerDevice(powerControl)
     const readState = () => readNodeState(proxmox, node, { isAlone: isClusterSilent })
 
+    // Redfish is the API of a BMC. If it reports that the node is already on, tell the user, since the command won't
+    // help.
     if (powerControl.restore === 'redfish') {
       const powerState = await runStep('send', () => powerDevices.readPower(node), powerStateIteration)
       if (powerState === 'on') await addCardFields([{ name: 'BMC', value: translate('wasOn', { node }) }])
@@ -112,6 +114,7 @@ export default defineWorker({
           await addCardFields([{ name: 'Wake-on-LAN', value: translate('byLab', { node }) }])
         })
       },
+      // How long to wait for the node, after a crash, before sending the command again.
       appearTimeoutMs: powerControl.restore === 'webhook' ? webhookBootMs : 1000,
     })
 

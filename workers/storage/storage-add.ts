@@ -79,6 +79,7 @@ const lunError = createErrorFactory(text.en.errors)
  * the cluster later, so the job stores it.
  */
 type SideEffect = 'overwritten' | 'perhapsOverwritten' | 'mounted'
+/** Stores the side effect for `leftovers`. It uses iteration 2 of the `add` step, because 1 is the request itself. */
 const rememberSideEffect = defineStep('add', 2).returning<SideEffect>()
 
 export default defineWorker({
@@ -135,6 +136,7 @@ export default defineWorker({
         await proxmox.createStorage(request, { prefer: node }).catch(async (error) => {
           const sideEffect = findSideEffect(error, currentLun)
           if (sideEffect) await runStep(rememberSideEffect, async () => sideEffect)
+          // If a CIFS share turns out not to exist, report that instead of Proxmox's error.
           throw (await findMissingShare(proxmox, payload)) ?? error
         })
       },
@@ -183,6 +185,7 @@ async function inspectPlannedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node
   const current = await inspectLun({ proxmox, volumes: proxmox }, { base: lun.volid, vg, node })
   const values = { base: lun.volid, size: formatSize(current.size) }
 
+  // `unproved` means that the LUN would be erased. A different size suggests that it is no longer the same disk.
   const wasVisible = lun.size !== undefined
   const wipesWithoutConsent = current.holds === 'unproved' && lun.holds !== 'unproved'
   const wipesDifferentSize = current.holds === 'unproved' && current.size !== lun.size

@@ -59,6 +59,7 @@ export default defineWorker({
   },
   async run({ payload, proxmox, runStep, applyOnce, startTaskOnce, waitForTask, userError }) {
     const { node, storage, volid, vmid, isDisk } = payload
+    // Pass the owner only for a disk. An existing guest's disks must not be deleted, but its backups may be.
     await runStep('users', () => refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }))
 
     if (payload.unprotect) {

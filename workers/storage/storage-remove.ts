@@ -16,7 +16,7 @@ export default defineWorker({
   payload: z.object({
     id: z.string(),
     type: z.string(),
-    /** The storage's settings when the job was planned. Older jobs (format 1) only have `type`. */
+    /** The storage's settings when the job was planned. Jobs queued by an earlier release only have `type`. */
     params: z.record(z.string(), z.union([z.string(), z.boolean()])).optional(),
   }),
   permissions: [readPermissions.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
@@ -44,6 +44,7 @@ export default defineWorker({
   },
   async run({ payload, proxmox, applyOnce, runStep, pollUntil, userError }) {
     const { id, type, params } = payload
+    // Throws `storage-other` if the name now belongs to a different storage.
     const isRemoved = async (): Promise<boolean> => {
       if (params) return !(await isStorageThere(proxmox, { id, type, params }))
       const existing = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
@@ -71,6 +72,7 @@ export default defineWorker({
   },
   async leftovers({ payload: { id }, proxmox, translate }) {
     const exists = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
+    // If the storage still exists, the request had no effect, so `undone` removes it from the card's list of changes.
     return exists ? [translate('left', { id }), { undone: 'remove' }] : []
   },
 })

@@ -59,6 +59,7 @@ export default defineWorker({
     const params = {
       content: set.content?.join(','),
       nodes: set.nodes?.join(','),
+      // A storage without a `nodes` setting is available on all nodes.
       delete: set.nodes === null ? 'nodes' : undefined,
       shared: set.shared,
       disable: set.disabled,
