@@ -31,6 +31,7 @@ export interface PowerCommand {
 /** `going-down` means that the node was sent the command, but has neither left the cluster nor booted since. */
 export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'unknown'
 
+/** A typed handle for the step `act`. `forIteration(n)` selects the stored entry `act#n`. */
 const storeCommand = defineStep('act').returning<PowerCommand>()
 
 type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'runStep'>
@@ -44,6 +45,7 @@ export async function sendPowerCommand(
   command: PowerCommand,
   send: () => Promise<unknown>,
 ): Promise<void> {
+  // `runStep` stores what its callback returns. Here it does no work, and only records the command before we send it.
   await runStep(storeCommand.forIteration(2 * job.attempt), async () => command)
   try {
     await send()
@@ -55,12 +57,14 @@ export async function sendPowerCommand(
 
 /** Returns whether the request may have reached the node despite the error. */
 export function mayHaveArrived(error: unknown): boolean {
+  // If the job was cancelled, or this worker no longer holds it, we can't tell how far the request got.
   if (error instanceof LostJob || error instanceof Cancelled) return true
   return error instanceof Error && 'mayHaveTakenEffect' in error && error.mayHaveTakenEffect === true
 }
 
 /** Returns a command that the job or one of its parts has sent to a node that hasn't been seen back yet, if any. */
 export function findOpenCommand(results: StoredSteps): PowerCommand | undefined {
+  // `listJobs` returns the stored steps of the job itself and of each of its child jobs.
   for (const job of results.listJobs()) {
     if (job.has('back')) continue
 

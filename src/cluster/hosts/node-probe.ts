@@ -99,6 +99,7 @@ export async function waitForPowerOff(
 
 /** Returns whether no other node responds to us, so that we would lose access to the cluster without this one. */
 export async function isOnlyWayIn(proxmox: ProxmoxPort, node: string, signal: AbortSignal): Promise<boolean> {
+  // `avoid` tries this node last, and `local` marks the member that handled the request.
   const { members } = await proxmox.clusterStatus({ avoid: [node], signal })
   if (members.some(({ name, local }) => local && name !== node)) return false
 

@@ -46,16 +46,16 @@ export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlon
 
   const quorum = computeQuorum(await readVotersOf(status, proxmox, { avoid: [node] }))
   const isMember = listUpNodes(status.members).includes(node)
-  const answer = isMember ? await askNode(proxmox, node) : {}
+  const nodeReply = isMember ? await askNode(proxmox, node) : {}
 
   const state: NodeState = {
-    liveness: judgeLiveness({ online: isMember, api: answer.api }),
-    online: answer.uptime !== undefined,
+    liveness: judgeLiveness({ online: isMember, api: nodeReply.api }),
+    online: nodeReply.uptime !== undefined,
     quorate: hasQuorum(status),
     votes: quorum.present,
     expected: quorum.expected,
   }
-  if (answer.uptime !== undefined) state.uptime = answer.uptime
+  if (nodeReply.uptime !== undefined) state.uptime = nodeReply.uptime
 
   const answeringMember = status.members.find(({ local }) => local)
   if (answeringMember) state.seenBy = answeringMember.name

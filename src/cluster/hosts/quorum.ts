@@ -104,6 +104,7 @@ export function computeQuorum({ quorate, members, votes, qdevice, unread }: Vote
   // own votes can't explain, since the node that responded must then have it.
   const dependsOnQdevice = quorate && nodesWithQdeviceVote.length > 0 && sumVotes(onlineNodes) < needed
   const countsQdevice = dependsOnQdevice || nodesWithQdeviceVote.length === onlineNodes.length
+  // A `side` is a group of nodes that can still reach each other.
   const countVotes = (side: readonly Votes[]): number =>
     sumVotes(side) + (qdevice && countsQdevice && mayGetQdeviceVote(side.length, nodes.length) ? qdevice.votes : 0)
 

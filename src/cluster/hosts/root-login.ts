@@ -70,7 +70,8 @@ export async function logInAsRoot(
     if (result === 'wrong-password') {
       const wasEntered = root.password(place) === undefined
       throw wasEntered
-        ? new UserError('entered-root-password', values).withCode('root-password')
+        ? // `withCode` keeps the first error's text but reports the general code, on which API clients rely.
+          new UserError('entered-root-password', values).withCode('root-password')
         : new UserError('root-password', values)
     }
 

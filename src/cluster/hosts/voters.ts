@@ -41,6 +41,7 @@ export async function readVotersOf(status: ClusterStatus, proxmox: Proxmox, opti
   if (device.isKnown) voters.qdevice = device.value
 
   const failedReading = [votes, device].find((reading) => !reading.isKnown)
+  // A standalone node has no votes to count, so a failed request only matters in a cluster.
   if (cluster && failedReading) voters.unread = failedReading.reason
   return voters
 }
@@ -56,6 +57,7 @@ export async function readQdevice(
   const answers: QdeviceView[] = []
   // If we don't expect a QDevice, check with a single request before querying every node.
   if (!mayHaveQdevice(status, proxmox)) {
+    // `ended` means that no QDevice service runs on the node, which is also how a cluster without a QDevice responds.
     const view = toView(await proxmox.qdevice(options))
     if (view === 'ended') return undefined
     answers.push(view)

@@ -73,6 +73,7 @@ export async function waitForBoot(waiter: Waiter, node: string, through: BootSta
   const read = createBootReader(waiter.proxmox, node)
   let boot: Boot = judgeBoot({ seen: 'no-vote' })
 
+  // Wait for one stage (`awaits`) at a time, so that each gets its own timeout. `readChange` updates `boot`.
   while (boot.verdict === 'booting' && !hasPassedStage(boot, through)) {
     const { awaits }: OpenBoot = boot
     const hasChanged = (): boolean => boot.verdict !== 'booting' || boot.awaits !== awaits

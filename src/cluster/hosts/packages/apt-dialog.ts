@@ -46,6 +46,7 @@ const questionPrompt = /(?:\? |[[(]y(?:es)?\/no?[\])]:? ?|\(END\)|\(press q to q
 const questionAfterMs = 3000
 /** How long we tolerate no output at all. Building kernel modules prints nothing for many minutes. */
 const stalledAfterMs = 30 * 60_000
+/** The timing and the attempt limit of `waitForProgramEnd`. */
 const probeIntervalMs = 1000
 const echoTimeoutMs = 3000
 const maxProbeCount = 120

@@ -94,8 +94,10 @@ export async function installAsRoot(context: InstallContext, installation: Packa
       aptTimeoutMs = otherAptTimeoutMs
     }
     await context.runStep('install', noteFirstVisit, iterations.firstVisit)
+    // `mayHaveActed` means that an earlier attempt of this job may have changed something, so apt may still be running.
     if (context.job.mayHaveActed) await requireAptFinished(context, installation, aptTimeoutMs)
 
+    // `applyOnce` skips `send` if `isDone` already finds the packages installed.
     const send = (): Promise<void> => runProgram(context, installation)
     await context.applyOnce(
       'install',
@@ -182,6 +184,7 @@ export async function requireAptFinished(
       context.pollUntil(() => checkUnlocked(terminal), {
         intervalMs: checkIntervalMs,
         timeoutMs,
+        // Keep waiting even if the job is cancelled.
         outlastsCancel: true,
       }),
     ),
@@ -192,6 +195,7 @@ export async function requireAptFinished(
   if (report.length > 0) throw installError('apt-unfinished', { node, retryLine }, { raw })
 }
 
+/** Throws if the terminal's WebSocket never opened, in which case the program hasn't started. */
 function requireSocket({ hasNoSocket }: Terminal, values: Pick<PackageInstall, 'node' | 'retryLine'>): void {
   if (hasNoSocket) throw new UserError('no-websocket', { ...values }).withCode('apt-disconnected')
 }

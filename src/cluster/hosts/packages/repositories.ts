@@ -130,6 +130,7 @@ export async function requireRepositories(
 
   const [firstFault, ...otherFaults] = faults
   if (!firstFault) return warnings
+  // The error's hint shows the command for the first node, so only the other nodes need theirs in the text.
   const reasons = [firstFault.reason, ...otherFaults.map(({ reason, next }) => `${reason} \`${next}\``)]
   throw repositoryError('update-repositories', { ...firstFault, reason: reasons.join('\n') })
 }
