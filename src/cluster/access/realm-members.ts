@@ -100,6 +100,7 @@ export function compareMembers(
   }
 }
 
+/** Returns the members of each group who aren't in the same group in `others`, dropping groups that end up empty. */
 function subtractMembers(groups: readonly GroupMembers[], others: readonly GroupMembers[]): GroupMembers[] {
   const othersByGroup = new Map(others.map(({ group, members }) => [group, new Set(members)]))
   return groups

@@ -110,6 +110,7 @@ export function syncParams(
 ): Record<string, string | boolean> {
   const params: Record<string, string | boolean> = { scope: 'both', 'enable-new': options.enable }
 
+  // Send `none` explicitly, so that the realm's default options can't remove anyone. Proxmox VE 7.2 rejects that value.
   const acceptsNone = major > 7 || (major === 7 && minor >= 3)
   if (options.remove) params['remove-vanished'] = 'entry;acl'
   else if (acceptsNone) params['remove-vanished'] = 'none'

@@ -49,6 +49,7 @@ export async function readTokenRights(
   try {
     const permissions = await proxmox.permissions(options)
     const [acl, roles, users] = await Promise.all([
+      // These three are optional. `bestEffort` falls back if its request fails, and `observe` also returns the reason.
       bestEffort(proxmox.accessList(options), 'it only refines the advice', []),
       bestEffort(proxmox.accessRoles(options), 'it only refines the advice'),
       observe(proxmox.users(options)),
@@ -88,6 +89,7 @@ export function getPrivilegeCoverage(permissions: Permissions, path: string, pri
   return grantedPaths.length > 0 ? { only: grantedPaths.sort() } : 'nowhere'
 }
 
+/** Returns whether the token has the privilege on this exact path, whether or not it propagates. */
 function hasPrivilegeOn(permissions: Permissions, path: string, privilege: string): boolean {
   const privileges = permissions[path]
   if (privileges) return privileges[privilege] !== undefined

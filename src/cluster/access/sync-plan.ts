@@ -62,6 +62,7 @@ export async function planSync({ args, proxmox, caller, signal }: Context, { dry
   const options = shellOptions(syncParams({ ...args, dry }, version))
   return {
     realm,
+    // The job doesn't belong to any node, so pick an online one to run the sync.
     node: pickClockNode({ nodes }),
     fields: [
       { name: texts.realm, value: realm },

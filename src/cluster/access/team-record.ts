@@ -64,6 +64,7 @@ export function buildRoster(configured: readonly Person[], members: readonly Mem
   for (const member of members) {
     const wasConfigured = member.configuredAccounts.length > 0
     const knownAccounts = wasConfigured ? member.configuredAccounts : member.accounts
+    // Find the person in quorum.yaml who has one of the member's accounts. -1 means that there is none.
     const index = configured.findIndex(({ ids }) => ids.some((id) => knownAccounts.includes(id)))
     // Skip a member whose person has been removed from quorum.yaml.
     if (wasConfigured && index === -1) continue
@@ -73,6 +74,7 @@ export function buildRoster(configured: readonly Person[], members: readonly Mem
     if (person) {
       people[index] = { ...person, ids: [...person.ids, ...newAccounts] }
     } else {
+      // This person only exists in the chat. If someone else has their name, use their account ID as the name.
       const isNameTaken = people.some(({ name }) => isSamePerson(name, member.name))
       const name = isNameTaken ? member.accounts[0]! : member.name
       person = { name, ids: newAccounts, isUnverified: !member.isApproved }

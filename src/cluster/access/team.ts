@@ -60,6 +60,7 @@ export class Team implements ChatTeam {
   /** The rotation that was set in the chat, or `undefined` if the one in quorum.yaml applies. */
   get chatRotation(): { turns: WeeklyRotation; by: Identity } | undefined {
     const { rotation } = this.#record
+    // Ignore the chat's rotation if the one in quorum.yaml has changed since. `canonical` compares them as JSON.
     if (!rotation || canonical(rotation.replaces) !== canonical(this.configuredRotation)) {
       return undefined
     }

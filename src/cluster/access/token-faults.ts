@@ -98,6 +98,7 @@ export function findTokenExpiry(token: string, users: readonly ProxmoxUser[]): T
   const dates = [
     { atSeconds: user.expirySecondsByToken[name] ?? 0, line: extendTokenLine(token) },
     { atSeconds: user.expirySeconds, line: enableUserLine(token) },
+    // Proxmox uses 0 for "never expires".
   ].filter(({ atSeconds }) => atSeconds > 0)
   if (dates.length === 0) return 'never'
   return {

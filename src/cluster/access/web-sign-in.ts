@@ -51,6 +51,7 @@ export class WebSignIn {
   #triesKey = (id: string) => `${this.#options.prefix}:web-link-tries:${id}`
   #sessionKey = (id: string) =>
     `${this.#options.prefix}:web-session:${this.#options.recordCrypto.name(['web-session', id])}`
+  /** `recordCrypto.name` is a keyed hash. Elsewhere in this class, `wrap` signs a value and `unwrap` verifies it. */
   #hashSecret = (id: string, secret: string) => this.#options.recordCrypto.name(['web-link', id, secret])
 
   /** Creates a one-time link that is valid for ten minutes, and returns its token. */
@@ -122,6 +123,7 @@ export class WebSignIn {
     }
     await this.#options.redis.set(this.#sessionKey(ticket.id), '1', 'PX', sessionLifetimeMs)
 
+    // `wrap` returns `SIGNATURE.JSON`. Encode the JSON, since a cookie can't contain it as it is.
     const [mac, body] = splitAtFirstDot(this.#options.recordCrypto.wrap('web-session', '', ticket))
     return { identity, until: ticket.until, cookie: `${mac}.${Buffer.from(body).toString('base64url')}` }
   }
@@ -150,6 +152,7 @@ export class WebSignIn {
 
     const [mac, encoded] = splitAtFirstDot(cookie)
     const body = Buffer.from(encoded, 'base64url')
+    // Decoding ignores invalid characters, so check the round trip to accept only one spelling of each cookie.
     if (body.toString('base64url') !== encoded) return undefined
 
     const ticket = this.#options.recordCrypto.unwrap<Ticket>('web-session', '', `${mac}.${body}`)

@@ -75,6 +75,7 @@ export async function readBackups(
 
   // The cluster's resource list omits disabled storages, so find them in the storage configuration.
   const disabled = configured.filter((config) => config.disabled && config.content.includes('backup'))
+  // `unread` maps each storage to the error from reading it. A disabled one has no error.
   for (const name of disabled.map(({ storage }) => storage).sort()) unread.set(name, undefined)
 
   // Redact each distinct note only once. There may be tens of thousands of backups, and most repeat the same notes.
@@ -85,6 +86,7 @@ export async function readBackups(
     const { volid, vmid, ctime: madeAt = 0, size: bytes, notes = '', verification } = volume
     if (vmid === undefined || bytes === unfinishedBytes) return []
 
+    // A container's backup is named `vzdump-lxc-…` (formerly `vzdump-openvz-…`), or `ct/…` on a backup server.
     const kind = /:backup\/(?:vzdump-(?:lxc|openvz)-|ct\/)/.test(volid) ? 'lxc' : 'qemu'
     const isDamaged = verification?.state === 'failed'
     return [{ volid, vmid, kind, madeAt, bytes, notes: shownNotes.get(notes)!, isDamaged, storage }]

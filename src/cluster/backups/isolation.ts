@@ -51,6 +51,7 @@ export async function findSharedDevices(
   const foreignDisks = disks.filter(({ volid }) => volumes.find((volume) => volume.volid === volid)?.vmid !== vmid)
 
   const shared = [...foreignDisks, ...hostPaths, ...devices.filter(({ kind }) => kind !== 'virtual')]
+  // Raw QEMU arguments, a hook script and raw LXC settings can refer to anything on the node, so they count as shared.
   const rootOnlyKeys = ['args', 'hookscript', 'lxc'].filter((key) => key in config)
   return [...shared.map(({ key }) => key), ...rootOnlyKeys]
 }

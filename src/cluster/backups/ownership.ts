@@ -92,11 +92,12 @@ export async function readGuestBackups(
   resources: Resources,
   vmid: number,
 ): Promise<GuestBackups> {
-  const { backups: allBackups, ...gaps } = await readBackups(context, resources, vmid)
+  // `storageGaps` lists the storages that we couldn't read fully, and is passed on unchanged.
+  const { backups: allBackups, ...storageGaps } = await readBackups(context, resources, vmid)
   const vmidBackups = allBackups.filter((backup) => backup.vmid === vmid)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
   if (!guest || vmidBackups.length === 0) {
-    return { backups: vmidBackups, ofEarlierGuests: [], ...gaps, hasHistory: false }
+    return { backups: vmidBackups, ofEarlierGuests: [], ...storageGaps, hasHistory: false }
   }
 
   const events = (await readVmidEvents(context.proxmox, resources, [vmid])).get(vmid)!
@@ -107,12 +108,12 @@ export async function readGuestBackups(
     : selectByHistory(guest, vmidBackups, events)
 
   const ofEarlierGuests = vmidBackups.filter((backup) => !backups.includes(backup))
-  return { backups, ofEarlierGuests, ...gaps, hasHistory }
+  return { backups, ofEarlierGuests, ...storageGaps, hasHistory }
 }
 
 /** Like `readGuestBackups`, but for all guests. Only reads a guest's configuration if its newest backup is in doubt. */
 export async function readAllBackups(context: BackupContext, resources: Resources): Promise<AllBackups> {
-  const { backups, ...gaps } = await readBackups(context, resources)
+  const { backups, ...storageGaps } = await readBackups(context, resources)
 
   const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
   for (const backup of backups) backupsByVmid.get(backup.vmid)?.push(backup)
@@ -122,11 +123,15 @@ export async function readAllBackups(context: BackupContext, resources: Resource
   return {
     backups: backups.filter((backup) => !isOfEarlierGuest(backup)),
     ofEarlierGuests: backups.filter(isOfEarlierGuest),
-    ...gaps,
+    ...storageGaps,
     unchecked,
   }
 }
 
+/**
+ * Finds the backups that belong to each current guest. It uses the task history, and falls back to comparing
+ * configurations for up to `inspectedGuestLimit` guests. A guest that remains in doubt is `unchecked`.
+ */
 async function selectForEachGuest(
   context: BackupContext,
   resources: Resources,

@@ -94,6 +94,8 @@ export async function planRestore(context: Context, day: ChosenDay | undefined):
   const storages = markOfflineStorages(resources.storages, resources.nodes).filter(
     ({ status }) => status === 'available',
   )
+  // `closed` has the nodes that shouldn't get new guests, such as those in maintenance. `work` has the other current
+  // jobs.
   const [closed, work] = await Promise.all([readClosedNodes(context, resources.nodes), readCurrentWork(context)])
   const nodeChoice = chooseRestoreNode(context, chosen, { ...resources, storages }, { closed, work })
   const node = nodeChoice.nodes[0]!
@@ -187,6 +189,7 @@ function chooseRestoreNode(
     ? [findNode(nodes, args.node ?? usualNode, cluster)]
     : [usualNode, ...nodesWithBackup.toSorted()].map((name) => ({ name }))
   const memoryBytes = parseConfig(archived).memoryMiB * MiB
+  // Of the open nodes, `placeGuest` keeps the first unless other jobs will use up its memory or are taking it down.
   const choice = placeGuest({ nodes: listMostOpen(candidates, closed), memoryBytes, prefers: 'usual' }, resources, work)
 
   const node = findNode(nodes, choice.nodes[0]!, cluster).name
@@ -203,6 +206,7 @@ export interface RestoreMethod {
 
 function createBaseOrder({ backup: { volid, kind }, node, placement }: RestorePlan): RestoreMethod['order'] {
   const order = { volid, kind, node, storage: placement.storage }
+  // `storage` alone puts all volumes on one storage, so list a container's volumes separately if they go to several.
   return kind === 'qemu' || isOnOneStorage(placement) ? order : { ...order, mounts: mountParams(placement) }
 }
 
@@ -213,6 +217,7 @@ export function restoreCompletely(plan: RestorePlan, strings: Strings): RestoreM
   if (rootOnlyKeys.length === 0) return { order, warnings: [] }
 
   order.rootOnlyKeys = rootOnlyKeys
+  // With `mounts`, Proxmox ignores the backup's mount points, so the job has to add the bind mounts afterwards.
   if (order.mounts) {
     const { hostPaths } = parseConfig(archived)
     order.hostMounts = Object.fromEntries(hostPaths.map(({ key }) => [key, archived[key]!]))
