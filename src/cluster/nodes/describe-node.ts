@@ -40,6 +40,7 @@ export function nodeRow(node: Node, { drains, spares, cutOffNodes }: NodeNotes, 
   const state: Cell = { text: describeNodeState(node, drains, strings), tone: nodeTones[node.status] }
   const isDrained = drains.some((drain) => drain.node === node.name)
   if (isDrained && isUp(node)) state.tone = 'warning'
+  // `short` replaces the text in the chat, while API clients still get `text`.
   if (hasLeftCluster(node) && cutOffNodes.includes(node.name)) state.short = strings.hosts.cutOffState
   if (spares.includes(node.name)) {
     state.short = strings.hosts.spare.state

@@ -11,6 +11,7 @@ import type { HostMeasurements } from '../../core/services.ts'
 import { answerQuestions, RemoteAnswers, type RemoteStore, type Topic } from '../../engine/messaging/remote-answers.ts'
 import type { Clusters } from '../../proxmox/port.ts'
 
+/** Answers are cached for `freshMs`. The bot checks for one every `checkIntervalMs`, by default for up to `waitMs`. */
 const topic: Topic = { queue: 'host-looks', freshMs: 10_000, waitMs: 2500, checkIntervalMs: 50 }
 
 interface Question {
@@ -50,6 +51,7 @@ export class HostMeasurer {
     names: readonly string[],
     signal: AbortSignal,
   ): Promise<HostMeasurements | undefined> =>
+    // The last argument is the cluster's own time limit for a probe, which replaces `waitMs` if we have it.
     this.#answers.ask({ cluster, names }, signal, this.#clusters?.get(cluster).pace.signal('probe'))
 
   close = (): Promise<void> => this.#answers.close()

@@ -101,6 +101,7 @@ const clockOffsetSeconds = { warnAbove: 2, failAbove: 60 }
 type Result = Omit<NodeFinding, 'topic' | 'node'>
 type Check = (host: NodeFacts, cluster: ClusterFacts) => Result
 
+/** One check per topic. Each returns `createResult(verdict, key of the finding, values, key of the advice)`. */
 const checks = {
   reach({ online, isCutOff, standalone }) {
     if (standalone === 'no-worker') return createResult('unknown', 'unseen', {}, 'root-worker')
@@ -120,12 +121,14 @@ const checks = {
   },
   virtualization({ status }) {
     if (!status || status.flags.length === 0) return notReadable
+    // `vmx` is Intel VT and `svm` is AMD-V. The flag `hypervisor` means that the node is itself a VM.
     const flag = status.flags.find((cpuFlag) => cpuFlag === 'vmx' || cpuFlag === 'svm')
     if (flag) return createResult('pass', flag, {})
     return createResult('fail', 'no-virtualization', {}, status.flags.includes('hypervisor') ? 'nested' : 'bios')
   },
   passthrough({ cards }) {
     if (!cards || cards.length === 0) return notReadable
+    // PCI passthrough needs the IOMMU, and devices only have an IOMMU group while it's enabled.
     if (cards.every(({ iommuGroup }) => iommuGroup === undefined)) return createResult('warn', 'no-iommu', {}, 'iommu')
     return createResult('pass', 'iommu', {})
   },
@@ -233,9 +236,9 @@ export const areClocksApart = (offsetSeconds: number): boolean =>
  * Checks the node's memory. Proxmox VE needs at least 1 GB, and recommends 2 GB plus 1 GB for each TB of Ceph or ZFS
  * storage, on top of what the guests use.
  */
-function checkMemory({ status, served, promised }: NodeFacts) {
+function checkMemory({ status, served: storageBytes, promised }: NodeFacts) {
   if (!status) return notReadable
-  const recommendedBytes = 2 * GIB + Math.ceil(served / TIB) * GIB
+  const recommendedBytes = 2 * GIB + Math.ceil(storageBytes / TIB) * GIB
   const spareBytes = status.memory - promised
   const values = { total: status.memory, promised, wanted: recommendedBytes }
   if (status.memory < reportedMemoryRatio * GIB) return createResult('fail', 'memory', values, 'memory')
@@ -282,6 +285,7 @@ function checkBootDisk({ disks }: NodeFacts) {
   const values = { disks: boot.map(({ devpath }) => devpath).join(', '), kind: first.type, size: first.size }
   if (boot.some(({ type }) => type === 'usb')) return createResult('warn', 'boot-disk', values, 'boot-usb')
   if (boot.some(({ size }) => size < minBootDiskBytes)) return createResult('warn', 'boot-disk', values, 'boot-small')
+  // A single boot disk passes with a note, because we can't see whether a RAID controller is behind it.
   return createResult('pass', 'boot-disk', values, boot.length > 1 ? undefined : 'boot-single')
 }
 

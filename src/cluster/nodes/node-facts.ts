@@ -51,6 +51,7 @@ export async function readNodes(
       name,
       online: onlineNames.includes(name),
       isCutOff: cutOffNodes.includes(name),
+      // `served` is the total size of the node's Ceph and ZFS storages, and `promised` is its running guests' memory.
       served: servedStorages.reduce((sum, { total = 0 }) => sum + total, 0),
       promised: runningGuests.reduce((sum, { maxMemory }) => sum + maxMemory, 0),
       address: members.find((member) => member.name === name)?.ip,

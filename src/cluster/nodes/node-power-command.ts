@@ -88,6 +88,7 @@ export function nodePowerCommand(
     aliases,
     role: 'admin',
     risk: 'endangers',
+    // Declares that this changes the node and its guests, which decides what other work it has to wait for.
     subjects: wholeNode,
     permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
     args: z.object({ node: arg.node() }),
@@ -115,6 +116,7 @@ export function nodePowerCommand(
       ])
       if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, caller.language)
 
+      // Work out what would stop, and whether the node could be powered on again.
       const { after, predictions } = impact
       const quorumLocation = await locateQuorumIn(snapshot, services.power, cluster)
       const stoppedQuorumParts = listStoppedParts(quorumLocation, impact).map((part) =>
@@ -129,6 +131,7 @@ export function nodePowerCommand(
         snapshot.ha.guests.some((guest) => sid.endsWith(`:${guest.vmid}`) && guest.status !== 'stopped')
       const stoppedWithoutHa = predictions.filter(({ sid }) => !managedSids.has(sid) && isRunning(sid))
 
+      // Build the fields. If quorum keeps a margin, mention how to mark the node as off on purpose.
       const votes = describeVotes(impact, strings)
       const quorumFields = [
         votes,
@@ -139,6 +142,7 @@ export function nodePowerCommand(
       const haPredictions = predictions.filter(({ sid }) => managedSids.has(sid))
       const guestFields = haPredictions.map((prediction) => describeOutcome(prediction, strings))
 
+      // Collect the warnings about quorum, the guests and Quorum itself.
       const losesQuorum = objections.includes('quorum-lost')
       const usesLastSpareVote = after.quorate && after.margin === 0
       const qdeviceNote = describeQdevice(snapshot.voters.qdevice, caller.language)
@@ -171,10 +175,12 @@ export function nodePowerCommand(
       if (usesLastSpareVote && votes.tone === 'warning' && !hasLoweredVotes(impact.before)) replacedFields.push(votes)
 
       const clusterFields = snapshot.status.cluster ? [...quorumFields, ...lossFields(cephLoss, caller.language)] : []
+      // With a single node, only API clients get the fields about the cluster.
       const shownClusterFields = hasOtherNodes ? clusterFields : clusterFields.map(forPrograms)
       // `lone` tells the worker that no other node is online to report this node's state.
       const job = planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: interpolate(power.titles[action], { node }),
+        // This node's clock timestamps the job, so prefer one that stays up.
         node: otherNodes[0] ?? node,
         fields: [...shownClusterFields, ...guestFields],
         warnings,
@@ -182,6 +188,7 @@ export function nodePowerCommand(
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],
           clicks: [interpolate(power.clickSelect, { node }), power.click[action]],
         },
+        // The user's confirmation is only valid while these facts stay the same.
         state: { policy, quorate: after.quorate, predictions: predictions.map(({ sid, outcome }) => [sid, outcome]) },
       })
       return withSummary(job, {

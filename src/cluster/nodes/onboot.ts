@@ -62,6 +62,7 @@ export async function stopUnwantedGuests(context: BootUndo, unwanted: readonly U
 /** Waits until the nodes have auto-started their guests, and returns the started guests that were off before. */
 export async function findUnwantedGuests(context: BootUndo, before: BeforeBoot): Promise<UnwantedGuest[]> {
   const { proxmox } = context
+  // Find the guests that were off and that a node's boot has started.
   const offGuests = [...(await readGuests(proxmox, before.offVmids)).values()]
   const startable = offGuests.filter(({ template, status }) => !template && status !== 'unknown')
   const nodes = [...new Set(startable.map(({ node }) => node))]
@@ -71,6 +72,7 @@ export async function findUnwantedGuests(context: BootUndo, before: BeforeBoot):
   const candidates = listVmids(startable).filter((vmid) => startedByBoot.has(vmid))
   if (candidates.length === 0) return []
 
+  // Keep those that still run, weren't replaced by another guest with the same VMID, and have the `onboot` option.
   const running = [...(await readGuests(proxmox, candidates)).values()].filter(hasProcess)
   const eventsByVmid = await readVmidEvents(proxmox, await proxmox.resources(), listVmids(running))
   const isUnwanted = async (guest: Guest): Promise<boolean> =>

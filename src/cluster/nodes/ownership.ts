@@ -39,6 +39,7 @@ export type Lookup<Entry> =
 
 export const equalsIgnoringCase = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
 
+/** Creates the scope of `cluster`. `namesIn` returns the node and guest names of another of the `clusters`. */
 export function createScope(
   cluster: string,
   clusters: readonly string[],

@@ -91,6 +91,7 @@ export class RedfishDevice implements PowerDevice {
     const system = await this.#readSystem()
     if (system.state === state) return
     const status = await this.#reset(system, state)
+    // Ignore an error if the server has reached the desired state anyway.
     if (!isSuccess(status) && (await this.readState()) !== state) throw toPowerDeviceError(status)
   }
 

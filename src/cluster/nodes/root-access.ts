@@ -19,6 +19,7 @@ export interface RootProblem {
 
 export type RootCheck = { kind: 'checked'; problems: RootProblem[] } | { kind: 'no-worker-answered' }
 
+/** Answers are cached for `freshMs`. The bot checks for one every `checkIntervalMs`, for up to `waitMs`. */
 const topic: Topic = { queue: 'root-checks', freshMs: 2000, waitMs: waitLimitsMs.routine + 1000, checkIntervalMs: 25 }
 
 interface RootCheckRequest {

@@ -40,6 +40,7 @@ const texts = defineTexts({
   },
 })
 
+/** The reasons that only say how HA picks the target or moves the guest, which a summary can leave out. */
 const plainCodes: readonly Prediction['code'][] = [
   'recovered',
   'recovered-only',
@@ -54,6 +55,8 @@ const plainCodes: readonly Prediction['code'][] = [
 export function isPlainRecovery(prediction: Prediction): boolean {
   const { code, outcome, reason, tight, needsQdevice, replica, blocksShutdown } = prediction
   const isMoving = outcome === 'moves' || outcome === 'migrates' || outcome === 'relocates'
+  // `reason` is a failed read, `tight` means that memory may not suffice, and `replica` means that recent writes are
+  // lost.
   return isMoving && plainCodes.includes(code) && !(reason || tight || needsQdevice || replica || blocksShutdown)
 }
 

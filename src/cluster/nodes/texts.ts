@@ -112,6 +112,7 @@ export const hostsEn = {
     chrony: 'On the host: systemctl restart chrony',
     'no-subscription': 'After it has joined: node set {node} repository:no-subscription',
   },
+  /** The plan of `node shutdown` and `node reboot`. */
   power: {
     titles: { shutdown: 'Shut down node {node}', reboot: 'Reboot node {node}' },
     votes: 'Votes',
@@ -180,6 +181,7 @@ export const hostsEn = {
     text: 'Use SSH or the console. Quorum waits 15 minutes for the result.',
     ended: 'Quorum is no longer waiting for shell commands. The result is on the card',
   },
+  /** How a guest is migrated, and why a migration failed. */
   moves: {
     live: '→ {target}, live',
     cold: '→ {target}, stopped',
