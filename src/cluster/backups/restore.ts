@@ -71,6 +71,7 @@ export function findRootOnlyKeys(kind: GuestRef['kind'], config: GuestConfig): s
 export const needsRoot = ({ rootOnlyKeys = [] }: RestorePayload): boolean => rootOnlyKeys.length > 0
 
 export const restoreParams = ({ kind, volid, storage, mounts }: RestorePayload): Params =>
+  // The container API has no `archive` parameter. It takes the backup as `ostemplate`, with `restore` set.
   kind === 'qemu' ? { archive: volid, storage } : { ostemplate: volid, restore: true, storage, ...mounts }
 
 /** Builds the equivalent shell command for the restore. If `vmid` is undefined, the command uses the next free ID. */
@@ -110,12 +111,15 @@ export async function withRestoreRights<Step extends string, Payload extends Res
   )
 
   try {
+    // Pass the root client as `by`, so that `startTaskOnce` looks for an earlier attempt among root's tasks.
     const guest = await restore({
       ...context,
       proxmox,
       startTaskOnce: (name, options, iteration) => startTaskOnce(name, { ...options, by: proxmox }, iteration),
     })
 
+    // Add the bind mounts. `applyOnce` sends nothing if the guest has them all, which is also the case if there are
+    // none.
     const { hostMounts = {} } = payload
     const isDone = async (): Promise<boolean> => {
       const config = await proxmox.guestConfig(guest)
@@ -146,6 +150,7 @@ export function restoreCopy(
 ): Promise<GuestRef> {
   const { kind, name, keepsMacs } = context.payload
   const tags = ['restored', ...extraTags].join(';')
+  // `unique` makes Proxmox generate new MAC addresses.
   const copyParams = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags }
   const params = { ...restoreParams(context.payload), ...copyParams }
   return withRestoreRights<'choose' | 'create', typeof context.payload>(context, 'create', (authorizedContext) =>

@@ -101,6 +101,7 @@ function parseRunDays(schedule: string): RunDays | undefined {
   const weekdays = weekdayList?.split(',').flatMap(parseWeekdayRange) ?? []
   if (weekdayList !== undefined && weekdays.length === 0) return undefined
 
+  // The date is `[YEARS-]MONTHS-DAYS`, so read it from the right.
   const [days = '*', months = '*', years = '*'] = date.split('-').reverse()
   return { weekdays, years: parseRanges(years, 0), months: parseRanges(months, 1), days: parseRanges(days, 1) }
 }

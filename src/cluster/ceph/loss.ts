@@ -143,6 +143,9 @@ const isTargetOsd = ({ node, id }: CephOsd, target: LossTarget): boolean =>
 const isRunning = ({ isUp, node }: CephOsd, { offlineNodes }: LossFacts): boolean =>
   isUp && !offlineNodes.some((name) => name === node)
 
+/**
+ * Returns whether the OSD is running and may have data. One that is marked out keeps its data until Ceph has moved it.
+ */
 const holdsData = (osd: CephOsd, facts: LossFacts): boolean => isRunning(osd, facts) && (osd.isIn || osd.pgCount > 0)
 
 /** Returns a finding if no majority of the monitors would remain. */
@@ -191,6 +194,7 @@ function predictPoolLoss(placement: PoolPlacement, facts: LossFacts, target: Los
   const osds = placement.osds.filter((osd) => holdsData(osd, facts))
   const { name, size, minSize } = pool
   const isErasureCoded = pool.type === 'erasure'
+  // There is at most one copy per failure domain (usually a node). For example, `size` 3 on three nodes leaves 2.
   const remainingCount = Math.max(0, Math.min(size, countFailureDomains(osds)) - 1)
   const spare = remainingCount - countNeededPieces(pool)
   const outcome = { isErasureCoded, values: { pool: name, size, minSize, left: remainingCount, spare } }
@@ -201,6 +205,7 @@ function predictPoolLoss(placement: PoolPlacement, facts: LossFacts, target: Los
     return { ...outcome, verdict: isGuess ? 'unknown-coding' : 'last-copy' }
   }
 
+  // Ceph can only rebuild the missing copy if the other OSDs still span `size` failure domains.
   const rebuildTargets = osds.filter((osd) => acceptsData(osd) && !isTargetOsd(osd, target))
   return { ...outcome, verdict: countFailureDomains(rebuildTargets) >= size ? 'recovers' : 'stays-degraded' }
 }

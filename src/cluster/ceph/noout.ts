@@ -64,10 +64,12 @@ const electionPolling = { intervalMs: 2000, timeoutMs: 60_000 }
 
 /**
  * Iteration numbers, which distinguish the results stored under one step name. Don't change them, because running jobs
- * have already stored results under these numbers.
+ * have already stored results under these numbers. The two steps below use iterations 1 and 3 of `noout`.
  */
 const iterations = { setFlag: 2, clearFlag: 2, recheckFlag: 0, clearFlagAfterFailure: 3 }
+/** The stored result that says who set the flag. */
 const findOwner = defineStep('noout').returning<NooutOwner>()
+/** The stored name of the node that the flag was set for, which the cleanup after a failure needs. */
 const rememberNode = defineStep('noout', 3).returning<string>()
 
 const isFlagSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
@@ -103,6 +105,8 @@ export async function releaseNoout(
 
   const { isWhole, text } = await context.runStep('redundancy', () => waitForRedundancy(context))
   const clearFlag = buildFlagChange(context.proxmox, 'noout', 'unset')
+  // `tidiesUp` sends the request even if the job has been cancelled. Then read the flag back, and warn if it may
+  // remain.
   if (owner === 'job') await context.applyOnce('redundancy', { ...clearFlag, tidiesUp: true }, iterations.clearFlag)
 
   const mayRemain =
@@ -186,6 +190,7 @@ export async function listNooutLeftovers(
 ): Promise<Leftover[]> {
   const holder = findFlagHolder(results)
   if (!holder) return []
+  // `{ undone }` names a step whose write the card can leave out. `holder.prefix` is like `2/` for a child job.
   if (!(await mayFlagBeSet(proxmox)))
     return [`${holder.prefix}noout`, `${holder.prefix}redundancy`, 'redundancy'].map((undone) => ({ undone }))
 

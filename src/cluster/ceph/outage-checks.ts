@@ -8,6 +8,7 @@ const outageCodes: readonly string[] = [
   // These two are our own codes. `listProblems` uses them when Ceph doesn't respond or has no current figures.
   'NO_QUORUM',
   'UNKNOWN',
+  // Monitors (MON), managers (MGR) and OSDs.
   'MON_DOWN',
   // A node that has just booted needs a moment to set its clock.
   'MON_CLOCK_SKEW',
@@ -16,10 +17,12 @@ const outageCodes: readonly string[] = [
   'OSD_HOST_DOWN',
   'OSD_SLOW_PING_TIME_BACK',
   'OSD_SLOW_PING_TIME_FRONT',
+  // Data that is blocked, short of copies, being moved or slow.
   'PG_AVAILABILITY',
   'PG_DEGRADED',
   'OBJECT_MISPLACED',
   'SLOW_OPS',
+  // CephFS and its metadata servers (MDS).
   'FS_DEGRADED',
   'FS_WITH_FAILED_MDS',
   'MDS_ALL_DOWN',

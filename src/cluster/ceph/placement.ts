@@ -132,6 +132,7 @@ export function placePool({ osds, crush }: CephLayout, pool: CephPool): PoolPlac
   /** Walks the CRUSH tree from `name`. `outerDomain` is the enclosing failure domain, once we are inside one. */
   function listOsdsBelow(name: string, outerDomain: string | undefined): PlacedOsd[] {
     const bucket = bucketsByName.get(name)
+    // A name without a bucket is an OSD. With the domain type `osd`, each OSD is its own failure domain.
     const failureDomain = (bucket?.type ?? 'osd') === domainType ? name : outerDomain
     if (bucket) return bucket.items.flatMap((item) => listOsdsBelow(item, failureDomain))
 
@@ -163,6 +164,7 @@ function parseSimpleRule({ steps }: CrushRule, poolSize: number): SimpleRule | u
   const { root, deviceClass, choose, count, domainType } = simpleRulePattern.exec(placingSteps.join(';'))?.groups ?? {}
   if (root === undefined || domainType === undefined) return undefined
 
+  // `chooseleaf` picks an OSD inside each bucket, while `choose` only picks items of the given type.
   const endsAtOsds = choose === 'chooseleaf' || domainType === 'osd'
   // A count of 0 means as many as the pool's size.
   const placesAllCopies = count === '0' || Number(count) >= poolSize

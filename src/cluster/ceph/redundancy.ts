@@ -67,6 +67,7 @@ export function describeRedundancy(status: CephStatus, language: Language): stri
 
 function describeRecovery(status: CephStatus, pendingCopyCount: number, language: Language): string {
   const texts = cephStatusTexts[language]
+  // The share of copies that exist and are in the right place. Cap it at 99%, since some are still pending.
   const placedRatio = 1 - status.degradedRatio - status.misplacedRatio
   const percent = Math.max(0, Math.min(99, Math.floor(100 * placedRatio)))
 

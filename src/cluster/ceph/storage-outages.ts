@@ -49,6 +49,7 @@ const texts = defineTexts({
 export function findCephOutage(reading: CephReading, language: Language): StorageOutage | undefined {
   const servesData = reading.state === 'running' && judgeRedundancy(reading.status) !== 'unavailable'
   const problems = listProblems(reading, language)
+  // If Ceph serves data, only report that its state is in doubt. Otherwise take the first problem, which is the worst.
   const problem = servesData ? problems.find(({ code }) => code === 'UNKNOWN') : problems[0]
   if (!problem) return undefined
 
@@ -97,6 +98,7 @@ export function findStorageOutage(
  */
 export function findFailoverOutage(resources: Resources, language: Language): StorageOutage | undefined {
   const faults = findStorageFaults(resources)
+  // Only consider the shared storages that nodes with active guests have, but check those on every node.
   const sharedNames = new Set(
     listDiskStorages(resources)
       .filter(({ shared }) => shared)

@@ -58,6 +58,7 @@ export async function planReplacement(
   language: Language,
   options: CallOptions,
 ): Promise<Replacement> {
+  // Read Ceph's state, and find the OSD and the pools that use it.
   const [reading, { members }] = await Promise.all([readCeph(proxmox, options), proxmox.clusterStatus(options)])
   if (reading.state === 'absent') throw new UserError('ceph-no-osds')
   const facts =
@@ -66,11 +67,13 @@ export async function planReplacement(
 
   const osd = findOsd(facts.osds, request.osd)
   const placements = requirePoolsOn(facts, osd, language)
+  // Check that nothing would stall the job.
   const onlineNodes = listUpNodes(members)
   if (!onlineNodes.includes(osd.node)) throw new UserError('node-offline', { node: osd.node })
   const flag = (await proxmox.cephFlags(options)).find((name) => pausingFlags.includes(name))
   if (flag) throw new UserError('ceph-recovery-paused', { flag })
 
+  // Find the old disk and choose the new one. Reading all nodes' disks reveals those that are shared between nodes.
   const allDisks = await readClusterDisks(proxmox, onlineNodes, options)
   const disks = allDisks.filter(({ node }) => node === osd.node)
   const oldDisk = disks.find(({ osdIds }) => osdIds.includes(osd.id))
