@@ -43,7 +43,11 @@ interface SlowCall {
   /** Matches the path relative to `/api2/json`, with `*` in place of each argument. */
   path: RegExp
   limitMs: number
-  /** If set, the call is queued by `heavy-reads.ts`. Use `next` if a job must see the effect of its own write. */
+  /**
+   * If set, the call is queued by `heavy-reads.ts`, and identical calls share a request. With `running`, a call may
+   * join one that was already sent. With `next`, it only joins one that is still waiting, so that a job sees the effect
+   * of its own write.
+   */
   sharing?: Sharing
 }
 

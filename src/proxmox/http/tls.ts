@@ -70,6 +70,7 @@ export function trustingConnector(
       callback(null, socket)
     })
 
+    // `connect` also returns the socket immediately, while it is still connecting, so we can set it up here.
     if (!(connecting instanceof Socket)) return
     // Don't let a connection keep the process alive. While a call is waiting, its deadline does that.
     connecting.unref()

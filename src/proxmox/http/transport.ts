@@ -151,6 +151,7 @@ class OpenCall {
     throw chooseError(this.#outgoing, this.#transport.settings, this.#failedAttempts)
   }
 
+  /** Returns part of the time for a quick read that has other endpoints left to try, and otherwise all of it. */
   #chooseAttemptDeadline(): Deadline {
     const isQuickRead = this.#outgoing.repeatable && !this.#outgoing.isSlow
     if (!isQuickRead || this.#untriedEndpoints.length === 0) return this.#deadline
@@ -167,12 +168,14 @@ class OpenCall {
       return 'accept'
     }
 
+    // A reverse proxy responded in place of the node, with a status such as 502.
     this.#endpoints.recordFailure(endpoint)
     // The gateway may have forwarded the write, so don't send it to another endpoint.
     if (!this.#outgoing.repeatable) return 'accept'
 
     const cause = new Error(`HTTP ${response.status} from a gateway`)
     const isLate = gatewayTimeoutStatuses.includes(response.status)
+    // The node may still be working on a heavy read, so don't give it the same read through another endpoint.
     const timedOut = this.#outgoing.isHeavy && isLate
     this.#failedAttempts.push({ endpoint, cause, timedOut, isLate })
     return timedOut ? 'give-up' : 'try-next'
@@ -188,6 +191,8 @@ class OpenCall {
     if (cause instanceof LostJob) throw cause
     if (this.#deadline.isCancelled) throw this.#deadline.signal.reason
 
+    // `timedOut` means that the request was sent but not answered in time. `isLate` means that time ran out before we
+    // could send it, although the machine didn't ignore our connection. Both point to a slow node, not a dead one.
     const timedOut = sent && attemptDeadline.signal.aborted
     if (!timedOut || !this.#outgoing.isSlow) this.#endpoints.recordFailure(endpoint)
     const isLate = !sent && isTimeout(cause) && !this.#transport.agents.connections.isIgnoredBy(endpoint)
@@ -244,17 +249,18 @@ class OpenCall {
   async #measure(endpoint: string, response: Promise<HttpResponse>): Promise<HttpResponse> {
     const { settings, closing } = this.#transport
     const { method, path, isSlow } = this.#outgoing
+    // If the response is overdue, `pace` reuses these headers for a "control", a cheap request that tests the speed.
     const { 'content-type': _, ...headers } = this.#outgoing.headers
     const isAuthenticated = 'authorization' in headers || 'cookie' in headers
     const isMeasured = !isSlow && this.#deadline.isPaced && isAuthenticated
 
-    const earlierMs = this.#deadline.waitedMs()
+    const waitedBeforeAttemptMs = this.#deadline.waitedMs()
     const request: OpenRequest = {
       subject: this.#subject,
       isMeasured,
       endpointCount: this.#endpoints.origins.length,
       sentAtMs: steadyNow(),
-      waitedMs: () => this.#deadline.waitedMs() - earlierMs,
+      waitedMs: () => this.#deadline.waitedMs() - waitedBeforeAttemptMs,
       sendControl: (subject) => sendControl(settings, { subject, endpoint, headers, signal: closing.signal }),
     }
     const answer = await this.#endpoints.pace.follow(request, response)

@@ -54,6 +54,7 @@ export const RealmsReply = z.array(
     .transform(({ realm, type, comment, default: isDefault }) => omitUndefined({ realm, type, isDefault, comment })),
 )
 
+/** A realm's settings, without `digest`, which is only a checksum of the configuration file. */
 export const RealmOptionsReply: z.ZodType<Record<string, string>> = z
   .record(z.string(), Text)
   .transform(({ digest: _, ...options }) => options)

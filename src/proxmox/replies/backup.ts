@@ -10,6 +10,7 @@ export const BackupJobsReply = z.array(
     storage: Text.default(''),
     comment: Text.default(''),
     enabled: FlagOn,
+    /** A job covers all guests except those in `exclude`, or else the guests in `pool`, or those listed in `vmid`. */
     all: Flag,
     pool: Text.optional(),
     vmid: Text.optional().pipe(ListText),

@@ -34,6 +34,7 @@ function parseCrushMap(text: string): CrushMap {
 
   for (const [, type = '', name = '', body = ''] of sections) {
     if (type === 'rule') map.rules.push({ name, steps: captureAll(body, /^[ \t]{0,16}step (.{0,200}\S)/gm) })
+    // A `choose_args` section only holds alternative weights. Any other section is a bucket.
     else if (type !== 'choose_args')
       map.buckets.push({ type, name, items: captureAll(body, /^[ \t]{0,16}item (\S+)/gm) })
   }

@@ -24,6 +24,7 @@ export interface CephCheck {
  * are the last ones that a manager reported.
  */
 export interface CephStatus {
+  /** The UUID of the Ceph cluster. */
   fsid: string
   health: CephHealth
   checks: CephCheck[]

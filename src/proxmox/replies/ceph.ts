@@ -8,6 +8,7 @@
 import { z } from 'zod'
 import { Flag, Num, Text } from './parse.ts'
 
+/** The size that Proxmox reports for an OSD whose real size is unknown. */
 const missingSizeBytes = 1024
 /** How far the computed number of data chunks may be from an integer, since it is derived from a float. */
 const chunkCountTolerance = 0.05
@@ -63,7 +64,6 @@ function listOsdsBelow(bucket: z.infer<typeof CrushItem>): Omit<CephOsd, 'node'>
       isUp: item.status === 'up',
       isIn: item.in,
       deviceClass: item.device_class,
-      // Proxmox reports a missing size as 1 KiB.
       totalBytes: item.total_space > missingSizeBytes ? item.total_space : 0,
       usedBytes: item.bytes_used,
       crushWeight: item.crush_weight,
@@ -131,7 +131,9 @@ export interface CephPool {
   name: string
   /** `replicated` or `erasure`. */
   type: string
+  /** How many copies (or chunks, if erasure-coded) of each object the pool keeps. */
   size: number
+  /** How many of them must be available for Ceph to serve the object. */
   minSize: number
   /**
    * The `k` of an erasure-coded pool: any `k` of its `size` chunks are enough to restore the data. `undefined` for a

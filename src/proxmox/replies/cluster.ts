@@ -25,6 +25,7 @@ export const VersionReply: z.ZodType<Version> = z.object({ version: Text }).tran
 
 /** The result of `GET /cluster/status`. `cluster` is omitted on a standalone node. */
 export interface ClusterStatus {
+  /** `nodes` is the number of nodes, and `version` is that of `corosync.conf`. */
   cluster?: { name: string; quorate: boolean; nodes: number; version: number }
   members: ClusterMember[]
 }
@@ -134,6 +135,7 @@ const JoinMemberRow: z.ZodType<JoinMember> = z
 export const JoinInfoReply: z.ZodType<JoinInfo> = z
   .object({
     preferred_node: z.string(),
+    // `totem` is the section of `corosync.conf` with the cluster-wide settings.
     totem: z.object({ cluster_name: Text, config_version: Num.default(0) }),
     nodelist: z.array(JoinMemberRow),
   })

@@ -98,6 +98,7 @@ export const PendingReply: z.ZodType<PendingChange[]> = z
   .array(z.object({ key: z.string(), value: Setting, pending: Setting, delete: Num.optional() }))
   .transform((rows) =>
     rows
+      // `pending` is the new value, and a positive `delete` means that the setting will be removed.
       .filter((row) => row.pending !== undefined || (row.delete ?? 0) > 0)
       .map(({ key, value, pending }) => omitUndefined({ key, now: value, next: pending })),
   )

@@ -34,6 +34,7 @@ export const HaResourcesReply = z.array(
       sid: z.string(),
       /** The requested state. `enabled` is an old name for `started`. */
       state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored']).default('started'),
+      /** After a failed start, HA retries this often on the same node, and then tries `max_relocate` other nodes. */
       max_restart: Num.default(1),
       max_relocate: Num.default(1),
       /** Whether HA moves the guest back to a preferred node. Before 9.0, this was a setting of its group. */

@@ -13,7 +13,10 @@ import { Flag, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 
 const entryTypes = ['quorum', 'master', 'fencing', 'lrm', 'service'] as const
 
-/** An entry in the HA status list. Most fields are only set for one `type` of entry. */
+/**
+ * An entry in the HA status list. Most fields are only set for one `type` of entry. For example, a guest has `{ type:
+ * 'service', sid: 'vm:100', node: 'pve1', state: 'started' }`, and each node has an `lrm` entry.
+ */
 export type HaEntry = z.output<typeof HaEntryRows>[number]
 
 const HaEntryRows = rowsOf(
@@ -28,7 +31,9 @@ const HaEntryRows = rowsOf(
       timestamp: Num.optional(),
       sid: z.string().optional(),
       state: z.string().optional(),
+      /** The guest's raw state in the CRM. `state` is the form of it that Proxmox displays. */
       crm_state: z.string().optional(),
+      /** The state that the user has asked for, such as `started` or `stopped`. */
       request_state: z.string().optional(),
       'armed-state': z.string().optional(),
       /** `freeze` or `ignore`. Set while HA is disarmed or being disarmed. */
@@ -95,7 +100,9 @@ const ManagedService = z
     /** The target node of a migration. */
     target: z.string().optional(),
     running: Flag,
+    /** The node that the guest left because that node entered maintenance mode. */
     maintenance_node: z.string().optional(),
+    /** The nodes on which the guest has failed to start since it last ran. */
     failed_nodes: z.array(z.string()).optional(),
   })
   .transform(({ maintenance_node, failed_nodes, ...row }) =>

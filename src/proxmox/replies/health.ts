@@ -30,6 +30,7 @@ export const ZfsPoolsReply = z.array(z.object({ name: Text, health: Text.default
 const ZfsRow = z.object({
   name: Text,
   state: Text.optional(),
+  // The numbers of read, write and checksum errors.
   read: Num.default(0),
   write: Num.default(0),
   cksum: Num.default(0),
@@ -50,6 +51,7 @@ export const ZfsDetailsReply = z
   .object({ status: Text.default(''), errors: Text.default(''), children: z.array(ZfsRow).optional() })
   .transform(({ status, errors, children }) => ({ status, errors, rows: flattenRows(children) }))
 
+/** A node's LVM thin pools, named `VOLUME_GROUP/VOLUME`, with the usage of their metadata area. */
 export const ThinPoolsReply = z.array(
   z
     .object({ vg: Text.optional(), lv: Text, metadata_size: Num.default(0), metadata_used: Num.default(0) })
