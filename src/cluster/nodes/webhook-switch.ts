@@ -55,6 +55,7 @@ export class WebhookSwitch {
       if (silentMs < offAfterMs) return 'too-early'
 
       await context.powerDevices.testPower(node)
+      // After a crash, `apply` waits up to `appearTimeoutMs` for the node to come up before it calls `send` again.
       await apply({ call: `power ${node} on`, id: node, isDone: isAwake, send, appearTimeoutMs: webhookBootMs })
     }
 

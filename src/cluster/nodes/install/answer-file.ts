@@ -88,6 +88,7 @@ type Section = Record<string, unknown>
 
 function buildNetworkSection({ cidr, gateway, dns, mac }: Install): Section {
   if (cidr === undefined) return { source: 'from-dhcp' }
+  // udev names a card after its MAC address, as in `enx001122334455`, so match the end of that name.
   return { source: 'from-answer', cidr, gateway, dns, filter: { ID_NET_NAME_MAC: `*${mac.replaceAll(':', '')}` } }
 }
 
@@ -96,6 +97,7 @@ function buildNetworkSection({ cidr, gateway, dns, mac }: Install): Section {
  * installation would also erase every disk that doesn't have the filter's property, such as a USB disk without a WWN.
  */
 function buildDiskSection({ filesystem, disk }: Install): Section {
+  // For example, `zfs-raid0` becomes `filesystem = "zfs"` with the option `zfs.raid = "raid0"`.
   const [type, raid] = filesystem.split('-') as [string, string | undefined]
   const section: Section = {
     filesystem: type,

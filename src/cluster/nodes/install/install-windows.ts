@@ -66,6 +66,7 @@ export class InstallWindows {
 
   tokenOf = (name: string): string => installToken(this.#options.recordCrypto, name)
 
+  /** Opens a window, replacing the host's current one. Repeating a call with the same `requestId` has no effect. */
   async open(name: string, window: Window, requestId: string): Promise<void> {
     const remainingMs = Math.max(1, window.until - this.#options.now())
     const keys = [
@@ -103,6 +104,7 @@ export class InstallWindows {
   /** Counts a rejected request, and returns how many there have been in this window. */
   async countRefusal(name: string): Promise<number> {
     const key = this.#refusalsKey(name)
+    // `exec` returns an `[error, result]` pair per command, and the count is the first command's result.
     const [[, count] = []] = (await this.#options.redis.multi().incr(key).pexpire(key, installTimeoutMs).exec()) ?? []
     return Number(count ?? 1)
   }

@@ -49,6 +49,7 @@ function describeRequester(requester: PowerRequester, context: Pick<VerdictConte
 export function listVerdictDetails(verdict: LogVerdict, locale: Locale): string[] {
   const { cause, fencing, requester, wasCutOff, endedAtSeconds } = verdict
   const { details, lastLine } = verdictTexts[locale.language]
+  // `fencing` is set if the HA watchdog reset the node: `proven` if it logged that, `likely` if only the timing fits.
   const keys: (keyof Texts['details'])[] = []
 
   if (fencing === 'likely') keys.push('likelyFenced')
@@ -95,6 +96,7 @@ export function adviseOn(verdict: LogVerdict, { language }: Locale): string | un
   // Only blame the network if links went down. A node also loses quorum when corosync is simply stopped.
   const hasLostLinks = evidence.some((line) => signs.linkDown(line) ?? signs.peersLost(line))
 
+  // Later cases override earlier ones, and a hung network card (`nic`) overrides them all.
   let key = adviceByCause[cause]
   if (hasOtherKernelTrouble(verdict)) key = 'readLog'
   if (hasLostLinks && (wasCutOff || cause === 'cut-off')) key = 'network'

@@ -26,6 +26,7 @@ export async function findRequester(
   const isPowerCall = (record: AuditRecord): boolean =>
     record.cluster === cluster &&
     Math.abs(Date.parse(record.at) - atMs) <= toleranceMs &&
+    // `types[0]` is the request that Quorum sent. Only compare its first two words, the method and the path.
     record.effect?.types[0]?.split(' ', 2).join(' ') === `POST /nodes/${node}/status`
 
   // The trail is read newest first. Also match records that are too old, so that the search stops at the first one.

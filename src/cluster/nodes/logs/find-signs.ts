@@ -103,12 +103,15 @@ function findRequest(lines: readonly LogLine[], atSeconds: number): ShutdownRequ
   const caller = justBefore.findLast(signs.shutdownCaller)
   if (!caller) return findOpenShell(lines, atSeconds)
 
+  // The log names the caller's systemd unit, such as `pvedaemon.service` (Proxmox's API) or `session-12.scope` (a
+  // login).
   const unit = signs.shutdownCaller(caller)![1]!
   if (unit === 'pvedaemon.service') return { requester: { via: 'proxmox' }, lines: [caller] }
 
   const isShell = /^(?:session-|ssh|getty@|serial-getty@|user@)/.test(unit)
   if (!isShell) return { requester: { via: 'service', unit }, lines: [caller] }
 
+  // Find the user in the line that opened the session, such as `New session 12 of user root.`
   const login = lines.findLast((line) => `session-${signs.session(line)?.[1]}.scope` === unit)
   const user = login && signs.session(login)?.[2]
   return { requester: { via: 'shell', user }, lines: compactLines(login, caller) }

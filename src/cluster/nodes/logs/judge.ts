@@ -105,6 +105,7 @@ function findKernelTrouble(lines: readonly LogLine[]): LogLine[] {
 
 /** Collects the evidence about a node that was out of the cluster for a while but didn't reboot. */
 export function judgeAbsence(node: string, lines: readonly LogLine[]): Pick<LogFinding, 'nic' | 'evidence'> {
+  // Cut the log after its last loss of quorum, because `findIsolation` ignores a loss from which the node recovered.
   const isolation = findIsolation(lines.slice(0, lines.findLastIndex(signs.quorumLost) + 1))
 
   // A hung network card floods the log within minutes, so the lines that we read may not include the loss of quorum. In
@@ -223,5 +224,6 @@ function hasContradiction({ shutdown, fencing, isolation, nicHang, lateHang, mem
   if (causes.length > 1) return true
   if (fencing && (shutdown || panic)) return true
 
+  // Running out of memory only explains lost links if it killed one of the cluster services.
   return memoryKill !== undefined && isolation?.hasLostLinks === true && !killsClusterService(memoryKill)
 }

@@ -32,6 +32,7 @@ export class LocalTime {
 
   /** Returns the Unix times for a local time, earliest first. There are two in the hour that repeats when DST ends. */
   listMoments(localSeconds: number): number[] {
+    // Try the UTC offsets of a day before and a day after, and keep the results that convert back to this local time.
     const offsets = new Set([-daySeconds, daySeconds].map((shift) => this.#findOffsetSeconds(localSeconds + shift)))
     const candidates = [...offsets].map((offsetSeconds) => localSeconds - offsetSeconds)
 

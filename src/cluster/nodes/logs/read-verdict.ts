@@ -92,6 +92,7 @@ async function explainAbsence(context: VerdictContext, datedAbsence: DatedAbsenc
   const absence = { of: datedAbsence.of, lostAtSeconds, backAtSeconds }
   if (boot.bootedAtSeconds > lostAtSeconds) return explainReboot(context, absence)
 
+  // The node booted before it was reported lost, so look for the disconnection in its current log.
   const sinceSeconds = Math.max(boot.bootedAtSeconds, lostAtSeconds - 2 * lateNoticeSeconds)
   const log = await readNodeLog(proxmox, node, { sinceSeconds, untilSeconds: backAtSeconds }, options)
   if (log.outcome === 'no-answer') return describeUnread(context)
@@ -135,6 +136,7 @@ function describeAbsence({ node, boot }: VerdictContext, absence: Absence, lines
   return { node, bootedAtSeconds: boot.bootedAtSeconds, cause, ...judgeAbsence(node, lines) }
 }
 
+/** Explains why an earlier boot ended: the one during which `absence` began, or else the previous one. */
 async function explainReboot(context: VerdictContext, absence?: Absence): Promise<LogVerdict> {
   const { proxmox, node, members, options } = context
   const { bootedAtSeconds } = context.boot
@@ -178,6 +180,7 @@ async function addRequestingUser(
   const mayBeByQuorum = lacksRequester(verdict) || requester?.via === 'proxmox'
   if (requestedAtSeconds === undefined || !mayBeByQuorum) return verdict
 
+  // Convert the time from the node's clock to ours, which the audit trail uses.
   const atMs = Date.now() - (boot.nowSeconds - requestedAtSeconds) * 1000
   const person = await findRequester(trail, { cluster: proxmox.cluster, node, atMs })
   return person === undefined ? verdict : { ...verdict, requester: { via: 'quorum', person } }
