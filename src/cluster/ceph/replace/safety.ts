@@ -126,18 +126,23 @@ function estimateRawBytesOn(facts: OsdFacts, { osds }: PoolPlacement): number {
   const shares = facts.pools.map((pool) => {
     const poolOsds = placePool(facts, pool)?.osds ?? []
     const sharedBytes = sum(poolOsds.filter(({ id }) => ids.has(id)).map(osdSizeBytes))
+    // Each pool contributes the part of its data that lies on OSDs which it shares with this one.
     return (pool.rawUsedBytes * sharedBytes) / Math.max(1, sum(poolOsds.map(osdSizeBytes)))
   })
+  // Scale up for missing copies. For example, if a third of them are missing, the result is 1.5 times the current
+  // usage.
   return sum(shares) / (1 - facts.status.degradedRatio)
 }
 
 /** Returns whether the pool's other OSDs could hold all copies of the data without becoming nearly full. */
 function hasRoomWithout(facts: OsdFacts, placement: PoolPlacement, osdId: number): boolean {
   const { size } = placement.pool
+  // `usableBytes` allows one copy per `node`, so pass the failure domain as the node.
   const receivers = findReceivers(placement, osdId).map((osd) => ({
     node: osd.failureDomain,
     sizeBytes: osdSizeBytes(osd),
   }))
+  // `size` times the usable bytes is the raw space that the remaining OSDs can fill, and we stay below 85% of that.
   return estimateRawBytesOn(facts, placement) < nearFullRatio * size * usableBytes(receivers, size)
 }
 
@@ -173,6 +178,7 @@ export function chooseMethod(
   )
   if (wouldOverfill || isTooFullToRecover(status)) throw new UserError('ceph-no-room', values)
 
+  // That leaves `fewer-copies`, so check that every pool can do without one copy.
   const fragilePool = placements.find(isFragile)?.pool
   if (fragilePool) {
     const settings = { ...values, pool: fragilePool.name, size: fragilePool.size, minSize: fragilePool.minSize }

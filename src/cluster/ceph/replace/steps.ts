@@ -117,6 +117,7 @@ async function checkRemoval({
   if (!osd || (osd.node ?? node) !== node) return 'gone'
   if (osd.isIn) return 'unsafe'
 
+  // The other two methods move all data off the OSD first. With `fewer-copies`, enough other copies must exist instead.
   if (method !== 'fewer-copies') return (await isDrained(proxmox, facts.status, { ...osd, node })) ? 'safe' : 'unsafe'
   if (!hasOtherCopies(facts, osd)) return 'unsafe'
   const loss = await readCephLoss(proxmox, { osdId })
@@ -186,6 +187,8 @@ export function destroyOsd(context: Context): Promise<void> {
     if ((await waitForVerdict(context)) === 'unsafe') throw new UserError('ceph-last-copy', toErrorValues(payload))
   }
 
+  // `hasBegun` is polled while we wait for the paste. It repeats the check, to withdraw the command if it becomes
+  // unsafe.
   const task: PastedTask<'destroy'> = {
     step: 'destroy',
     iteration: 1,
@@ -212,6 +215,8 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
   const { proxmox, payload } = context
   const { node, deviceClass, customBucket } = payload
   const awaited = customBucket ? 'disk' : 'service'
+  // A new OSD in a custom bucket may not be up and in until it is placed, so then only wait for the disk. 1 is the
+  // iteration.
   await createOsd(context, step, disk, 1, { deviceClass: deviceClass?.name, awaited })
   if (!customBucket) return
 
@@ -259,6 +264,7 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
     return (await readClusterDisks(context.proxmox, listUpNodes(members))).find(isNewSpare)
   })
   if (!newDisk) throw new UserError('ceph-no-new-disk', toErrorValues(context.payload))
+  // Parsing strips the extra fields of `HostDisk`.
   return ChosenDisk.parse(newDisk)
 }
 

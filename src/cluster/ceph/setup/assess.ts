@@ -130,6 +130,7 @@ export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: S
 export function findRisks(survey: Survey, disks: ChosenDisk[], network: string, { risks }: SetupTexts): string[] {
   const osds = osdsAfter(survey, disks)
   const usesHdd = survey.disks.some((disk) => disk.type === 'hdd' && disks.some((chosen) => isSameDisk(chosen, disk)))
+  // For example, nodes with 1, 1 and 4 TB can only use 3 of their 6 TB.
   const areNodesUneven = usableBytes(osds) * copyCount < rawBytes(osds) * minUsedRatio
 
   const warnings: string[] = []

@@ -52,6 +52,7 @@ export interface Layout {
 export function planLayout(survey: Survey, request: SetupRequest): Layout {
   const { nodes, monitors, managers, osds } = survey
   const nodeNames = nodes.map(({ name }) => name)
+  // Check that there are enough nodes, and that enough of them will have an OSD.
   const nodeCount = new Set([...nodeNames, ...osds.map(({ node }) => node)]).size
   if (nodeCount < copyCount) throw new UserError('ceph-few-nodes', { count: nodeCount })
 
@@ -64,6 +65,7 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
     throw new UserError('ceph-few-disks', { nodes: nodesWithoutOsd.join(', ') })
   }
 
+  // Put the monitors and managers on nodes with OSDs, and check that the nodes can reach Ceph's networks.
   const daemonCandidates = nodeNames.filter((name) => osdNodes.has(name))
   const monitorNodes = chooseDaemonNodes(daemonCandidates, monitors)
 
@@ -95,6 +97,7 @@ function requireMonitorsInQuorum({ nodes, monitors }: Survey): void {
     const monitor = monitors.find((candidate) => candidate.node === node && !candidate.isInQuorum)
     if (!monitor) continue
 
+    // The monitor's data is gone if its node was reinstalled or its directory is missing.
     const isLost = cephState === 'not-installed' || !monitor.hasDirectory
     const member = monitors.find(({ isInQuorum }) => isInQuorum)?.node
     if (!isLost || member === undefined) throw new UserError('ceph-monitor-outside', { node })
@@ -210,6 +213,8 @@ function chooseStorageStep({ storages, pools }: Survey, name: string): Layout['s
 
   const storage = storages.find((config) => config.storage.toLowerCase() === name.toLowerCase())
   if (storage) {
+    // A storage with this name exists, which is only fine if an earlier setup made it. Without `pool`, it uses the pool
+    // `rbd`.
     const hasPool = pools.some((pool) => pool.name === (storage.options.pool ?? 'rbd'))
     if (storage.storage === name && isOwnCephStorage(storage) && hasPool) return 'none'
     throw new UserError('ceph-name-taken', { name })

@@ -51,6 +51,9 @@ interface OsdOptions {
   awaited: 'service' | 'disk'
 }
 
+/**
+ * Creates an OSD on the disk, as root@pam or through a pasted command. `iteration` tells apart the disks of one step.
+ */
 export function createOsd<Step extends string>(
   context: StepContext<NoInfer<Step>>,
   step: Step,

@@ -94,6 +94,7 @@ export async function createPool(
     const isAsPlanned = pools.some(
       (pool) => pool.name === name && pool.size === copyCount && pool.minSize === minCopyCount,
     )
+    // Also compare the pool count, because a status from before the pool existed would show all PGs as active.
     return isAsPlanned && status?.poolCount === pools.length && areAllPgs(status, 'active')
   }
 

@@ -39,7 +39,8 @@ export function usableBytes(osds: SizedOsd[], poolSize: number = copyCount): num
     .map((name) => rawBytes(osds.filter(({ node }) => node === name)))
     .sort((a, b) => b - a)
 
-  // Compute a limit for each n: if the n largest nodes hold one copy each, the other copies must fit on the rest.
+  // Compute a limit for each n: if the n largest nodes hold one copy each, the other copies must fit on the rest. Nodes
+  // with 4, 1 and 1 TB give 6/3, 2/2 and 1/1 TB, so the result is 1 TB.
   const limits = Array.from(
     { length: poolSize },
     (_, skippedCount) => sum(nodeSizes.slice(skippedCount)) / (poolSize - skippedCount),

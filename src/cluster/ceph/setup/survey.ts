@@ -137,6 +137,7 @@ async function readExistingCeph(
     pools: [],
     hasPlainLayout: true,
   }
+  // Ask a node on which Ceph runs, or else one that has a configuration but no monitor yet.
   const node =
     nodes.find(({ cephState }) => cephState === 'running') ?? nodes.find(({ cephState }) => cephState === 'no-monitor')
   if (!node) return noCeph
