@@ -53,6 +53,7 @@ export const HostStatusReply: z.ZodType<HostStatus> = z
       rootTotal: rootfs.total,
       uptime,
       machine: kernel?.machine,
+      // `kversion` looks like `Linux 6.8.12-4-pve #1 …`, and `pveversion` like `pve-manager/8.3.0/…`.
       kernel: kernel?.release ?? kversion.split(' ')[1] ?? kversion,
       version: pveversion.split('/')[1] ?? pveversion,
     }),
@@ -84,6 +85,7 @@ export const DisksReply = z.array(
       health: z.string().catch('UNKNOWN'),
       wearout: z.unknown().optional(),
       mounted: Flag,
+      // The Ceph OSDs on the disk: a single ID (-1 for none), and in newer versions also a list.
       osdid: Num.default(-1),
       'osdid-list': z.array(Num).optional(),
     })
@@ -138,6 +140,7 @@ export const SubscriptionReply: z.ZodType<string> = z
   .object({ status: z.string().default('unknown') })
   .transform(({ status }) => status.toLowerCase())
 
+/** The available package updates. `from` is omitted for a package that would be newly installed. */
 export const UpdatesReply = z.array(
   z
     .object({ Package: z.string(), Version: Text.default(''), OldVersion: Text.optional(), Origin: Text.optional() })
@@ -191,6 +194,7 @@ export interface SyslogPage {
 
 /** One page of the system log. `total` is the number of lines on all pages. */
 export const SyslogReply: z.ZodType<{ lines: string[]; total: number }> = z
+  // Proxmox sends each line as `{ n, t }`, its number and its text.
   .object({ lines: z.array(z.object({ t: Text.default('') })), total: Num.optional() })
   .transform(({ lines, total }) => ({ lines: lines.map(({ t }) => t), total: total ?? lines.length }))
 

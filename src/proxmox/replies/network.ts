@@ -95,6 +95,7 @@ export const GuestNetworksReply: z.ZodType<GuestNetwork[]> = z
   .transform((rows) =>
     rows.map(({ iface: name, type, vlanaware, bridge_vlan_aware, bridge_ports }) => {
       if (type === 'vnet') return { name, takesVlans: vlanaware }
+      // The remaining type besides `bridge` is an Open vSwitch bridge, which always accepts tags.
       return { name, takesVlans: type !== 'bridge' || bridge_vlan_aware || bridge_ports.length > 0 }
     }),
   )

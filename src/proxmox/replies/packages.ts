@@ -13,6 +13,7 @@ export const InstalledPackagesReply: z.ZodType<InstalledPackage[]> = z
   .array(z.object({ Package: z.string(), OldVersion: Text.default(''), CurrentState: Text.default('unknown') }))
   .transform((rows) =>
     rows
+      // `ConfigFiles` means that the package was removed and only its configuration remains.
       .filter((row) => !['NotInstalled', 'ConfigFiles'].includes(row.CurrentState))
       .map((row) => ({ name: row.Package, version: row.OldVersion, state: row.CurrentState })),
   )

@@ -26,7 +26,9 @@ export interface Resources {
 export interface Guest extends GuestRef {
   name: string
   status: GuestStatus
-  /** Set by `markOpenStarts` if the guest's latest start task is still running or has failed. */
+  /**
+   * Set by Quorum, not Proxmox, if the guest's latest start task is still running or has failed. See `markOpenStarts`.
+   */
   openStart?: 'running' | 'failed'
   /** Set by `markBackups` if the guest is locked because a backup is running. */
   backup?: RunningBackup | undefined
@@ -88,7 +90,10 @@ export interface StorageOnNode {
   node: string
   type: string
   status: 'available' | 'unknown'
-  /** Set by Quorum, not Proxmox: the result of querying the node directly, if that overrode `status`. */
+  /**
+   * Set by Quorum, not Proxmox, if we queried the node directly and it reported the storage as inactive or didn't
+   * respond. `status` is then `unknown`.
+   */
   probe?: 'inactive' | 'unanswered'
   shared: boolean
   content: string[]

@@ -32,6 +32,7 @@ const sortNames: Sort = (data) => {
   if (Array.isArray(data)) data.sort((a, b) => compareNames(toText(a), toText(b)))
 }
 
+/** Applies `sort` to the list in one field of an object. */
 const sortField =
   (name: string, sort: Sort): Sort =>
   (data) => {

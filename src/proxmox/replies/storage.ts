@@ -42,6 +42,7 @@ export const StorageConfigReply: z.ZodType<StorageConfig[]> = z.array(
         nodes: nodes.length > 0 ? nodes : undefined,
         disabled: disable,
         options: Object.fromEntries(
+          // Convert the remaining settings to strings, and drop any that are nested objects.
           Object.entries(others).flatMap(([name, value]) => (typeof value === 'object' ? [] : [[name, String(value)]])),
         ),
       }),
@@ -91,6 +92,7 @@ export const StorageActivityReply: z.ZodType<{ storage: string; active: boolean 
 
 /** An LVM volume group as seen by one node, with its disks and their sizes in bytes. */
 export type VolumeGroup = z.output<typeof VolumeGroupsReply>[number]
+/** Proxmox sends a tree whose children are the volume groups, and whose leaves are their disks. */
 const Leaf = z.object({ name: z.string(), size: Num.default(0) })
 const Group = z.object({ name: z.string(), children: z.array(Leaf).default([]) })
 

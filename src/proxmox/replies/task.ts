@@ -18,7 +18,9 @@ export const UpidReply: z.ZodType<Upid> = z.string().refine(isUpid, 'expected a 
 export interface Task {
   upid: Upid
   node: string
+  /** What the task does, such as `qmstart`. */
   type: string
+  /** What the task acts on, usually a VMID. May be empty. */
   id: string
   /** `user@realm`, without the token's name. */
   user: string

@@ -32,6 +32,7 @@ const tailLines = 20
 /** Derives a task's state from the responses that the poller passes in. Sends no requests itself. */
 export class FollowedTask {
   readonly parsed: ParsedUpid
+  /** Whether a job shows this task's log, in which case the poller fetches it. */
   wantsLog = false
   /** True if the task is missing from its node's task list, so its status must be fetched individually. */
   isUnlisted = false
@@ -71,6 +72,7 @@ export class FollowedTask {
 
   /** Updates the state from a task list entry or from the task's own status. */
   update(task: Task): void {
+    // The node has responded, so drop `unknownSince`.
     const { unknownSince: _, ...previousState } = this.#state
     this.isUnlisted = false
 

@@ -3,7 +3,10 @@
  * that a task runs prints progress in its own format, so there is one pattern for each, with a sample line.
  */
 
-/** The task types whose logs report progress. */
+/**
+ * The task types whose logs report progress. `qm…` is for VMs, `vz…` for containers and `img…` for volumes. The
+ * exception is `vzdump`, which backs up both kinds of guest.
+ */
 const typesWithPercent: ReadonlySet<string> = new Set([
   'download',
   'imgcopy',

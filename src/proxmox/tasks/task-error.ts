@@ -14,6 +14,7 @@ type LogReader = Pick<Proxmox, 'taskLog'>
 
 /** Matches the results of backups, migrations and restores that don't state the cause. */
 const vagueResultPattern = /^(?:job errors|migration aborted|migration problems|command '.*' failed: exit code \d+)$/
+/** Matches the log lines that state the cause: `ERROR` lines, errors from archive tools, and a few known messages. */
 const errorLinePattern =
   /\bERROR\b|(?:^| : )error: |^(?:vma|zstd|lzop|gzip|tar): |Decoding error|^restore failed|affinity|not allowed on|[Ii]nsufficient free space|can't migrate/
 
@@ -41,6 +42,7 @@ export async function readTaskError(
   const isVagueStart = vagueStartPattern.test(exit)
   if (!isVagueStart && !vagueResultPattern.test(exit)) return exit
   try {
+    // Get the log's last 50 lines. The first request tells us its length, and is enough for a short log.
     let log = await proxmox.taskLog(upid, { start: 0, limit: searchedLines }, options)
     const start = log.total - searchedLines
     if (start > 0) log = await proxmox.taskLog(upid, { start, limit: searchedLines }, options)
@@ -62,6 +64,7 @@ export async function readTaskError(
 function findStartErrors(log: readonly string[]): string[] {
   const lines = log.filter((line) => !startNoisePattern.test(line))
   const lxcIndex = lines.findIndex((line) => lxcErrorPattern.test(line))
+  // Keep the last three lines or, for LXC, everything from the line before its first error.
   return lines.slice(lxcIndex === -1 ? -maxLines : Math.max(0, lxcIndex - 1)).map((line) => shortenMiddle(redact(line)))
 }
 

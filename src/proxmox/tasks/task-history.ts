@@ -38,6 +38,7 @@ export function toShortTaskId(upid: string): string {
 /** Returns the short hash that users see as a task's ID, such as `t-4f2a9c`. */
 export const shownTaskId = (upid: string): string => `t-${createHash('sha256').update(upid).digest('hex').slice(0, 6)}`
 
+/** Returns the tone (color) in which a chat card shows the task's state. */
 export function taskTone({ exit }: Task): 'busy' | 'good' | 'warning' | 'bad' {
   if (exit === undefined) return 'busy'
   if (exit === 'OK') return 'good'
@@ -91,19 +92,19 @@ export async function readTasksWithoutScreenshots(
   nodes: readonly Node[],
   filter: Filter,
 ): ReturnType<typeof readTasks> {
-  const first = await readTasks(proxmox, nodes, filter)
-  if (filter.typefilter !== undefined) return first
+  const firstPages = await readTasks(proxmox, nodes, filter)
+  if (filter.typefilter !== undefined) return firstPages
 
   const crowdedNodes = nodes.filter(({ name }) => {
-    const page = first.tasks.filter(({ node }) => node === name)
+    const page = firstPages.tasks.filter(({ node }) => node === name)
     return page.length >= (filter.limit ?? defaultPageLength) && page.some(isScreenshot)
   })
-  const second = await readTasks(proxmox, crowdedNodes, { ...filter, limit: maxHistoryTasks })
+  const fullHistories = await readTasks(proxmox, crowdedNodes, { ...filter, limit: maxHistoryTasks })
 
-  const tasksByUpid = new Map([...first.tasks, ...second.tasks].map((task) => [task.upid, task]))
+  const tasksByUpid = new Map([...firstPages.tasks, ...fullHistories.tasks].map((task) => [task.upid, task]))
   return {
     tasks: [...tasksByUpid.values()].filter((task) => !isScreenshot(task)).sort((a, b) => b.starttime - a.starttime),
-    unreadNodes: [...first.unreadNodes, ...second.unreadNodes],
+    unreadNodes: [...firstPages.unreadNodes, ...fullHistories.unreadNodes],
   }
 }
 
@@ -132,6 +133,7 @@ export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: 
   if (shownIdPattern.test(input)) return findByShownId(proxmox, nodes, input)
 
   const shortId = (isUpid(input) ? toShortTaskId(input) : input).toLowerCase()
+  // A short ID contains the node and the start time, so we only need that node's tasks from that one second.
   const [, nodeName, hexTime] = shortIdPattern.exec(shortId) ?? []
   if (nodeName === undefined || hexTime === undefined) throw taskError('unknown-task', { given: input })
 

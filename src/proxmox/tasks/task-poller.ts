@@ -122,12 +122,14 @@ export class TaskPoller {
    */
   async #startRoundAndPause(stop: AbortSignal): Promise<void> {
     const { board, clock, tempo = 1, restMs = 0, supervise = (round) => round().catch(() => {}) } = this.#options
+    // Aborting `pause` ends the wait for the next round. `newTask` records whether a task was added in the meantime.
     const pause = new AbortController()
     const endPause = () => pause.abort()
     stop.addEventListener('abort', endPause)
     const newTask = new AbortController()
     const unsubscribers = [board.onTracked(() => newTask.abort())]
 
+    // Start the round, and wait until it finishes or its interval is over. If the round fails, the interval wins.
     const round = new Promise<'idle' | 'polled'>((resolve) => {
       void supervise(() => this.round(() => clock.wait(roundMs / tempo / 2, stop)).then(resolve))
     })
@@ -139,6 +141,7 @@ export class TaskPoller {
     if (outcome === 'idle') unsubscribers.push(board.onTracked(endPause))
     await interval
 
+    // With nothing to poll, rest for longer. A new task or `stop` ends this pause too.
     const hasNoTasks = this.#tasks.size === 0 && !newTask.signal.aborted
     if (outcome === 'idle' && hasNoTasks && restMs > 0) await clock.wait(restMs, pause.signal)
 
@@ -160,6 +163,7 @@ export class TaskPoller {
 
     // Republish finished tasks, because a job would wait forever if Redis had lost its task's final state.
     const republished = this.#filterTasks((task) => !task.isRunning).map((task) => this.#publish(task))
+    // First half: request each node's task list. Second half: request individual statuses and logs.
     const listReads = this.#readLists()
     const firstHalf = Promise.all([...republished, ...listReads])
     firstHalf.catch(() => {}) // Prevents an unhandled rejection until this is awaited below.
@@ -238,6 +242,7 @@ export class TaskPoller {
   #readStatuses(): Promise<void>[] {
     const running = this.#filterTasks((task) => task.isRunning && !task.isUnreachable)
     const hasProbablyEnded = (task: FollowedTask) => task.hasLastLine || task.isUnlisted
+    // Tasks take turns, but those that have probably finished go first.
     const chosen = this.#statusTurns.pick(running, statusesPerRound, hasProbablyEnded)
     return chosen.map((task) => this.#statusTurns.take(task, () => this.#readStatus(task)))
   }

@@ -19,6 +19,7 @@ const guestTaskPattern = /^(?:qm|vz|ha)(.+)$/
 export function describeTask({ type, id }: Task, guests: readonly Guest[], { taskTypes }: Strings): string {
   const texts: Record<string, Template<'subject'>> = taskTypes
   const name = guests.find(({ vmid }) => String(vmid) === id)?.name
+  // A guest without a name is listed as `VM 100`. Show just the VMID then, to avoid `VM 100 (100)`.
   const subject = name === undefined || name.endsWith(` ${id}`) ? id : `${name} (${id})`
   const text = texts[type] ?? texts[guestTaskPattern.exec(type)?.[1] ?? type]
   return (text === undefined ? `${type} ${subject}` : interpolate(text, { subject })).trim()
