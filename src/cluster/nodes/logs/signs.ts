@@ -113,6 +113,7 @@ export const signs = {
     fromProgram('pve-ha-lrm', /^reboot LRM, /),
     fromInit(/^Reached target (?:reboot\.target|(?:System )?Reboot\.)/),
   ),
+  // Who requested a shutdown. `shutdownCaller` captures a systemd unit, and `sudoShutdown` captures a user.
   powerKey: fromProgram('systemd-logind', /^Power key pressed/),
   shutdownCaller: fromProgram(
     'systemd-logind',

@@ -152,11 +152,12 @@ export function failbackLine({ what, id, sids = [id] }: FailbackPlace, { isOn }:
 }
 
 /**
- * Finds where failback must be disabled so that HA doesn't immediately undo these migrations (`move.bounces`). Skips
- * any that an admin has disabled, because those must not be enabled when the drain ends.
+ * Finds where failback must be disabled so that HA doesn't immediately undo these migrations, which it would if
+ * `move.bounces` is set. Skips any that an admin has disabled, because those must not be enabled when the drain ends.
  */
 export function findFailbacksToDisable({ managed, groups }: HaSnapshot, moves: readonly Move[]): FailbackPlace[] {
   const returningGuests = managed.filter(({ sid }) => moves.some((move) => move.sid === sid && move.bounces))
+  // Since Proxmox VE 9 there are no groups, and failback is a setting of each guest.
   if (!groups) {
     return returningGuests
       .filter(({ failback, comment }) => failback || hasDrainMark(comment))

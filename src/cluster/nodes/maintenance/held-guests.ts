@@ -69,6 +69,7 @@ function findReason(snapshot: HaSnapshot, { sid, state: requested }: HaResource,
   if (requested === 'ignored') return undefined
 
   const entry = snapshot.entries.find((candidate) => candidate.sid === sid)
+  // `crmState` is the HA manager's internal state, and `state` is the one that Proxmox displays.
   const state = entry?.crmState ?? entry?.state
   if (state === 'error') return 'error'
   if (disarmedState(snapshot) !== undefined) return 'disarmed'

@@ -65,6 +65,7 @@ async function moveAndCheck(
   const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
   const readCurrentNode = async (): Promise<string> =>
     (await proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
+  // Skip a guest that has left already. The node is stored, so a resumed job still finishes a move that it had begun.
   if ((await runStep('look', readCurrentNode, iteration)) !== move.source) return {}
 
   // The cluster-wide guest list lags by a few seconds, so ask the node for the state. This can fail after a crash, when
@@ -122,6 +123,8 @@ async function migrateByHa(
     },
     appearTimeoutMs: startTimeoutMs,
   }
+  // `applyOnce` only calls `send` if `isDone` is false. If HA rejects the move, it names the guests that are in the
+  // way.
   await applyOnce('move', request, iteration)
   if (blockingSids.length > 0) return interpolate(texts.blocked, { sids: blockingSids.join(', ') })
 
@@ -138,6 +141,7 @@ async function migrateByHa(
     if (!finalPlace) return texts.slow
     return finalPlace.node === target ? undefined : interpolate(texts.failed, { guest: vmidOfSid(sid) })
   }
+  // The result is stored, so a resumed job doesn't wait for the same move again.
   return runStep('moved', waitForMove, iteration)
 }
 
@@ -157,6 +161,7 @@ export function kindOfMove({ sid, running, localDisks }: PlannedMove): 'cold' | 
   return localDisks ? 'copied' : 'live'
 }
 
+/** Lists the guests that these moves restart, which are the running containers. */
 export const listRestarts = (moves: readonly PlannedMove[]): Interruption[] =>
   moves
     .filter((move) => kindOfMove(move) === 'restarts')

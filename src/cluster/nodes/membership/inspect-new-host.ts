@@ -61,6 +61,7 @@ export async function inspectNewHost(
     readTargetCluster(proxmox, { signal }),
     proxmox.joinInfo(undefined, { signal }),
   ])
+  // Reject an existing member, an unfit cluster and invalid links.
   const members = info?.members ?? []
   const ip = ipOf(endpoint)
   const memberAtAddress = members.find((member) => member.address === ip || member.links.includes(ip))
@@ -68,6 +69,7 @@ export async function inspectNewHost(
   refuseUnfitCluster(target)
   refuseUnfitLinks(address, target, request.links)
 
+  // Now connect to the host. Its certificate may reveal a member under another address.
   const certificate = await readHostCertificate(endpoint)
   const memberWithCertificate = members.find(({ fingerprint }) => fingerprint === certificate.fingerprint)
   if (memberWithCertificate)
@@ -106,6 +108,7 @@ async function refuseMember(
 ): Promise<never> {
   const values = { address: formatAddress(endpoint), node: member.name, cluster }
   const membership = await readMembership(proxmox, member.name, { signal })
+  // `withMetGoal` marks the error as meaning that what the user wanted is already the case.
   if (membership?.online !== false) throw new UserError('join-already-member', values).withMetGoal()
 
   const refusal = new UserError('join-offline-member', values)

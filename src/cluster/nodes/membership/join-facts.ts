@@ -87,6 +87,7 @@ export async function readTargetCluster(proxmox: ProxmoxPort, options: Options =
   // The new node adds one vote to both the votes that are present and the expected total.
   const hasMajorityAfterJoin = 2 * (present + 1) > expected + 1
 
+  // Collect the member's corosync links, each with the network (`cidr`) of its address if the node reports one.
   const memberInfo = info.members.find(({ name }) => name === member)
   const memberLinks = (memberInfo?.links ?? []).map((address, index) => ({
     ...addresses.find((candidate) => candidate.address === address),
@@ -143,6 +144,7 @@ export async function refuseOtherClock(
   const hostTime = await host.proxmox.nodeTime(host.name)
   const memberTimeAfter = await member.proxmox.nodeTime(member.name)
 
+  // The skew is how far the host's time lies outside the member's two readings, or 0 if it lies between them.
   const seconds = Math.max(memberTimeBefore - hostTime, hostTime - memberTimeAfter, 0)
   if (seconds > maxClockDifferenceSeconds) {
     throw new UserError('join-clock', { host: host.name, seconds, most: maxClockDifferenceSeconds })

@@ -205,7 +205,10 @@ export function chooseLinks(
   })
 }
 
-/** Maps Proxmox's messages about a failed join to our error codes. The first match wins. */
+/**
+ * Maps Proxmox's messages about a failed join to our error codes. The first match wins. Named groups provide the values
+ * for the error's text.
+ */
 const joinFailures: [RegExp, SharedErrorCode][] = [
   [/already contains virtual guests/, 'join-guests-found'],
   [/(?:(?<link>link\d): )?cannot use IP '(?<address>[^']+)', not found on local node/, 'join-link-found'],

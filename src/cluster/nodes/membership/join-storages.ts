@@ -45,6 +45,10 @@ export function describeLostStorage(host: string, { storage, type, content, opti
   return { storage, line: `storage add ${storage} ${words.join(' ')}` }
 }
 
+/**
+ * Returns a warning for each storage that the host has lost in the join, and for each of the cluster's that it can't
+ * use.
+ */
 export async function warnOfLackingStorages(
   proxmox: ProxmoxPort,
   { host, members, lostStorages }: { host: string; members: readonly string[]; lostStorages: readonly LostStorage[] },
@@ -65,6 +69,8 @@ export async function warnOfLackingStorages(
     const isInactive = activity.some((row) => row.storage === storage && !row.active)
     const isExcluded = nodes !== undefined && !nodes.includes(host)
 
+    // Suggest adding the host to a shared storage's nodes, or removing it from those of a local one that it doesn't
+    // have.
     if (shared && isExcluded) warnings.push(interpolate(text.excluded, { host, storage, line: `${line},${host}` }))
     else if (shared && isInactive) warnings.push(interpolate(text.unreachable, { host, storage }))
     else if (isInactive) {
