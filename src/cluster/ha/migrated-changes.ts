@@ -42,6 +42,7 @@ export function translateToRules(
   if (to?.group !== undefined && !group) return new UserError('ha-no-group', { group: to.group })
 
   // Apart from its group, the guest must have either the planned old settings or, if already written, the new ones.
+  // `false` leaves out `failback`, which guests didn't have when the change was planned.
   const resource = snapshot.managed.find(({ sid }) => sid === id)
   const otherSettings = resource ? toResourceSettings(resource, false) : null
   const isAsPlanned = [was, to].some((settings) =>
@@ -49,6 +50,7 @@ export function translateToRules(
   )
   if (!isAsPlanned) return new UserError('ha-changed-meanwhile', { what: id })
 
+  // Rewrite the change in terms of rules: the guest gets its own `failback`, and rules list it instead of a group.
   const current = resource ? toResourceSettings(resource, true) : null
   if (!to) return withoutUnchanged([...leaveRules(snapshot.rules ?? [], [id]), { ...change, was: current }])
 
@@ -74,6 +76,7 @@ function translateGroup(snapshot: HaSnapshot, groups: NodeGroup[], change: Group
   )
   if (!to || !isAsPlanned) return new UserError('ha-changed-meanwhile', { what: id })
 
+  // Only overwrite the guests' failback if the user set it. `undefined` keeps each member's own setting.
   const isFailbackChosen = to.nofailback !== was?.nofailback || change.endsHolds !== undefined
   const nofailback = isFailbackChosen ? to.nofailback : undefined
   return withoutUnchanged(computeRuleChanges({ snapshot, groups }, { ...group, ...to }, { nofailback }))

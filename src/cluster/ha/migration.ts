@@ -64,8 +64,11 @@ export interface Obstacle {
   why:
     | (typeof reasonByBlocker)[keyof typeof reasonByBlocker]
     | 'snapshots'
+    // The target's CPU lacks a feature that the running VM uses.
     | 'cpu'
+    // A mapped device doesn't allow live migration.
     | 'mapped-live'
+    // A storage is down on the target (`storage-lost`), or on the guest's own node (`disk-lost`).
     | 'storage-lost'
     | 'disk-lost'
   key: string
@@ -102,6 +105,7 @@ export function findObstacles(
   const isLive = guest.running && guest.sid.startsWith('vm:')
 
   const obstacles: Obstacle[] = []
+  // Start with the blockers that apply to `target`.
   for (const blocker of guest.startBlockers.filter((candidate) => findBlocker([candidate], target))) {
     const why = findMigrationReason(blocker)
     if (why !== undefined) obstacles.push({ why, key: blocker.values.key, storage: blocker.values.storage })
@@ -143,11 +147,14 @@ export function findObstacles(
     if (code === 'ha-template') return undefined
     // Proxmox doesn't check snippets when it migrates, and many admins keep a copy of them on each node.
     if (code === 'ha-snippet') return undefined
+    // A stopped guest only needs its bridge when it starts.
     if (code === 'ha-bridge' && !guest.running) return undefined
+    // For a cloud-init drive on local storage, it is enough that the target has that storage.
     if (key === cloudInit?.key && isLocalStorage(storage, snapshot) && hasTargetStorage(storage)) return undefined
 
     const isCopied = localDisksOf(snapshot, vmid).some((disk) => disk.key === key)
     if (!isCopied) return isOutage && code === 'ha-storage' ? 'storage-lost' : reasonByBlocker[code]
+    // What remains is a local disk, which the migration has to copy.
     if (hasLostStorage(snapshot.storageFaults, target, copy.storage ?? storage)) return 'storage-lost'
     if (!hasTargetStorage(storage)) return 'storage'
 
@@ -171,7 +178,8 @@ export interface Migration {
 const migrationOptions = (kind: GuestRef['kind'], { running, localDisks, storage }: Migration): Params =>
   kind === 'qemu'
     ? { online: running || undefined, 'with-local-disks': localDisks || undefined, targetstorage: storage }
-    : { restart: running || undefined, 'target-storage': storage }
+    : // A running container can't migrate live, so it is stopped and restarted on the target.
+      { restart: running || undefined, 'target-storage': storage }
 
 /** Returns the equivalent `qm migrate` or `pct migrate` command. */
 export const formatMigrationCommand = (guest: Omit<GuestRef, 'node'>, migration: Migration): string =>

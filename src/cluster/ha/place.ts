@@ -19,6 +19,7 @@ export async function readHaPlace(proxmox: ProxmoxPort, sid: string): Promise<Ha
   const entry = entries.find((candidate) => candidate.type === 'service' && candidate.sid === sid)
   if (!entry) return undefined
 
+  // `crmState` is the manager's own state. `state` is the one that Proxmox displays, such as `starting`.
   const state = entry.crmState ?? entry.state ?? ''
   const isMoving = state === 'migrate' || state === 'relocate'
   const target = isMoving ? manager.services[sid]?.target : undefined

@@ -13,6 +13,7 @@ import { formatRankedNodes, parseNodes } from './affinity.ts'
 /** Expands `first:pve2` (prefer pve2) or `nodes:+pve3,-pve1` (add pve3, remove pve1) to the complete node list. */
 export const settleNodes: Settle = (values, { inventory }) => {
   const group = inventory.groups?.find(({ name }) => name === values.name)
+  // A list with priorities, such as `pve2:1`, also names nodes to prefer.
   const preferred = values.nodes?.includes(':') ? values.nodes : values.first && `${values.first}:1`
   if (group && preferred) return { values: { ...values, nodes: rankAbove(group, preferred) } }
   if (!/^[+-]/.test(values.nodes ?? '')) return { values }
@@ -53,6 +54,7 @@ export const settleJoiningGroup: Settle = (values, { guests }) => {
   if (group === undefined || guests.length === 0) return { values }
 
   const names = values.guest!.split(',')
+  // `guests` holds the guests that `names` refer to, in the same order.
   const unmanaged = names.filter((_, index) => guests[index]?.haState === undefined)
   // List the unmanaged guests first.
   if (unmanaged.length > 0) return { values: { ...values, guest: [...new Set([...unmanaged, ...names])].join() } }

@@ -35,6 +35,7 @@ export function listStagedChanges(changes: readonly HaChange[]): StagedChange[] 
     const join = joins.get(planned.id)
     if (planned.what !== 'resource' || !planned.to || !join || join.index < index) return []
 
+    // The state to keep until the rule is written. No split is needed unless HA would begin to act on the guest.
     const state = planned.was?.state ?? 'ignored'
     const isTakenOver = state === 'ignored' && planned.to.state !== 'ignored'
     const isStarted = !isStartedState(state) && isStartedState(planned.to.state)

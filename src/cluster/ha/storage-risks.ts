@@ -38,6 +38,10 @@ export const describeRisk = ({ code, values }: StorageRisk, { storage: { risks }
 
 type Nodes = readonly Pick<Node, 'name' | 'status'>[]
 
+/**
+ * Returns the risks of one storage. The filter is needed because, given only this section, `storageRisks` would report
+ * the disks on all other storages as missing.
+ */
 export const readStorageRisks = async (
   proxmox: Proxmox,
   snapshot: HaSnapshot,
@@ -61,6 +65,13 @@ export async function storageRisks(
 
 /** A disk of an HA guest that isn't available on some of the nodes where HA may start the guest. */
 interface MissingDisk {
+  /**
+   * Why the disk is missing:
+   * - `local`: its storage isn't shared.
+   * - `unreplicated`: it has no known replica there.
+   * - `limited`: its storage isn't configured for those nodes.
+   * - `unreached`: its storage is down there right now.
+   */
   code: 'local' | 'unreplicated' | 'limited' | 'unreached'
   storage: string
   /** The nodes on which the disk is missing, such as `pve2, pve3`. Empty for `local`. */
@@ -184,6 +195,7 @@ async function readDiskRisks(
     }
     return risks
   } catch {
+    // The disks couldn't be read, so report that their redundancy is unknown.
     return [{ code: 'unlooked', storage, values: { ...place, nodes: node } }]
   }
 }

@@ -47,6 +47,7 @@ export const haEn = {
     disabled: 'disabled',
     ignored: 'ignored',
   },
+  // A node's state according to the HA manager.
   nodes: {
     online: 'online',
     maintenance: 'in maintenance',
@@ -54,6 +55,7 @@ export const haEn = {
     fence: 'being fenced',
     gone: 'no longer in the cluster',
   },
+  // Whether HA is armed. `unsaid` is for Proxmox versions that don't report it.
   armed: {
     armed: 'armed: a node that fails is fenced, and its guests start on other nodes',
     standby: 'standby: HA manages no guests',
@@ -128,6 +130,7 @@ export const haEn = {
     avoiding: { loose: 'avoids {nodes}', strictly: 'never on {nodes}' },
     unknownKeys: 'unknown settings: {keys}',
   },
+  // Notes on how `node drain` and failback affect each other.
   drains: {
     label: 'Drain of {node}',
     holdsGuests: 'It has disabled failback for {names}. To end the drain: node undrain {node}',
@@ -428,6 +431,7 @@ export const haErrorsEn = {
     says: '{name} is a template, and templates cannot run.',
     hint: 'vm clone {guest} name:NAME   # then add the clone to HA',
   },
+  // Reasons why a guest couldn't start on another node. `{key}` is a configuration key, such as `scsi0`.
   'ha-local-disk': {
     says: '{key} of {name} is on {storage}, which only its node has: without replication HA cannot start it on another node.',
     hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # to a shared storage; or add it anyway: ha add {guest} anyway:true',
@@ -482,6 +486,7 @@ export const haErrorsEn = {
     hint: 'ha rules',
   },
   'ha-name-taken': { says: 'Another kind of rule is already called {rule}.', hint: 'ha rules' },
+  // Reasons why HA wouldn't carry out a move.
   'ha-is-disarmed': { says: 'HA is disarmed and moves nothing.', hint: 'ha arm' },
   'ha-still-queued': { says: 'The HA manager has not picked up {name} yet.', hint: 'why {guest}' },
   'ha-is-ignored': { says: 'HA ignores {name}.', hint: 'ha set {guest} state:started' },

@@ -40,6 +40,7 @@ interface Job {
 /** Returns whether the configuration already reflects the change, or its translation to rules. */
 export async function isWritten(job: Job, change: HaChange): Promise<boolean> {
   const { settings, comment } = await readSection(job.proxmox, change)
+  // `remaining` is `not-needed` in the usual case. Otherwise the change is written once no rule change is missing.
   const remaining = await readTranslation(job, change)
   // A change with `endsHolds` isn't complete until it has removed the mark that `node drain` left in the comment.
   const isMarkLeft = 'endsHolds' in change && hasDrainMark(comment)
@@ -73,6 +74,7 @@ export async function writeChange(job: Required<Job>, change: HaChange): Promise
     if (remaining instanceof UserError) throw remaining
 
     for (const part of remaining) {
+      // A group without guests can't be a rule, so Quorum stores it itself.
       if (part.what === 'group' && part.to) await drafts.keep(proxmox.cluster, { name: part.id, ...part.to })
       else await writeSection(proxmox, part)
     }
@@ -110,6 +112,7 @@ async function readSection(
   { what, id, was, to }: HaChange,
 ): Promise<{ settings: HaChange['to']; comment?: string | undefined; digest?: string | undefined }> {
   if (what === 'resource') {
+    // Only a change planned on Proxmox VE 9 includes `failback`. Read the same fields, so that they can be compared.
     const isPlannedWithRules = (to ?? was)?.failback !== undefined
     const resource = (await proxmox.haResources()).find(({ sid }) => sid === id)
     return { settings: resource ? toResourceSettings(resource, isPlannedWithRules) : null, digest: resource?.digest }

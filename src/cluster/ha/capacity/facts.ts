@@ -42,6 +42,7 @@ export async function readCapacityFacts(
   drainedNodes: readonly string[],
   signal: AbortSignal,
 ): Promise<CapacityFacts> {
+  // `() => false` skips the configuration of every guest.
   const snapshot = await readPlacementFacts(proxmox, () => false, signal)
   const { nodes, guests } = snapshot.ha
   const storages = markOfflineStorages(snapshot.ha.storages, nodes)
