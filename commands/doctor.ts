@@ -30,6 +30,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'reads',
   cluster: false,
+  // It reports on the whole installation, so a role that is limited to some clusters, channels or pools can't use it.
   everything: true,
   args: z.object({ show: arg.choice(['summary', 'all']).default('summary') }),
   text: {
@@ -80,6 +81,7 @@ export default defineCommand({
   ],
   async plan({ args, cluster, caller, strings, services, translate, signal }) {
     const { labels, verdicts } = strings
+    // `cluster` is empty if no cluster is selected, in which case all of them are checked.
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
     const allChecks = problemsFirst(await services.doctor.examine({ language: caller.language, ...clusters, signal }))
     const groupLabels = { name: (count: number) => translate('commands', { count }), allowed: translate('allowed') }

@@ -145,6 +145,7 @@ export default defineCommand({
     ],
     es: ['qué está caído', 'qué se cayó'],
   },
+  // Put a warning on top of the reply if the power is out or the UPS has a problem.
   lead: leadWithUps,
   examples: [{ input: 'down', answers: true }],
   async plan(planContext) {
@@ -159,6 +160,7 @@ export default defineCommand({
       actions: buildButtons(facts, context),
     }
 
+    // Choose the reply's state, worst case first. `outage` is a storage outage.
     const isAnythingDown = facts.offlineNodes.length > 0 || facts.downGuests.length > 0
     if (!facts.isQuorate) return answer({ ...card, state: 'failed', text: translate('noQuorum') })
     if (isAnythingDown || facts.outage?.state === 'failed') return answer({ ...card, state: 'failed' })
@@ -185,6 +187,7 @@ function listProblems(facts: DownFacts, { translate }: ReplyContext): string[] {
   if (unknownCount > 0) problems.push(translate('unknownCount', { count: unknownCount }))
   if (agentSilent.length > 0) problems.push(translate('agentSilentCount', { count: agentSilent.length }))
   if (paused.length > 0) problems.push(translate('pausedCount', { count: paused.length }))
+  // `leftIgnored` is set if `cluster shutdown` has left guests that HA still ignores.
   if (leftIgnored) problems.push(leftIgnored.summary)
   if (!facts.tasks.isKnown) problems.push(translate('tasksUnknown'))
   if (problems.length === 0 && incidents.length > 0)
@@ -276,6 +279,7 @@ function listWithJob(
   context: ReplyContext,
 ): string {
   const lines = guests.map((guest) => {
+    // `guest.guest` is the guest's HA ID, such as `vm:100`.
     const job = jobsBySid.get(guest.guest)!
     return `${formatGuest(guest, context)}: ${describeJob(job, context.language)}`
   })

@@ -13,6 +13,7 @@ import { closestTerms, findTerm, terms } from '../src/features/course/glossary.t
  * because a wildcard would also match "what is web1", which is a question about a guest.
  */
 function questionsAbout(language: Language, question: string): Phrase[] {
+  // Each term has a `name`, synonyms (`also`) and a flag for names that are a state (`isState`).
   return terms.flatMap(({ [language]: { name, also = [], isState } }) => {
     const questions = [isState ? `what does ${name} mean` : `${question} ${name}`]
     questions.push(...also.map((word) => `${question} ${word}`))

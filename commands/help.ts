@@ -22,6 +22,8 @@ import { tokenize } from '../src/syntax/parse.ts'
 /** Matches the English and Spanish names of the help topic on scheduling, such as `at`, `at:` or `later`. */
 const atTopicPattern = /^(?:at|later|hora|a-las|m[aá]s tarde):?$/
 
+// Each button runs `line`. If that only lists the choices for another command (`leadsTo`), the user must be allowed to
+// run both.
 const newVmSteps: FirstStep[] = [
   { label: 'fromIso', line: 'storage contents content:iso', leadsTo: 'vm create' },
   { label: 'fromTemplate', line: 'vm list template:true', leadsTo: 'vm create' },
@@ -213,6 +215,7 @@ export default defineCommand({
   ],
   async plan({ args, caller, cluster, channel, proxmox, translate, services, signal }) {
     const place = { cluster: cluster || undefined, channel }
+    // For each role, find the pools in which the user has it, so that the pages can say what the user may run.
     const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(caller.identity, place, role)))
     const inPools = new Map(roles.map((role, i) => [role, poolsByRole[i]!]))
 
@@ -226,6 +229,7 @@ export default defineCommand({
       inPools,
     }
 
+    // Without a topic, chat users get the first page with its buttons, and API clients get the list of all commands.
     if (args.command === undefined) {
       const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
       const maySeeCluster = cluster !== '' && role !== undefined
@@ -245,9 +249,11 @@ export default defineCommand({
     if (wantsAll) tokens.pop()
     if (tokens.length === 0) return answer(allCommands(context))
 
+    // Without `all`, chat users get the `short` page and API clients get the complete one (`for-programs`).
     const answerWith = (buildPage: (extent: HelpLength) => Answer): Plan =>
       wantsAll ? answer(buildPage('whole')) : abridge(buildPage('for-programs'), buildPage('short'))
 
+    // The topic is a group, scheduling or a single command, in that order.
     const topic = tokens.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(topic)?.name
     if (group !== undefined) return answerWith((extent) => aboutGroup(group, extent, context))

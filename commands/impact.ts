@@ -126,6 +126,7 @@ export default defineCommand({
     const { kind } = args
     const remainingNodes = listRemainingNodes(nodes)
     const subjectArg = args.what ?? args.storage
+    // No node or storage was given, so compare the loss of each node.
     if (subjectArg === undefined && kind !== 'storage' && remainingNodes.length > 0) {
       const sparesReading = readSpareNodes({ proxmox, services, cluster, signal })
       const vmids = chooseGuestsToRead(guests)
@@ -136,6 +137,7 @@ export default defineCommand({
       return answer(anyNodeImpactCard(losses, context, await sparesReading))
     }
 
+    // Look the name up as both a node and a storage. A node wins if both exist.
     const subject = subjectArg ?? pickClockNode({ nodes })
     const lowerCaseName = subject.trim().toLowerCase()
     const node = nodes.find(({ name }) => name.toLowerCase() === lowerCaseName)
@@ -155,6 +157,7 @@ export default defineCommand({
 
     const { name } = node
     if (hasLeftCluster(node)) throw userError('already-offline', { node: name })
+    // The user named a node. It either loses one storage or fails completely.
     if (args.kind === 'storage') {
       const lostStorage = chooseLostStorage(args.storage, storages, name, { cluster, userError })
       const placement = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)

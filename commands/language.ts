@@ -7,6 +7,7 @@ import { arg } from '../src/core/values/args.ts'
 export default defineCommand({
   aliases: { es: ['idioma'] },
   role: 'anyone',
+  // It only changes the user's own preference, so it is treated like a read-only command.
   risk: 'reads',
   cluster: false,
   args: z.object({ language: arg.choice(languages).optional() }),

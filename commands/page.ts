@@ -160,6 +160,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, channel, translate, services, userError } = context
+    // In a student's practice lab, there are no colleagues to page.
     if (services.student) throw userError('no-colleagues')
     if (args.handover) return planHandover(context)
 
@@ -227,6 +228,7 @@ async function planHandover(context: Context) {
     async act(id) {
       // Send the page first. Its rate limits may reject it, and the incident must not show an offer that nobody got.
       const card = await sendPage(context, { ...draft, accounts, isHandover: true, id, atMs: Date.now() })
+      // `once` makes the action idempotent, and `page` links the offer to the page that we just sent.
       const action = { ...offer, once: id, page: id, to: draft.personName, accounts }
       await changeIncident(incident.id, action, { target: channel }, caller, services)
       return card

@@ -107,6 +107,7 @@ export default defineCommand({
     }
 
     const voters = await readVotersOf(status, proxmox, { signal })
+    // `votes` is empty if corosync.conf couldn't be read. `unread` says why the votes or the QDevice are unknown.
     const { votes, qdevice, unread } = voters
     const quorum = computeQuorum(voters)
     const areVotesKnown = votes.length > 0
@@ -120,11 +121,13 @@ export default defineCommand({
     if (qdeviceNote?.state === 'warning') advice.push(qdeviceNote.text)
 
     const spares = await sparesReading
+    // Build the fields, then a table with a row for each node and for the QDevice.
     const fields: Field[] = [asDetail({ name: translate('cluster'), value: cluster.name })]
     if (quorum.offline.length > 0) fields.push({ name: translate('offline'), value: quorum.offline.join(', ') })
     fields.push(...listSpareFields(spares, strings))
     for (const value of advice) fields.push({ name: strings.common.warning, value })
     if (qdeviceNote?.state === 'info') fields.push({ name: 'QDevice', value: qdeviceNote.text, tone: 'unknown' })
+    // The "Votes" and "Margin" fields.
     fields.push(...listFormerQuorumFields(quorum, caller.language))
 
     const countVotes = (node: string): number =>
@@ -156,6 +159,7 @@ export default defineCommand({
       fields,
       table: tableOf([labels.node, labels.status, translate('votes'), 'IP'], rows),
     }
+    // We couldn't ask these nodes whether they have the QDevice's vote, and have assumed that they do.
     if (quorum.assumedNodes) card.isPartlyUnknown = true
     return answer(card)
   },

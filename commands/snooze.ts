@@ -102,6 +102,7 @@ export default defineCommand({
     )
     if (matchingFindings.length === 0) throw userError('no-such-finding', { check: args.check })
 
+    // Only findings that may be intentional can be hidden for good.
     const findings = args.forever ? matchingFindings.filter(({ kind }) => kind.mayBeIntended) : matchingFindings
     const [first] = findings
     if (!first) throw userError('not-for-good', { check: args.check })
@@ -122,6 +123,7 @@ export default defineCommand({
         ...emptyPlan,
         title,
         async act() {
+          // The snoozes are stored as a map from a finding's ID to the time when its snooze ends.
           await health.changeSnoozes(cluster, (current) =>
             Object.fromEntries(Object.entries(current).filter(([id]) => !ids.has(id))),
           )

@@ -108,6 +108,7 @@ export default defineCommand({
 /** Builds the lines that come between the one about quorum and the one about the health report. */
 function buildTopicLines(facts: StatusFacts, quorum: Line, texts: Texts, context: RenderContext): Line[] {
   const { guests, cephReading, explainingJobs } = facts
+  // Don't report a guest as a problem if a Quorum job is working on it or has turned it off on purpose.
   const guestsWithoutJob = guests.filter((guest) => {
     const job = explainingJobs.bySid.get(sidOf(guest))
     return !isUnderWay(job) && !leavesGuestOff(job)
@@ -123,6 +124,7 @@ function buildTopicLines(facts: StatusFacts, quorum: Line, texts: Texts, context
     ...troubleLines(guestsWithoutJob, facts.downNodes, texts, facts.signals),
     buildHaLine(facts, quorum, texts),
     buildStorageLine(facts, texts),
+    // In the title, only show the first part of Ceph's line, which is its overall health.
     ...cephLines.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
     tasksLine(facts.tasks, guests, texts),
     jobsLine(namedJobs, texts),
@@ -153,6 +155,7 @@ function buildStorageLine({ storages, downNodes, boots, hidden }: StatusFacts, t
     .filter(({ node, status }) => status === 'available' || !boots.has(node))
   const line = storageLine(reachableStorages, texts)
 
+  // `hidden` names the lists that our token may only see in part, in which case we can't claim that all is well.
   const mayBeIncomplete = hidden.some(({ list }) => list === 'storages')
   if (line.state === 'ok' && mayBeIncomplete) return { ...line, value: texts.strings.common.unknown, state: 'info' }
   return line

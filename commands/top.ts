@@ -143,6 +143,8 @@ export default defineCommand({
     ])
 
     const { language, tz, pools } = caller
+    // `pools` is only set for a role that is limited to pools. Such users don't see node figures or other guests'
+    // tasks.
     const sees = pools === undefined ? 'everything' : 'own-pools'
     const context: UsageContext = {
       language,
@@ -155,6 +157,7 @@ export default defineCommand({
     const typedName = args.guest?.toLowerCase()
     const node = nodes.find(({ name }) => name.toLowerCase() === typedName)
 
+    // With `period`, show one guest's history.
     if (args.period !== undefined) {
       if (args.guest === undefined || node) throw userError('period-needs-guest', { period: args.period })
       const guest = findGuest(guests, args.guest, cluster)
@@ -164,6 +167,7 @@ export default defineCommand({
       return answer(await showHistory(guest, args.period, samples, context))
     }
 
+    // Otherwise show the current load of the cluster, a node or a guest.
     const readNode = (name: string) =>
       readUsage(proxmox, { nodes: nodes.filter((node) => node.name === name), guests, tasks }, earlierCounters)
 
