@@ -32,6 +32,7 @@ export async function warnOfBackupJobs(
 ): Promise<string[]> {
   const { storage } = current
   const isLostEverywhere = disabled === true || content?.includes('backup') === false
+  // A storage without `nodes` is available on all of them, so any new list counts as losing some.
   const losesNodes = Array.isArray(nodes) && !current.nodes?.every((node) => nodes.includes(node))
   if (!current.content.includes('backup') || !(isLostEverywhere || losesNodes)) return []
 
@@ -41,6 +42,7 @@ export async function warnOfBackupJobs(
 
   const ids = jobs.value
     .filter((job) => job.enabled && job.storage === storage)
+    // A job without a `node` runs on all nodes.
     .filter(({ node }) => isLostEverywhere || node === undefined || !nodes?.includes(node))
     .map(({ id }) => id)
   return ids.length === 0 ? [] : [interpolate(texts[language].jobs, { storage, jobs: joinFirstNames(ids, language) })]

@@ -87,6 +87,7 @@ function explainFailure(
 ): UserError {
   const messages = [failure, ...findJoinReasons(log)]
   const raw = messages.join('; ')
+  // If corosync already lists the host, the join failed halfway and has to be undone by hand.
   if (membership?.listed) return new UserError('join-half-done', names, { raw })
 
   // Use `unchecked`, because the available values depend on which pattern matched Proxmox's message.
@@ -156,6 +157,7 @@ export async function waitUntilComplete(
   if (shown) return node
 
   const checkShown = async (): Promise<'shown' | undefined> =>
+    // `root.shows` connects to the host and checks whether it presents the certificate with this fingerprint.
     (await root.shows(payload.host, fingerprint)) ? 'shown' : undefined
   const polling = { intervalMs: pollIntervalMs, timeoutMs: appearTimeoutMs }
   return { ...node, shown: (await pollUntil(checkShown, polling)) === 'shown' }
@@ -215,6 +217,7 @@ export async function createCertificate(
   const { host } = names
   const missingCertificateError = new UserError('join-without-certificate', names, { raw: failure })
 
+  // We need root access, either through the join task's client or with a configured password.
   const password = root.password({ host })
   if (!task && !password) throw missingCertificateError
 

@@ -111,6 +111,7 @@ async function confirmOffline(proxmox: ProxmoxPort, node: string, options: Optio
 async function askMember(proxmox: ProxmoxPort, node: string, options: Options & { avoid: string[] }) {
   const status = await proxmox.clusterStatus(options)
   const { cluster, members } = status
+  // `local` marks the member that handled the request.
   const witness = members.find(({ local }) => local)?.name ?? ''
   if (!cluster) throw new UserError('no-own-cluster', { node: witness })
 

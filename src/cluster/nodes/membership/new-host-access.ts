@@ -54,6 +54,7 @@ export function openNewHostAccess(
         auth: { root: { password: enteredPassword } },
       })
     },
+    // Returns whether the host presents the certificate with this fingerprint.
     async shows(_host, reportedFingerprint) {
       const certificate = await inspectCertificate(endpoint, { fingerprints: [reportedFingerprint] }, connectTimeoutMs)
       return certificate.kind === 'trusted'

@@ -41,6 +41,7 @@ export async function explainRejoin(
 ): Promise<UserError> {
   const { node } = rejoin
   const viaOtherNodes = { ...options, avoid: [node] }
+  // The steps only apply to an offline member that has a Ceph monitor or OSDs.
   const membership = await readMembership(proxmox, node, options)
   if (membership?.online !== false) return refusal
 
@@ -63,6 +64,7 @@ export async function explainRejoin(
   const mayHaveOsds = osds.some((osd) => osd.node === undefined && !osd.isUp)
   if (!cephNodes.has(node) && !mayHaveOsds) return refusal
 
+  // Deleting the node from corosync must be safe for quorum. If it isn't, `checkVotesWithout` throws the reason.
   try {
     const { onlineNodes } = await checkVotesWithout(proxmox, node, options)
     // List the nodes explicitly, so that `ceph setup` doesn't install Ceph on nodes that only run guests.

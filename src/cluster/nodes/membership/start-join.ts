@@ -74,6 +74,7 @@ export async function startJoin(
 
     const hostCheck = await runStep('host', async () => checkHost(context, cluster, await logInToHost()))
     const { lostStorages = [] } = hostCheck
+    // `links` is `null` if the host is already a member.
     if (hostCheck.links === null || (await isInCorosync())) return { lostStorages }
     const links = nameLinks(cluster, hostCheck.links)
 
@@ -135,6 +136,7 @@ async function checkHost(
 
   const typedLinks = linkNames.map((name) => payload[name])
   const links = chooseLinks(facts, cluster, typedLinks)
+  // `lose` means that the user accepts losing the host's own storages. Note how to add each of them again.
   if (!lose) return { links }
 
   const hostOnlyStorages = (await client.storageConfig()).filter(({ storage }) => !cluster.storages.includes(storage))

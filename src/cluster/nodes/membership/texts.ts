@@ -118,7 +118,10 @@ export const joinAddressErrorsEs = defineTranslation(joinAddressErrorsEn, {
   },
 })
 
-/** The errors of the `cluster` commands, `node network` and their workers. */
+/**
+ * The errors of the `cluster` commands, `node network` and their workers. A code that ends in `-found` is for a problem
+ * that Proxmox reported during the join, as opposed to one that we found beforehand.
+ */
 export const clusterErrorsEn = {
   ...joinAddressErrorsEn,
   ...ownershipErrorsEn,
@@ -128,6 +131,7 @@ export const clusterErrorsEn = {
     says: 'Unknown host: "{given}". Hosts in quorum.yaml: {hosts}. Any other host joins by its address, such as 10.0.0.4.',
     hint: 'cluster join ADDRESS',
   },
+  // The variant for students, which doesn't mention quorum.yaml.
   'unknown-practice-host': {
     says: 'Unknown host: "{given}". Hosts: {hosts}. Any other host joins by its address, such as 10.0.0.4.',
     hint: 'cluster join ADDRESS',

@@ -105,6 +105,7 @@ export function describeAffectedGuests(
     // A bridge that the node doesn't list may be an SDN network, whose dependencies we can't see.
     const isUnlisted = (bridge: string): boolean => !interfaces.some((entry) => entry.iface === bridge)
     const onNode = read.filter(({ guest }) => guest.node === node)
+    // `users` depend on the interface, and `sdn` may. `elsewhere` use the removed bridge, and may be on any node.
     const groups = {
       users: onNode.filter(({ bridges }) => withLowerInterfaces(interfaces, bridges).has(iface)),
       sdn: onNode.filter(({ bridges }) => bridges.some(isUnlisted)),

@@ -47,6 +47,7 @@ export function planInterface(network: NodeNetwork, request: InterfaceRequest, a
   const { iface, ports = [] } = settings
   const current = interfaces.find((entry) => entry.iface === iface)
 
+  // `changes` is set if the node has network changes that haven't been applied yet.
   if (network.changes !== undefined) throw new UserError('network-pending', { node, iface })
   refuseUnknownInterfaces(network, request)
   const type = resolveType(node, request, current)
@@ -60,6 +61,7 @@ export function planInterface(network: NodeNetwork, request: InterfaceRequest, a
 
   refuseTakenPorts(network, iface, ports)
 
+  // Proxmox calls a bond's ports `slaves`.
   const change =
     type === 'bond' ? { ...settings, type, ports: undefined, slaves: settings.ports } : { ...settings, type }
   return {
