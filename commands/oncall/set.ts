@@ -17,6 +17,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   cluster: false,
+  // There is one rotation for all clusters, so an operator whose role is limited to some of them can't use this.
   everything: true,
   args: z.object({ person: arg.text(), for: arg.choice(['1h', '4h', '8h', '12h', '24h', '7d']).prefault('8h') }),
   positionals: ['person'],

@@ -65,6 +65,7 @@ export default defineCommand({
     }
 
     const now = oncall.now()
+    // Store the exchange as two temporary overrides, in which each person covers the other's next turn.
     const swaps = [
       { person: other, ...findNextTurn(one, now, plan.rotation, plan.tz), by: caller.identity },
       { person: one, ...findNextTurn(other, now, plan.rotation, plan.tz), by: caller.identity },

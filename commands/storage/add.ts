@@ -204,6 +204,7 @@ export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'admin',
   risk: 'endangers',
+  // Wait for earlier work on this storage or the one in `base:`, and for nodes that are joining or leaving.
   subjects: { changes: ['storage:{id}'], uses: ['member:*', 'storage:{base?}'] },
   somePlansNeed: ['approval'],
   permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.cluster],
@@ -288,11 +289,14 @@ export default defineCommand({
       const line = `storage add ${id} type:lvm vg:${vg} base:${base}`
       throw new UserError('lun-not-proved', { base, size: formatSize(lun.size), line })
     }
+    // Never erase a LUN that a guest uses directly as its disk.
     if (wipesLun) await refuseAttachedLun(proxmox, lun.volid, signal)
 
+    // Build the job and describe it. `secret` only names the kind of secret, `password` or `keyring`, never its value.
     const secret = findSecretKind(type, args)
     const job = storageAdd.job({ id, type, params, secret, lun, node })
 
+    // `base` is what makes Proxmox erase the LUN, so it is left out if the volume group already exists.
     const sentParams = paramsForLun(params, lun)
     const paramFields = Object.entries(sentParams).map(([name, value]) => ({ name, value: String(value) }))
     const fields: Field[] = paramFields.filter(({ name }) => name !== 'base' && name !== 'nodes')
@@ -374,6 +378,7 @@ async function warnOfMissingRedundancy(
 ): Promise<string[]> {
   if (lun) return []
 
+  // Check the new storage as if it were already in the cluster's configuration.
   const options = Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]))
   const section = { storage: id, type, content: [], shared: params.shared === true, disabled: false, options }
   const risks = await redundancyRisks(proxmox, [section], allowedNodes, signal)

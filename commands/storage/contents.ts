@@ -121,6 +121,7 @@ export default defineCommand({
     selected = markOfflineStorages(probed.storages.filter(isSelected), nodes)
 
     const { volumes, unread } = await readVolumes(services.volumes(cluster), selected, { content, signal })
+    // `unread` has the error of each storage that we couldn't read. Only fail if it's the one that the user asked for.
     const [readError] = unread.values()
     const isNamedStorageUnread = storageName !== undefined && volumes.length === 0 && readError !== undefined
     if (isNamedStorageUnread) throw readError
@@ -135,6 +136,7 @@ export default defineCommand({
     ])
 
     const notes: string[] = []
+    // An iSCSI storage's list can be incomplete, so explain that instead of calling it empty.
     const arrays = new Set(selected.filter(({ type }) => type === 'iscsi').map(({ storage }) => storage))
     if (arrays.size > 0) notes.push(translate('lunsInUse', { storages: [...arrays].join(', ') }))
     else if (volumes.length === 0 && unread.size === 0) notes.push(translate('empty'))

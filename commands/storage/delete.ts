@@ -79,6 +79,7 @@ export default defineCommand({
   aliases: { es: ['eliminar', 'borrar'] },
   role: 'admin',
   risk: 'endangers',
+  // Wait for earlier work on any guest, since that may start or stop using the volume.
   subjects: { changes: ['file:{volume}'], uses: ['guest:*', 'storage:{volume}'] },
   somePlansNeed: ['approval'],
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
@@ -111,6 +112,7 @@ export default defineCommand({
     const unprotect = volume.protected
     if (unprotect && !args.unprotect) throw new UserError('volume-protected', { storage, volume: name })
     const isDisk = content === 'images' || content === 'rootdir'
+    // A disk's `vmid` is its owner, and blocks the deletion while that guest exists. A backup's `vmid` doesn't.
     await refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }, signal)
 
     const warnings = [translate('forGood')]

@@ -219,11 +219,13 @@ export default defineCommand({
 
     const candidates = markOfflineStorages(storages, nodes)
       .filter((storage) => storage.status === 'available' && storage.content.includes(content))
+      // An ESXi storage has the content type `import` too, but it only gives access to the VMs of a VMware host.
       .filter(({ type }) => type !== 'esxi')
       .filter(({ node }) => namedNode === undefined || node === namedNode)
       .sort(compareSharedFirst)
     const { storage, node, total, used = 0 } = chooseStorage(candidates, { storage: args.storage, content, url })
     const volid = `${storage}:${content}/${name}`
+    // In a pasted block, an existing file counts as done, unless the user gave a checksum, which we can't verify.
     if (await findVolume(proxmox, node, volid))
       throw userError('file-there', { volid, storage }).withMetGoal({ differsIn: ['checksum'] })
 

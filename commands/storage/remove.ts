@@ -21,6 +21,7 @@ export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'endangers',
+  // In a pasted block of commands, a storage that is already gone counts as removed.
   absentErrors: ['no-storage'],
   subjects: { changes: ['storage:{storage}'], uses: ['guest:*'] },
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
@@ -83,6 +84,7 @@ export default defineCommand({
     )
     const groupWarnings = await warnOfGroupsOnArray(proxmox, id, { sections, strings, signal })
 
+    // Record the current settings, by which the job recognizes this storage.
     const content = section.content.join(',')
     const params: Record<string, string | boolean> = { ...options, content }
     if (section.nodes) params.nodes = section.nodes.join(',')

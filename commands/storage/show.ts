@@ -83,6 +83,7 @@ export default defineCommand({
     ])
 
     const warnings = section.disabled ? [translate('offText', { storage })] : [...availability.warnings]
+    // Skip `unreached` (a node can't use the storage now), because the availability check already covers that.
     for (const risk of risks) {
       if (risk.code !== 'unreached') warnings.push(describeRisk(risk, strings))
     }

@@ -143,6 +143,7 @@ export default defineCommand({
       const updated = { ...current, shared: changed.shared ?? current.shared }
       if (changed.nodes) updated.nodes = changed.nodes
       for (const risk of await readStorageRisks(proxmox, snapshot, updated, signal)) {
+        // Only report HA guests whose disks would be missing on some nodes (`limited`) or no longer shared (`local`).
         if (risk.code === 'limited' || risk.code === 'local') warnings.push(describeRisk(risk, strings))
       }
     }

@@ -169,6 +169,7 @@ export default defineCommand({
       listed.map(({ starttime }) => starttime * 1000),
       caller,
     )
+    // `guestsAtTimeOf` avoids naming the wrong guest if the task's guest was deleted and its VMID has been reused.
     const rows = listed.map((task, index) => [
       { text: toShortTaskId(task.upid), short: shownTaskId(task.upid) },
       times[index]!,
