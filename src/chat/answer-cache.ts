@@ -27,6 +27,7 @@ export class AnswerCache<T> {
     this.#options = options
   }
 
+  /** Stores a value, and drops all entries that are more than an hour old. */
   set(key: string, value: T): void {
     const now = this.#options.now()
     for (const [otherKey, { at }] of this.#answers) if (now - at > forgetAfterMs) this.#answers.delete(otherKey)

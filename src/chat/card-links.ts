@@ -22,6 +22,7 @@ export async function withCardUrls(message: Message, source: LinkSource): Promis
   if (!message.fields?.some(({ link }) => link)) return message
 
   async function withUrl(field: Field): Promise<Field> {
+    // A link's `target` is the linked card's channel, such as `slack:C1`.
     if (!field.link?.target.startsWith(`${source.platform}:`)) return field
 
     const url = await bestEffort(findUrl(field.link.card, source), 'the field still names the card')

@@ -108,6 +108,7 @@ export const hasEmojiCode = (text: string): boolean => /:(?!\d\d:)[\w+-]+:/.test
  * emoji. Leaves URLs and existing inline code unchanged.
  */
 export const protectFromEmoji = (text: string): string =>
+  // Match inline code, a URL or a word, in that order, so that we skip over the first two as a whole.
   text.replace(/`[^`\n]+`|https?:\/\/\S+|[\w:](?:[\w:.@!=/+-]*[\w:])?/g, (word) =>
     hasEmojiCode(word) && !/^(?:`|https?:)/.test(word) ? `\`${word}\`` : word,
   )
@@ -161,6 +162,7 @@ export function withMovedNote(card: ShownCard, getStyle: GetCardStyle): ShownCar
   return { ...card, message: withNote(card.message, translate('movedHere', [getStyle(card).language])) }
 }
 
+/** Returns the choices for a form field: its own, `true` and `false` for a boolean, or none for free text. */
 export const listOptions = ({ type, options }: FormField): readonly { value: string; label: string }[] =>
   options ?? (type === 'boolean' ? ['true', 'false'].map((value) => ({ value, label: value })) : [])
 

@@ -26,6 +26,7 @@ export function markPrefix({ tone, percent }: Mark): string {
   return hasBar ? `${dot}${drawBar(percent)} ` : dot
 }
 
+/** Formats a table cell as its mark and its text, using the short form of the text if it has one. */
 export const cellText = (cell: Cell): string => (markPrefix(cell) + (cell.short ?? cell.text)).trimEnd()
 
 export const fieldText = (field: Field): string => cellText({ ...field, text: field.value })

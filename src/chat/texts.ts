@@ -12,6 +12,7 @@ const en = {
   otherServer: 'Quorum takes no commands in this server.',
   lacksPermissions:
     'Quorum cannot answer in this channel, so nothing was done. In Edit Channel → Permissions, add Quorum and allow: {permissions}. Then try again.',
+  // These three keys are Discord's own identifiers for the permissions that `lacksPermissions` lists.
   ViewChannel: 'View Channel',
   SendMessages: 'Send Messages',
   SendMessagesInThreads: 'Send Messages in Threads',
@@ -31,6 +32,7 @@ const en = {
   noFilesInSlack: 'Quorum can share files only in channels that it has joined. Type `/invite @Quorum`, then ask again.',
   notInChannel: 'Only you see this, because Quorum cannot post here. In a channel, add it with `/invite @Quorum`.',
   movedHere: 'Quorum can no longer post where this began, so it continues here.',
+  // Slack's Home tab.
   waitsForYou: 'Waiting for you',
   openIncidents: 'Open incidents',
   none: 'None',
@@ -45,6 +47,7 @@ const en = {
   cardElsewhere: 'Its card is not in one of your Slack channels.',
   homeNoRole: 'You have no role in Quorum. Ask an admin for one, or send `help` in the Messages tab.',
   homeUnreadable: 'Quorum could not read its data. Press Refresh in half a minute.',
+  // Notices about a message that we didn't run, or a reply that went elsewhere or wasn't delivered.
   editIgnored: 'Quorum does not run edited messages. To run this command, send it as a new message.',
   sentDirectly: 'This answer is private, so it goes to your direct messages with Quorum, with its files.',
   privateNotSent: 'The answer was not sent',

@@ -75,6 +75,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     return isRoleAtLeast(role, roleToRequest(entry.command)) ? { entry, cluster, pools } : undefined
   }
 
+  /** Returns a client that only shows the user's pools, or `undefined` if the command involves no cluster. */
   function findVisibleCluster({ entry, cluster, pools }: AllowedCommand): ProxmoxPort | undefined {
     if (cluster === undefined || entry.command.cluster === false) return undefined
     const proxmox = ports.proxmox(cluster)
@@ -96,6 +97,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     const { argument, typed } = request
     const { entry, cluster, pools } = allowed
 
+    // `at` is the time for which to schedule the command. Other arguments, as in `help`, may name a command.
     if (argument === 'at' && takesAt(entry.command)) {
       return completeTime(typed, await ports.languageOf(request.identity, request.locales))
     }
@@ -106,6 +108,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
       return filterNames(typed, paths)
     }
 
+    // A user who is limited to pools gets no suggestions from Quorum's own lists, such as jobs and incidents.
     const lists = pools === undefined ? limitLists(await listAllowedClusters(request)) : undefined
     return completeValue(entry, argument, typed, { proxmox: findVisibleCluster(allowed), cluster, lists })
   }

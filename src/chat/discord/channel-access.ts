@@ -21,6 +21,7 @@ export async function findChannelProblem(interaction: Interaction): Promise<stri
 
   const locales = localesOf(interaction)
   const access = await loadChannel(interaction)
+  // If the bot may view the channel but is still denied access, this is a private thread that it hasn't joined.
   if (access === 'denied' && interaction.appPermissions.has('ViewChannel')) return translate('notInThread', locales)
 
   const missing = listNeededPermissions(interaction).filter((name) => !interaction.appPermissions.has(name))
@@ -31,6 +32,7 @@ export async function findChannelProblem(interaction: Interaction): Promise<stri
 }
 
 function listNeededPermissions(interaction: Interaction): ('ViewChannel' | 'SendMessages' | 'SendMessagesInThreads')[] {
+  // A `run.…` button runs a command, whose reply is a new message. Other buttons only change their own card.
   const onlyEditsCard = interaction.isButton() && !interaction.customId.startsWith('run.')
   if (onlyEditsCard) return ['ViewChannel']
   return ['ViewChannel', interaction.channel?.isThread() ? 'SendMessagesInThreads' : 'SendMessages']

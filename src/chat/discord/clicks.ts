@@ -35,6 +35,7 @@ interface FoundForm {
 export async function handleButton(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
   if (interaction.customId.startsWith(revealButton)) return revealDirectMessage(interaction, ports)
 
+  // Acknowledge and ignore a button whose ID we can't parse.
   const button = readButtonId(interaction.customId)
   if (!button) {
     await interaction.deferUpdate()
@@ -43,12 +44,14 @@ export async function handleButton(interaction: ButtonInteraction, ports: Listen
 
   if (opensForm(button.action)) return openCommandForm(interaction, ports, button)
 
+  // An incident's note button and a form card's submit button open a modal. Any other button has no form.
   const form = await bestEffort(
     withTimeLimit(lookupTimeoutMs, findForm(interaction, ports, button)),
     'the click is then answered by a card',
   )
   if (!form) return storeClick(interaction, ports, button)
 
+  // Make the modal's ID unique, or phones would keep showing an earlier form with the same ID.
   const customId = withOpeningId(interaction.customId, interaction)
   await interaction.showModal(modal(form.title, customId, form.fields, form.faultyNames))
 }

@@ -55,6 +55,7 @@ export async function handleSlashCommand(interaction: ChatInputCommandInteractio
   const values = readOptionValues(interaction)
 
   const entry = ports.catalogue.get(path)
+  // `more` holds raw arguments that we don't parse here, so it may contain the ones that seem to be missing.
   const isIncomplete =
     entry !== undefined && !('more' in values) && listMissingArguments({ values }, entry.command).length > 0
   if (isIncomplete && (await openForm(interaction, ports, path, values)) === 'answered') return

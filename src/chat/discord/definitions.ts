@@ -97,11 +97,17 @@ interface Context {
   commands: readonly SlashCommand[]
 }
 
+/**
+ * Builds one slash command. `word` is the path prefix that it stands for, such as `vm`, and `limit` is the maximum
+ * length of an option's description.
+ */
 function buildDefinition({ name, word, entries, isFormer }: SlashCommand, limit: number, context: Context): Definition {
   const [firstEntry] = entries
+  // A command without subcommands, such as `/status`.
   if (entries.length === 1 && firstEntry?.path === word)
     return toDefinition(name, getSummary(firstEntry), buildOptions(firstEntry, limit, context))
 
+  // The next word of each path becomes a subcommand (`/vm start`), or a group if more words follow (`/vm disk add`).
   const depth = word.split(' ').length
   const makeSubcommand = isFormer ? buildFormerSubcommand : buildSubcommand
   const options = groupByWord(entries, depth).map(([childWord, childEntries]) => {
@@ -192,6 +198,7 @@ function buildFormerSubcommand(
 function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
   const { own, shared } = splitArguments(entry)
   const options = own.map((name) => buildArgumentOption(entry, name, limit))
+  // Discord allows 25 options, so the arguments that don't fit share the text option `more`.
   if (shared.length > 0) {
     const usage = shared.map((name) => `${name}:…`).join(' ')
     options.push({ type: OptionType.String, ...buildNameAndDescription('more', { en: usage, es: usage }) })
@@ -204,6 +211,7 @@ function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIAp
       autocomplete: true,
     })
   }
+  // A command that changes something gets `explain`, which only shows its plan.
   if (entry.command.risk !== 'reads')
     options.push({ type: OptionType.Boolean, ...buildNameAndDescription('explain', commonStrings.explain, limit) })
   if (hasAtOption(entry)) {
@@ -218,13 +226,14 @@ function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIAp
 }
 
 function buildArgumentOption(entry: Entry, name: string, limit: number): APIApplicationCommandBasicOption {
-  const facts = describeArg(entry.command.args.shape[name] as z.ZodType)
-  const baseOption = buildTypedOption(facts, buildNameAndDescription(name, argumentStrings(entry, name), limit))
-  return facts.required ? { ...baseOption, required: true } : baseOption
+  const argFacts = describeArg(entry.command.args.shape[name] as z.ZodType)
+  const baseOption = buildTypedOption(argFacts, buildNameAndDescription(name, argumentStrings(entry, name), limit))
+  return argFacts.required ? { ...baseOption, required: true } : baseOption
 }
 
 function argumentStrings({ command: { args, text } }: Entry, name: string): Strings {
   const selector = selectorStrings[name]
+  // Only commands that can act on several guests have `vmids`. Elsewhere, `node` or `tag` means something else.
   if (selector && 'vmids' in args.shape) return selector
   return { en: text.en.args[name] ?? name, es: text.es.args[name] ?? name }
 }

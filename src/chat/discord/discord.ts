@@ -105,6 +105,7 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
     intents: [GatewayIntentBits.Guilds],
     allowedMentions: { parse: [] },
     rest: restOptions(options),
+    // Don't keep messages in memory. Each click comes with its own message.
     makeCache: Options.cacheWithLimits({ ...Options.DefaultMakeCacheSettings, MessageManager: 0 }),
   })
   logConnection(client, log)

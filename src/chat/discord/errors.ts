@@ -80,6 +80,7 @@ export function requirePosted(result: SendResult): string {
 /** Rethrows an error for card delivery: a rate limit as `Throttled`, and a permanent rejection as `Gone`. */
 export function throwDeliveryError(error: unknown): never {
   if (error instanceof RateLimitError) {
+    // Wait for the longest of the delays that discord.js reports, all in milliseconds.
     throw new Throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))
   }
   throw isGone(error) ? new Gone(describeRefusal(error)) : error

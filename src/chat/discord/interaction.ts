@@ -72,6 +72,7 @@ export async function acknowledgeAndStore(
   const acknowledgement = isOnCard
     ? interaction.deferUpdate()
     : interaction.deferReply({ flags: MessageFlags.Ephemeral })
+  // If a duplicate delivery has already acknowledged the interaction, its token is still usable.
   const acknowledged = acknowledgement.then(
     () => true,
     (error: unknown) => {

@@ -24,7 +24,8 @@ const establishedWords: ReadonlySet<string> = new Set(
 
 /**
  * Names from earlier releases, which we register as extra commands because Discord has no aliases. `name` stands for
- * the path prefix `word`, and contains the commands whose path starts with `holds`.
+ * the path prefix `word`, and contains the commands whose path starts with `holds`. For example, `/host list` runs
+ * `node list`, and `/vm-2` only has the subcommand `replicate`.
  */
 const formerCommands = [
   { name: 'host', word: 'node', holds: 'node' },

@@ -12,6 +12,7 @@ const quotePairs = ['""', "''", '«»', '„“', '‘’', '``'] as const
 function quoteValue(value: string): string {
   if (/^[\p{L}\p{N}_.,@/+%-]+$/u.test(value)) return value
   const [open, close] = (quotePairs.find(([, close]) => !value.includes(close!)) ?? quotePairs[0]) as string
+  // If the value contains every kind of quote, we use `"` and replace those inside it with `”`.
   return `${open}${close === '"' ? value.replaceAll('"', '”') : value}${close}`
 }
 
@@ -30,7 +31,7 @@ export const freeText = { command: 'pve', option: 'line' }
 /** The `custom_id` prefix of a form for a command's missing arguments. The partial command line follows it. */
 export const lineForm = 'say:'
 
-/** Appends a form's values to a command line. */
+/** Appends a form's values to a command line. `formatLine('', …)` returns `/ name:value`, so we drop its slash. */
 export const completedLine = (line: string, values: Readonly<Record<string, string>>): string =>
   line + formatLine('', values).slice(1)
 

@@ -8,7 +8,10 @@ import { bestEffort } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Proxmox } from '../port.ts'
 
-/** Matches Proxmox's warnings, and the lines that report a partial failure in a task whose result is `OK`. */
+/**
+ * Matches Proxmox's warnings, which may start with a timestamp and `[node]`, and the lines that report a partial
+ * failure in a task whose result is `OK`.
+ */
 const warningPattern =
   /^(?:[\d-]{10} [\d:]{8} )?(?:\[[\w.-]+\] )?(?:WARN|ERROR): |^Failed to update the container|^Could not remove disk|is still in use by linked clones|^(?:Starting|Stopping) (?:VM|CT) \d+ failed/
 /**
@@ -41,6 +44,7 @@ export async function readTaskWarnings(
       proxmox.taskLog(upid, { start: 0, limit: searchedLineCount }),
       'the end of the log is known, and the job reads its result back',
     )
+    // Keep the tail too, because a long log doesn't fit on the page. Duplicates are removed below.
     lines = [...(page?.lines ?? []), ...logTail]
   }
 
