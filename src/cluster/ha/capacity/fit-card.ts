@@ -40,12 +40,14 @@ export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Call
   if (caller.pools) return { title, state: fit.verdict === 'fits' ? 'ok' : 'warning', fields, actions }
 
   const excludedNodeLines = describeLeftOutNodes(facts, texts)
+  // The VMs don't all fit, so say which resource runs out.
   if (!hasPlaces(fit)) {
     const lines = [...describeShortage(fit, texts), ...excludedNodeLines]
     if (fit.shortage?.of === 'memory') fields.push(...listMemoryNotes(sumNodeUsages(facts), facts, texts))
     return { title, state: 'warning', text: lines.join('\n'), fields }
   }
 
+  // They fit, or may fit. Check whether the cluster would then still survive the loss of its largest node.
   const loss = judgeNodeLoss(facts, { wanted, places: fit.places, name: texts.fit.newVm })
   const warnings = listPlacementWarnings(fit.places, loss, facts, texts)
   const lossSentences = [describeLoss(loss, texts)]
@@ -53,6 +55,7 @@ export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Call
   const roomSentence = fit.verdict === 'fits' ? describeRemainingRoom(fit, texts) : texts.fit.cacheRisk
   const lines = [roomSentence, lossSentences.join(' '), ...warnings, ...excludedNodeLines]
 
+  // If all VMs go to one node, show how full its memory would be.
   const usages = listUsagesAfterwards(facts, fit, wanted)
   if (usages.length === 1 && fit.verdict === 'fits') {
     const { name, memory, maxMemory } = usages[0]!.node
@@ -70,6 +73,7 @@ export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Call
   }
 }
 
+/** Returns whether every requested VM has a place, if only in memory that ZFS uses as its cache. */
 const hasPlaces = ({ verdict }: Fit): boolean => verdict === 'fits' || verdict === 'needs-cache'
 
 const allSizes = ['memory', 'cores', 'disk'] as const
@@ -163,6 +167,7 @@ function listPlacementWarnings(
   const warnings: string[] = []
 
   const localPlace = places.find(({ storage }) => !storage.shared)
+  // With this verdict, `describeLoss` already mentions the local disk.
   const isInLossSentence = loss.verdict === 'local-disk'
   if (localPlace && nodes.length > 1 && !isInLossSentence)
     warnings.push(interpolate(texts.fit.localDisk, { storage: localPlace.storage.storage }))

@@ -103,9 +103,11 @@ function fillNodes(facts: CapacityFacts, wanted: WantedGuests): Pick<Fit, 'place
   const places: NewPlace[] = []
   while (places.length < wanted.count + maxCountedSpares) {
     const next = findPlace(openFirst(hosts.toSorted(byFreeMemory), facts.closed), wanted)
+    // Only a `Shortage` has the key `of`.
     if ('of' in next) return { places, shortage: next }
 
     next.host.memory += wanted.memoryBytes
+    // Charge the disk to every entry that draws on the same space, such as a shared storage on the other nodes.
     for (const entry of storagesBySpace.get(getSpaceKey(next.storage, facts))!) entry.used! += wanted.diskBytes
     places.push({ node: next.host.name, storage: next.storage })
   }

@@ -72,6 +72,7 @@ export function judgeNodeLoss(facts: CapacityFacts, additions?: PlannedVms): Nod
   // shortages.
   if (quorum !== 'kept' && quorum !== 'assumed') return { verdict: `quorum-${quorum}`, node }
 
+  // Check the existing guests first, and then again with the planned VMs added.
   const displaced = listDisplaced(facts, node)
   const lossWithoutAdditions = evaluateCapacity(facts, node, displaced)
   if (!additions) return lossWithoutAdditions
@@ -163,12 +164,14 @@ function findLargestNode(facts: CapacityFacts, additions: PlannedVms | undefined
 }
 
 function listDisplaced(facts: CapacityFacts, node: string): DisplacedGuest[] {
+  // `power` predicts a sudden failure, as opposed to an orderly shutdown.
   const { predictions } = predictNodeLoss(facts.model, { node, kind: 'power' })
   const predictionBySid = new Map(predictions.map((prediction) => [prediction.sid, prediction]))
 
   const displaced: DisplacedGuest[] = []
   for (const guest of facts.guests) {
     const prediction = predictionBySid.get(sidOf(guest))
+    // A guest that is off still needs a node if HA would start it elsewhere.
     const needsNode = guest.node === node && (holdsMemory(guest) || prediction?.outcome === 'moves')
     if (!needsNode) continue
 
@@ -205,6 +208,7 @@ function distribute(displaced: readonly DisplacedGuest[], survivors: readonly No
     if (freeMemoryOf(target) < 0) overfilled.add(target)
   }
 
+  // Report the worst problem: an overfilled node, then guests without room.
   const [fullest] = [...overfilled].sort((a, b) => freeMemoryOf(a) - freeMemoryOf(b))
   if (fullest) return { verdict: 'overfills', node, target: fullest.name, missingBytes: -freeMemoryOf(fullest) }
   if (unplacedNames.length > 0) return { verdict: 'no-room', node, names: unplacedNames }

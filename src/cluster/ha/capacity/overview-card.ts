@@ -49,6 +49,7 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
   const loss = judgeNodeLoss(facts)
   const storages = listStorageUsages(facts.storages)
   const memory = sumMemory(measured)
+  // The title mentions at most one nearly full storage. The list has the fullest first.
   const storageVerdicts = storages.flatMap((usage) => describeFullStorage(usage, texts)).slice(0, 1)
   const titleSuffixes = [...summarizeLoss(loss, texts), ...storageVerdicts]
 
@@ -70,6 +71,7 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
     table,
     actions: suggestImpact(loss, texts),
   }
+  // For a large cluster, add the abridged version.
   if (usages.length <= maxShownNodes) return card
 
   const fullest = usages
@@ -156,6 +158,7 @@ function tabulateNodes(
   { strings, texts }: RenderContext,
 ): Table {
   const rows = usages.map(({ node, assignedBytes, assignedCores }): (string | Cell)[] => {
+    // A spare node is off on purpose, so it isn't shown as a fault.
     if (spares.includes(node.name))
       return [node.name, { text: texts.nodeStates.offline, short: strings.hosts.spare.state, tone: 'off' }, '', '']
     if (hasLeftCluster(node)) return [node.name, { text: texts.nodeStates.offline, tone: 'bad' }, '', '']

@@ -76,6 +76,7 @@ export function describeLeftOutNodes({ nodes, closed, spares = [] }: CapacityFac
 export function listMemoryNotes(allUsages: readonly NodeLoad[], facts: CapacityFacts, texts: CapacityTexts): Field[] {
   const { notes } = texts
   const usages = allUsages.filter(({ node }) => hasStatistics(node))
+  // Returns the nodes on which the given extra demand exceeds the free memory.
   const listShortNodes = (getNeededBytes: (usage: NodeLoad) => number): string[] =>
     usages.filter((usage) => getNeededBytes(usage) > Math.max(0, freeMemoryOf(usage.node))).map(({ node }) => node.name)
   const fields: Field[] = []

@@ -123,6 +123,7 @@ export function reconcileDrainHolds(
 ): HaChange[] {
   const chosen = new Set([...chosenIds, ...listNofailbackJoiners(groups, changes)])
 
+  // Handle the marks on guests and on groups (before Proxmox VE 9).
   let reconciled = changes.map((change): HaChange => {
     if (change.what === 'resource') return reconcileResource(change, chosen)
     if (change.what === 'rule' || !change.to || !chosen.has(change.id)) return change
@@ -131,6 +132,7 @@ export function reconcileDrainHolds(
     return { ...change, ...endHolds(comment, { failback: !change.to.nofailback }) }
   })
 
+  // A rule only has marks if it was converted from a marked group.
   for (const rule of snapshot.rules ?? []) {
     if (listDrainMarks(rule.comment).length > 0) reconciled = moveMarksToGuests(snapshot, rule, reconciled, chosen)
   }
@@ -156,6 +158,7 @@ function reconcileResource(change: ResourceChange, chosen: ReadonlySet<string>):
   return { ...change, to: { ...change.to, comment: comment || undefined } }
 }
 
+/** Returns the `endsHolds` field that removes the comment's drain marks, or `{}` if it has none. */
 function endHolds(comment: string | undefined, { failback }: { failback: boolean }): Pick<RuleChange, 'endsHolds'> {
   const nodes = listDrainMarks(comment)
   return nodes.length === 0 ? {} : { endsHolds: { nodes, failback, comment: setDrainMarks(comment, []) } }
@@ -172,6 +175,7 @@ function moveMarksToGuests(
   chosen: ReadonlySet<string>,
 ): HaChange[] {
   const settings = ruleSettings(rule)
+  // Use the planned change to this rule, or else an empty one that only serves to remove the marks.
   const plannedChange = changes.find(
     (change): change is RuleChange => change.what === 'rule' && change.id === rule.rule,
   )
@@ -182,6 +186,7 @@ function moveMarksToGuests(
   const chosenSid = [...memberSids].find((sid) => chosen.has(sid))
   if (chosenSid === undefined) return [...changes]
 
+  // Copy the rule's marks to each member whose failback is off and wasn't chosen by the user.
   const markChanges: ResourceChange[] = []
   for (const resource of managed) {
     const { sid } = resource

@@ -66,6 +66,7 @@ export function planReturn(
     const { sid, name, running } = guest
     const managed = model.managed.find((resource) => resource.sid === sid && resource.wanted !== 'ignored')
     const hasFailback = managed?.wanted === 'started' && (managed.failback || failbackSids.includes(sid))
+    // With failback, HA only leaves a guest on its most preferred nodes. Without it, any allowed node will do.
     const acceptableNodes = (hasFailback ? preferredNodes : allowedNodes)(model.affinities, sid, openNodes)
 
     const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
@@ -78,8 +79,10 @@ export function planReturn(
     } else if (managed && !acceptableNodes.includes(node)) {
       stays.push({ sid, name, why: 'prefers-other', key: '' })
     } else if (failingBackSids.includes(sid)) {
+      // HA moves this guest itself, so only reserve its memory.
       freeBytes -= guest.memory
     } else if (isMisplaced && listSeparatedSids(model.affinities, sid).some(isOnNode)) {
+      // Its failback is blocked by a guest on `node` that it must be kept apart from.
       stays.push({ sid, name, why: 'apart', key: '' })
     } else if (running && guest.memory > freeBytes) {
       stays.push({ sid, name, why: 'memory', key: '' })

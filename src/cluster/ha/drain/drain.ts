@@ -132,7 +132,9 @@ function chooseByHa(
   if (model.disarmed) return { why: 'disarmed' }
   if (state === 'freeze') return { why: 'frozen' }
   if (protection?.verdict === 'unknown') return { why: 'ha-unknown' }
+  // The HA manager hasn't picked up the guest yet.
   if (node === undefined) return { why: 'not-taken' }
+  // The HA manager, or the HA service on the guest's node (the LRM), isn't working.
   if (hasGap(protection, 'no-manager') || hasGap(protection, 'dead-lrm')) return { why: 'ha-down' }
 
   const { affinities } = model
@@ -202,6 +204,7 @@ function explainStay(
   guest: ModelGuest,
   knownReason: StayingGuest['why'] | undefined,
 ): Pick<StayingGuest, 'why' | 'key'> {
+  // If only the lack of a suitable node keeps the guest here, check whether a node in maintenance mode would do.
   const wouldHaMove = knownReason === undefined || knownReason === 'rule'
   if (wouldHaMove && fitsNodeInMaintenance(context, guest)) return { why: 'others-in-maintenance', key: '' }
   if (knownReason) return { why: knownReason, key: '' }
