@@ -34,6 +34,7 @@ export default defineWorker({
     ours: z.boolean(),
   }),
   permissions: [{ path: '/', privileges: ['Permissions.Modify', 'Sys.Audit'], token: 'access' }],
+  // All jobs that take this lock run one at a time.
   locks: () => ['access'],
   text: {
     en: {
@@ -60,6 +61,7 @@ export default defineWorker({
       if (concernsQuorum && !payload.ours) throw new UserError('access-ours', { who, own: ownTokens.join(', '), line })
     })
 
+    // The API parameter is named after the type: `users`, `groups` or `tokens`.
     const entry = { path, [`${type}s`]: who, roles: roles.join(',') }
     await applyOnce('change', {
       call: 'PUT /access/acl',
@@ -81,6 +83,7 @@ export default defineWorker({
       const heldRoles = rolesOn({ acl, groups }, payload, path)
       const privileges = [...privilegesOf(heldRoles, allRoles)].sort().join(', ')
       return {
+        // `verified` tells the job that we have read the result back from the cluster.
         verified: known(privileges),
         values: { who, path, roles: describeRoles(heldRoles, job.language, path) },
         fields: privileges === '' ? [] : [{ name: translate('privileges'), value: privileges }],

@@ -44,6 +44,7 @@ export function findPrivilegeToSeeVolumes(
 
   const guestPaths = vmid === undefined ? listGuestPaths(permissions) : [`/vms/${vmid}`]
   const searchedTypes = content === undefined ? storage.content : [content]
+  // An iSCSI storage only lists LUNs, whatever its content types are.
   const types = storage.type.startsWith('iscsi') ? ['lun'] : searchedTypes
   for (const type of types.filter((type) => !isOpenContent(type))) {
     const needed = privilegesByContent[type]

@@ -99,5 +99,6 @@ export const pickDriversIso = (volids: readonly string[]): string | undefined =>
  */
 export function suggestPreset(fileName: string): 'windows-10' | 'windows-11' | undefined {
   if (/win(?:dows)?[ _-]?11/i.test(fileName)) return 'windows-11'
+  // Any other Windows image gets the Windows 10 preset. `x64FRE` appears in the names of Microsoft's images.
   return /^win|windows|_win_|_x64fre/i.test(fileName) ? 'windows-10' : undefined
 }

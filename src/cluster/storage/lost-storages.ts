@@ -38,6 +38,7 @@ export const isUsable = ({ status }: Row): boolean => status === 'available'
  */
 export function judgeStorage(row: Row, rows: readonly Row[]): 'usable' | StorageFault {
   if (isUsable(row)) return 'usable'
+  // A direct query has either found the storage `inactive`, or has gone unanswered.
   if (row.probe) return row.probe === 'inactive' ? 'lost' : 'unknown'
 
   // `local` is a directory on the node's own disk. If not even that is available, then the node's status daemon

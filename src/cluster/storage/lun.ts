@@ -58,6 +58,7 @@ export async function inspectLun(
     proxmox.volumeGroups(node, options),
   ])
 
+  // If the volume group exists, just make sure that it isn't on a local disk.
   const group = groups.find(({ name }) => name === vg)
   if (group) {
     const localDisk = findLocalDisk(group, await proxmox.hostDisks(node, false, options))
@@ -66,6 +67,7 @@ export async function inspectLun(
   }
 
   const lun = luns.find(({ volid }) => volid === base)
+  // Before reporting a missing LUN, check whether our token is even allowed to see LUNs.
   if (!lun) {
     const array = { storage: baseStorage, type: 'iscsi', content: [] }
     const privilege = findPrivilegeToSeeVolumes(await volumes.permissions(options), array)

@@ -41,6 +41,7 @@ export function listStoragesOfSameServer(sections: readonly StorageConfig[], sto
     const arrays = sections.filter(
       (array) => array.type === 'iscsi' && listStoragesLostWith(sections, array.storage).includes(name),
     )
+    // Proxmox doesn't say which LUN a shared volume group without a `base` is on, so group all of those together.
     const mayBeOnUnlistedArray = shared && options.base === undefined
     return [...arrays.flatMap(listServers), mayBeOnUnlistedArray ? 'unlisted array' : `storage ${name}`]
   }

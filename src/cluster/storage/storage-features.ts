@@ -5,9 +5,11 @@ import type { StorageConfig } from '../../proxmox/replies/storage.ts'
 
 const localOnlyTypes: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'zfspool'])
 const optionallySharedTypes: ReadonlySet<string> = new Set(['dir', 'lvm'])
+/** These hold only files such as backups, and no guest disks. */
 const fileOnlyTypes: ReadonlySet<string> = new Set(['cephfs', 'pbs'])
 const typesWithoutLinkedClones: ReadonlySet<string> = new Set([...fileOnlyTypes, 'iscsi', 'iscsidirect', 'lvm'])
 const typesWithSnapshots: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'rbd', 'zfs', 'zfspool'])
+/** These store each disk as a file, which can be in the qcow2 format. */
 const typesWithImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs', 'nfs'])
 const thinTypes: ReadonlySet<string> = new Set(['btrfs', 'dir', 'glusterfs', 'lvmthin', 'nfs', 'rbd'])
 
@@ -50,5 +52,6 @@ export function prefersQcow2(key: string, type: string, { major, minor }: Pick<V
 export function isThin({ type, options }: StorageConfig, kind: GuestRef['kind']): boolean {
   // A container's ZFS dataset has a quota but no reservation, so it is always thin.
   if (type === 'zfspool') return kind === 'lxc' || options.sparse === '1'
+  // The preallocation modes `falloc` and `full` reserve a disk's whole size when it's created.
   return thinTypes.has(type) && !['falloc', 'full'].includes(options.preallocation ?? '')
 }

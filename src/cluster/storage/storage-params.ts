@@ -91,6 +91,7 @@ export function dependentStorageArgs(type: string | undefined): {
   const typeName = type?.trim().toLowerCase()
   if (!isType(typeName)) return { required: [], hidden: [] }
   const hidden = (Object.keys(apiNames) as StorageArg[]).filter((name) => !listArgs(typeName).includes(name))
+  // `wipe` allows erasing a LUN for a new volume group, so it only applies to `lvm`.
   return { required: [...argsByType[typeName].required], hidden: typeName === 'lvm' ? hidden : [...hidden, 'wipe'] }
 }
 
@@ -152,6 +153,7 @@ export const dataParams = (type: StorageType, args: StorageArgs): Record<string,
 export const dataKeys = (type: string): string[] | undefined =>
   isType(type) ? listArgs(type).map((name) => apiNames[name]) : undefined
 
+/** Returns the shell command that adds the same storage. */
 export const addLine = (type: string, id: string, params: StorageParams): string =>
   `pvesm add ${type} ${quoteForShell(id)} ${shellOptions(params)}`
 

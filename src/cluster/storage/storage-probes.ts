@@ -88,6 +88,7 @@ async function probeNode(
   { node, rows, wanted, activeByName }: NodeProbe,
   options?: CallOptions,
 ): Promise<void> {
+  // First test the arrays, which we also need to do before a status request.
   const needingStatus = wanted.filter((row) => !canTestByListing(row))
   const needsArrays = needingStatus.length > 0 || wanted.some(isArray)
   const arrays = needsArrays ? rows.filter((row) => isArray(row) && isUsable(row)) : []
@@ -95,6 +96,7 @@ async function probeNode(
   for (const { storage } of arrays) activeByName.set(storage, true)
   for (const storage of lostNames) activeByName.set(storage, false)
 
+  // Then test the other shared storages by listing them, and finally fetch the status of the rest.
   for (const { storage } of wanted.filter((row) => canTestByListing(row) && !activeByName.has(row.storage))) {
     activeByName.set(storage, (await proxmox.tryStorage(node, storage, options)).active)
   }

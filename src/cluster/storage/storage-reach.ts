@@ -138,6 +138,7 @@ export function withQuickRefusal(
   const doesListStartLvm = type.startsWith('lvm') && options.base === undefined
   return {
     async storageState(node, storage) {
+      // Check the node's iSCSI arrays first, since LVM may hang if one of them is lost.
       const rows = listed.storages.filter((row) => row.node === node)
       const lostNames = isArray({ type }) ? [] : await probeArrays(proxmox, rows.filter(isUsable))
       const mayLvmHang = lostNames.length > 0 || listLvmBlockers(rows).length > 0
@@ -146,6 +147,7 @@ export function withQuickRefusal(
       if (state?.active === false) return state
       if (!mayLvmHang) return proxmox.storageState(node, storage)
 
+      // The status request could hang, so answer from the cluster's resource list.
       const row = rows.find((candidate) => candidate.storage === storage)
       if (!row || !isUsable(row) || lostNames.includes(storage)) return state ?? { active: false }
       return row.total ? { active: true, total: row.total, free: row.total - (row.used ?? 0) } : { active: true }

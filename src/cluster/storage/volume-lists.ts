@@ -97,6 +97,7 @@ export function openVolumeLists(
         throw toUnreadError(storage, answer)
       },
       async permissions(options) {
+        // `act` is the token that can make changes.
         const answer = await ask(cluster, { token: 'act' }, options?.signal)
         if (answer && 'permissions' in answer) return answer.permissions
         throw toUnreadError(cluster, answer)
