@@ -23,6 +23,7 @@ export default defineCommand({
   risk: 'changes',
   somePlansNeed: ['approval'],
   cluster: false,
+  // The role applies to all clusters, so an admin whose own role is limited can't grant it.
   everything: true,
   args: z.object({
     person: arg.text({ longest: 200 }),
@@ -105,6 +106,7 @@ export default defineCommand({
   async plan({ args, caller, channel, translate, strings, services }) {
     const colleague = await findColleague(args.person, channel, services)
     const request = { colleague, role: args.role, name: args.name, by: caller.identity }
+    // `kind` is `role`, `second-account`, `name` or `unchanged`. `before` holds the records that `member` replaces.
     const { member, before, accounts, roleBefore, roleAfter, kind, needsApproval } = await planMember(request, services)
     const { account } = colleague
     const values = { name: member.name, account }
@@ -140,6 +142,7 @@ export default defineCommand({
           title: roleValues ? translate('hasRole', roleValues) : translate('hasAccount', values),
           fields,
         }
+        // `colleague.person` is only set if the account already belonged to a known person.
         const isNewInWebChat = !colleague.person && account.startsWith('web:')
         return isNewInWebChat
           ? { state: 'ok', ...done, text: translate('signIn', { login: account }) }

@@ -90,6 +90,7 @@ export default defineCommand({
     const grants = await grantsOfAccounts(person?.ids ?? [colleague.account], services)
     // Only grants made in the chat have `setBy`.
     const fileGrants = grants.filter(({ setBy }) => setBy === undefined)
+    // `members` are the records that `team add` stored for this person.
     const members = team.membersOf(person)
 
     if (!person || members.length === 0) {

@@ -128,6 +128,7 @@ const driveError = createErrorFactory(text.en.errors)
 export default defineCommand({
   role: 'operator',
   risk: 'changes',
+  // A user whose role is limited to resource pools can only use this on a guest in one of those pools.
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest(), disc: arg.iso(), drive: arg.text().optional() }),
@@ -214,6 +215,7 @@ export default defineCommand({
         shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${newDisc},media=cdrom`, boot })}   # ${node}`],
         clicks,
       },
+      // If `state` changes, a confirmation is no longer valid. If `essentials` changes, a scheduled job doesn't run.
       state: getConfirmedState(facts),
       essentials: getPlanEssentials(facts, job),
     })

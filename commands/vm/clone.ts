@@ -34,6 +34,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: newGuest,
+  // For a user whose role is limited to resource pools, both the source and the clone must be in those pools.
   pools: ['source', 'pool'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
@@ -126,6 +127,7 @@ export default defineCommand({
     { input: 'vm clone debian-12-template name:web8 node:pve2', refuses: 'source-is-local' },
     { input: 'vm clone debian-12-template', asks: true },
   ],
+  // In a pasted block of commands, don't create a duplicate if the requested clone already exists.
   describeExisting: (context, typed) => describeExistingGuest(context, typed),
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, signal } = context
@@ -191,10 +193,12 @@ async function placeClone(
   const eligible = nodesForClone(source, args.storage)
   const hasNetworks = createNetworkTest(context, () => parseConfig(source.config).nics)
   const required = { cores: cpus, memoryBytes, hasNetworks }
+  // The source's node is closed, so choose a node in the same way as for a new guest.
   if (closed.has(node))
     return (await chooseNode(proxmox, source, required, { given: undefined, eligible, cluster, closed, work }))
       .placement
 
+  // Otherwise, prefer the source's node (`usual`), unless other jobs are about to fill its memory.
   const alternatives = eligible.filter((other) => isUp(other) && isLargeEnough(other, required)).sort(byFreeMemory)
   const placement = placeGuest(
     { nodes: listMostOpen([{ name: node }, ...alternatives], closed), memoryBytes, prefers: 'usual' },

@@ -272,6 +272,7 @@ export default defineCommand({
     { input: 'vm create web4 iso:debain-12.iso', refuses: 'no-such-iso-near' },
     { input: 'vm create', asks: true },
   ],
+  // In a pasted block of commands, don't create a duplicate if the requested VM already exists.
   describeExisting: (context, typed) => describeExistingGuest(context, typed, 'qemu'),
   async plan(context) {
     const { args } = context
@@ -282,6 +283,8 @@ export default defineCommand({
     const defaults = presetDefaults[args.preset]
     const image = source.kind === 'image' ? await findImage(context, source.image) : undefined
     const storedImage = image?.kind === 'stored' ? image : undefined
+    // Choose the node and storage. An image file on a storage limits us to the nodes that have it, and the default disk
+    // must be large enough to hold it.
     const planned = await planNewGuest(context, 'qemu', {
       cores: args.cores ?? defaults.cores,
       memory: args.memory ?? defaults.memoryMiB * MiB,

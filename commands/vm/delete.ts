@@ -94,6 +94,7 @@ export default defineCommand({
   aliases: { es: ['eliminar', 'borrar'] },
   role: 'operator',
   risk: 'destroys',
+  // In a pasted block of commands, a guest that is already gone counts as deleted.
   absentErrors: ['unknown-guest'],
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
@@ -122,6 +123,7 @@ export default defineCommand({
     refuseLocked(facts)
     const unreadStorages = guest.template ? await refuseIfLinkedClones(services.volumes(cluster), facts, signal) : []
 
+    // Sort the volumes into `own` (deleted), `foreign` (kept) and `unknown`.
     const volumes = [...disks, ...unusedDisks]
     const ownerships = await requestEach(volumes, (volume) => readOwnership(context, guest, volume))
     const selectVolumes = (ownership: (typeof ownerships)[number]): VolumeDrive[] =>

@@ -25,6 +25,7 @@ export default defineCommand({
   ...bulkCommandDefaults,
   aliases: { es: ['borrar-snapshot'] },
   risk: 'endangers',
+  // In a pasted block of commands, a snapshot that is already gone counts as deleted.
   absentErrors: ['no-snapshots', 'unknown-snapshot'],
   args: z.object({ ...selectionArgs, name: arg.snapshot() }),
   positionals: ['guest', 'name'],
@@ -66,6 +67,7 @@ export default defineCommand({
     const plan = { values: options, warnings: [translate('final')] }
     const shell = (guest: Guest) => `${guestCliName(guest)} delsnapshot ${guest.vmid} ${args.name}`
 
+    // Without a single guest, the user typed a filter, so plan one job for all matching guests.
     const typedGuest = singleGuest(args)
     if (typedGuest === undefined) {
       return planBulkJob(context, await selectGuests(context), guestBulk, {

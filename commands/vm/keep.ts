@@ -103,6 +103,7 @@ export default defineCommand({
 
     const facts = await readUnlockedGuest(context, typedGuest)
     const { guest, config } = facts
+    // `findSnapshot` throws if the guest has no such snapshot.
     if (snapshot !== undefined) findSnapshot(await proxmox.snapshots(guest, { signal }), snapshot, guest.vmid)
 
     const nowSeconds = await proxmox.nodeTime(guest.node, { signal })

@@ -14,6 +14,7 @@ export default defineCommand({
   aliases: { en: ['sendkey'], es: ['tecla'] },
   role: 'operator',
   risk: 'changes',
+  // Don't wait for these commands, because the key may be what lets a stuck shutdown finish.
   overtakes: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'],
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes],

@@ -44,6 +44,7 @@ export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
+  // A user whose role is limited to resource pools only sees the guests in those pools.
   pools: 'shown',
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({
@@ -156,6 +157,7 @@ export default defineCommand({
     const { labels } = strings
     const { guests, nodes } = await readResources(proxmox, signal)
     const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name
+    // Fail if the pool only looks empty because our API token can't see pools.
     await refuseHiddenPool({ proxmox, signal }, guests, args.pool)
 
     // Proxmox keeps reporting the last known state of an offline node's guests, so show those as unknown.
@@ -178,6 +180,7 @@ export default defineCommand({
       : translate(kind === 'qemu' ? 'vms' : 'containers', { cluster, ha, count: listed.length })
 
     const card: Answer = { title }
+    // Offer operators the likely next step: creating a VM from a template, or adding a guest to HA.
     const mayChange = isRoleAtLeast(caller.role, 'operator')
     const unmanaged = listed.filter(({ haState }) => haState === undefined)
     if (mayChange && args.template && kind === 'qemu') {
@@ -199,6 +202,7 @@ export default defineCommand({
       return answer({ ...card, text })
     }
 
+    // Count the guests by state, for a title such as "5 VMs in lab: 4 running, 1 stopped".
     const groups = listed.map(findTitleGroup)
     const counts = groupsInTitle
       .map((group) => ({ group, count: groups.filter((other) => other === group).length }))

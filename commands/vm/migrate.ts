@@ -267,6 +267,7 @@ export default defineCommand({
 
     const drained = (await services.drains.list(cluster)).map((drain) => drain.node)
     const closed = findClosedNodes(migrationFacts.snapshot.ha, drained)
+    // Count the memory of ZFS's cache as free.
     const candidates = withoutZfsCaches(nodes, migrationFacts.snapshot.zfsCaches)
     const running = state.status !== 'stopped'
     const isMovedByHa = migrationFacts.model.managed.some(
@@ -307,6 +308,7 @@ export default defineCommand({
     refuseAll(
       obstacles.flatMap(({ why, ...values }) => {
         if (why === 'template') return []
+        // If the obstacle is only unknown because Proxmox didn't respond in time, suggest trying again.
         const isLate =
           why === 'unknown' &&
           model.startBlockers.some((blocker) => blocker.isLate && blocker.values.key === values.key)
@@ -326,6 +328,7 @@ export default defineCommand({
       return haPlan.kind === 'run' ? { ...haPlan, placement } : haPlan
     }
 
+    // Plan an ordinary migration. It needs a confirmation if it restarts the guest or has any warning.
     const localDisks = localDisksOf(migrationFacts.snapshot, vmid).map(({ key }) => key)
     const migration = { target: node, running, localDisks: args.local || localDisks.length > 0, storage }
 
