@@ -63,6 +63,7 @@ function rememberMember(interaction: Interaction, { membership }: ListenPorts): 
   if (!interaction.inCachedGuild()) return
 
   const { guildId, member, user } = interaction
+  // Leave out `@everyone`, the role that has the same ID as the server.
   const roles = [...member.roles.cache.keys()].filter((role) => role !== guildId)
   const isGuest = member.flags.has(GuildMemberFlags.IsGuest)
   membership.set(guildId, user.id, { roles, isPending: member.pending, isBot: user.bot, isGuest })

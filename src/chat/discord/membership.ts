@@ -20,6 +20,7 @@ export interface ServerMember {
   isGuest: boolean
 }
 
+/** The bit in a member's `flags` that marks a guest. */
 const guestFlag = 1 << 4
 const freshMs = 60_000
 

@@ -55,6 +55,7 @@ function selectFields(fields: readonly FormField[], wantedNames: readonly string
   if (shown.length === 0) return allowedFields.slice(0, maxFields)
   if (shown.length <= maxFields) return shown
 
+  // A set keeps the position of a field's first occurrence, so these lists go from highest priority to lowest.
   const byPriority = new Set([
     ...shown.filter(({ required, value }) => required && !value),
     ...shown.filter(({ name }) => wantedNames.includes(name)),
@@ -148,6 +149,7 @@ interface Input {
 
 /** Returns a submitted modal's values by field name. An empty field yields an empty string. */
 export function submittedValues({ components }: Pick<ModalSubmitInteraction, 'components'>): Record<string, string> {
+  // An input is wrapped either in a label (`component`) or in an action row (`components`).
   const inputs = components.flatMap((part): readonly Input[] => {
     if ('component' in part) return [part.component]
     return 'components' in part ? part.components : []

@@ -77,6 +77,7 @@ export class DiscordPoster {
       return this.postOnce(post, root.channel, { message_id: root.message, fail_if_not_exists: false })
     }
 
+    // The thread is new, so there is no earlier post to search for.
     return this.postOnce({ ...post, isRetry: false }, root.message)
   }
 
@@ -96,6 +97,7 @@ export class DiscordPoster {
     try {
       return await this.postOnce(post, directChannelId ?? target)
     } catch (error) {
+      // There is no such channel, so treat the target as a user and open a direct message channel with them.
       if (directChannelId !== undefined || !isCode(error, Code.unknownChannel)) throw error
 
       const body = { recipient_id: target }

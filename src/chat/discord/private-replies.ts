@@ -34,6 +34,7 @@ export class PrivateReplies {
     return interaction && (await interaction.acknowledged) ? interaction : undefined
   }
 
+  /** Shows a new ephemeral message. `draw` returns its renderings, richest first, for Discord to accept one. */
   async show(draw: () => CardDrawing[], interaction: OpenInteraction | undefined): Promise<ReplyResult> {
     if (!interaction) return { kind: 'no-token' }
 
@@ -64,6 +65,7 @@ export class PrivateReplies {
     if (!interaction) return
 
     try {
+      // Without an ID, the route means the interaction's "original" message, which for a click is the clicked one.
       await request(
         Routes.webhookMessage(this.#options.applicationId, interaction.token, click ? undefined : messageId),
       )
@@ -80,6 +82,7 @@ export class PrivateReplies {
     rest.delete(Routes.webhookMessage(applicationId, interaction.token), { auth: false }).catch(() => {})
   }
 
+  /** Sends one rendering. The token in the URL authorizes the request, so `auth: false` omits the bot's token. */
   #send({ body, files = [] }: CardDrawing, { kind, token }: OpenInteraction): Promise<unknown> {
     const { rest, applicationId } = this.#options
 
@@ -88,6 +91,7 @@ export class PrivateReplies {
       return rest.patch(Routes.webhookMessage(applicationId, token), { ...asEdit({ body, files }), auth: false })
 
     const ephemeralBody = { ...body, flags: body.flags | MessageFlags.Ephemeral }
+    // `wait` makes Discord respond with the new message, whose ID we need.
     const query = new URLSearchParams({ wait: 'true' })
     return rest.post(Routes.webhook(applicationId, token), { body: ephemeralBody, files, query, auth: false })
   }

@@ -93,6 +93,7 @@ function isOmitted(value: unknown): boolean {
   return value === undefined || value === null || value === false
 }
 
+/** Reduces a command or option to `[key, value]` pairs in a fixed order, recursively. */
 function toComparable(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(toComparable)
   if (value === null || typeof value !== 'object') return value

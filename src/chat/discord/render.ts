@@ -99,7 +99,10 @@ export interface Rendered {
   allowed_mentions: { parse: [] }
 }
 
-/** Returns the ID that we give to the first component of a card's message, so that we can find it again. */
+/**
+ * Returns the ID that we give to the first component of a card's message, so that we can find it again. It is a hash
+ * between 2^30 and 2^31, far above the small IDs that Discord assigns to the other components.
+ */
 export const markerId = (card: string): number =>
   (createHash('sha256').update(card).digest().readUInt32BE() & 0x3fff_ffff) | 0x4000_0000
 
@@ -156,6 +159,7 @@ export function renderShort(
  * if it's a `not-allowed` error, from which they can ask someone with the required role.
  */
 export function keepsButtonsWhenShort(message: Message, to?: string): boolean {
+  // With `to`, the short form shows no values, so it only has "all" of them if there are none.
   const hasAllValues = plainValues(message).join('\n').length <= (to === undefined ? limits.plainValues : 0)
   if (asksBack(message)) return hasAllValues
   if (to !== undefined) return message.error?.code === 'not-allowed'
@@ -248,6 +252,7 @@ function layOutTexts(message: Message, language: Language): { parts: string[]; i
   const request = message.request ? writeRequestLine(message.request) : ''
   const budget = new TextBudget(maxTextLength - request.length)
 
+  // The title comes first, and then any error: our explanation (`says`), Proxmox's own text (`raw`) and the hint.
   budget.add(() => `**${iconOf(message)} ${escaped(message.title, limits.title)}**`)
   if (error) {
     const { says, raw, hint } = error
@@ -279,6 +284,7 @@ function layOutTexts(message: Message, language: Language): { parts: string[]; i
   const isImageHidden = image && !findPicture(message) && !isFetchableUrl(image.url)
   if (isImageHidden) budget.addPlain(image.alt, limits.label)
 
+  // The request line's room was reserved at the start, so it bypasses the budget.
   if (request !== '') budget.parts.push(request)
   return { parts: budget.parts, isTableWhole: shownTable?.isWhole ?? true }
 }
@@ -302,6 +308,7 @@ function codeBlock(text: string, maxLength: number): string {
   return cutText.trim() === '' ? '' : code(cutText)
 }
 
+/** Formats each field with `write` while it fits into `maxLength`, and ends with "and N more" if some don't. */
 function writeFieldLines(
   fields: readonly Field[],
   write: typeof writeFieldLine,

@@ -81,6 +81,10 @@ export class DiscordSender {
     return guild === undefined ? messageLink(channel, message) : messageLink(channel, message, guild)
   }
 
+  /**
+   * Posts a card. If Discord rejects it, falls back to a public notice (for a direct message that a job is waiting on,
+   * which has an `origin`) or to showing it privately.
+   */
   async #post(card: ShownCard, attempt: Attempt): Promise<string> {
     if (card.message.replacedBy !== undefined) return this.#removeEarlierPost(card, attempt)
 
@@ -113,6 +117,7 @@ export class DiscordSender {
       case 'make-private':
         await this.#poster.delete(place)
         return requirePosted(await this.#send(card, attempt))
+      // Replace the public message with an ephemeral one if we still have a token, and otherwise edit it in place.
       case 'prefer-ephemeral': {
         const reply = await this.#showEphemeral(card, await this.#privateReplies.findInteraction(card.key))
         if (reply.kind === 'no-token') return this.#update(card, place)
@@ -197,6 +202,7 @@ export class DiscordSender {
     const toRequester = requester === undefined ? [] : [toPerson(toChannel, requester)]
 
     const thread = threadIdOf(card.thread) ?? parsePlace(rootPosted).channel
+    // If the card wasn't in a thread, it was the channel itself that rejected it.
     const isChannelClosed = thread === ephemeral
     if (isChannelClosed) return toRequester
 
@@ -303,7 +309,8 @@ export class DiscordSender {
 export function choosePost(card: ShownCard): 'full' | 'short' | 'text-first' | 'direct-message' {
   if (findOnlyReader(card) !== undefined) {
     if (!mayBePublic(card)) return 'direct-message'
-    // Show an offer in full, including its warnings, because typing "yes" approves its plan.
+    // An offer is a plan that we propose in reply to a free-text sentence. Show it in full, including its warnings,
+    // because typing "yes" approves it.
     return card.offer ? 'full' : 'short'
   }
 

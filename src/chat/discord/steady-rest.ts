@@ -13,6 +13,7 @@ export class SteadyRest extends REST {
 
   override queueRequest(request: InternalRequest): Promise<ResponseLike> {
     if (this.#wasClockSetBack()) {
+      // discord.js keeps the global limit's expiry in `globalReset`, and the per-route limits in `handlers`.
       this.globalReset = 0
       this.handlers.clear()
     }

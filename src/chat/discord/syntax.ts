@@ -72,6 +72,7 @@ export class SlashSyntax {
     const isGroupName = this.#catalogue.groupNamed(line) && parsedLine.entry.path === 'help'
     if (isGroupName) return line
 
+    // `rest` has the words after the command's name. A command that isn't registered is written as `/pve line:…`.
     const { entry, rest } = parsedLine
     const registered = this.#commands.find(({ entries }) => entries.includes(entry))
     const slashCommand = registered && `/${registered.name}${entry.path.slice(registered.word.length)}`

@@ -54,6 +54,7 @@ export function tableText(table: Table, maxLength: number, language: Language): 
   if (table.columns.length === 0) return { text: '', isWhole: true }
   const { columns, rows } = arrangeTable(table)
 
+  // Use a code block if the table is narrow enough.
   const lines = alignForPhone(columns, rows)
   if (lines) {
     const { text, isWhole } = writeFirst(lines, (line) => line, maxLength - codeOverhead, language)
@@ -71,6 +72,7 @@ export function tableText(table: Table, maxLength: number, language: Language): 
 
   const writeName = ([first]: Cell[]): string => `${markPrefix(first!)}**${writeCell(first!.short ?? first!.text)}**`
 
+  // With many columns, try two lines per row with a label on each value. If that doesn't fit, use one line per row.
   if (columns.length > maxUnlabelledColumns) {
     const labelled = writeList(columns.slice(0, 1), (row) => {
       const values = labelledCells(columns.slice(1), row.slice(1)).map(writeCell)
