@@ -34,6 +34,10 @@ const markdownCharacters = /[\\*_~`|<[\]]/g
 /** Matches what begins a heading, quote or list at the start of a line: `#`, `>`, `+`, `-` or the `1` of `1.`. */
 const lineStarts = /^([^\S\n]*)([#>+-]|\d+(?=\.))/gm
 
+/**
+ * Escapes markdown: `*a*` becomes `\*a\*`, and `1.` at the start of a line `1\.`. A zero-width space disarms
+ * `@everyone` and `@here`.
+ */
 const escapeMarkdown = (text: string): string =>
   text
     .replace(markdownCharacters, '\\$&')
@@ -86,6 +90,7 @@ function escapedCut(text: string, limit: number): string {
   let kept = cut(text, limit)
   let escapedText = escapeText(kept)
   while (escapedText.length > limit && kept.length > 1) {
+    // Escaping at most doubles a character, so remove half of the excess, plus one for the `…`.
     kept = cut(kept, Math.max(1, kept.length - Math.ceil((escapedText.length - limit) / 2) - 1))
     escapedText = escapeText(kept)
   }

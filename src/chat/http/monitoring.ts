@@ -28,7 +28,10 @@ function getProcessRegistry(): Registry {
  */
 export function monitoring(options: {
   redis: { ping(): Promise<string> }
-  /** Returns the state of the other parts, by name. The process isn't ready while any of them is `false`. */
+  /**
+   * Returns the state of the other parts, by name. The process isn't ready while any of them is `false`. A list is only
+   * informational.
+   */
   parts: () => Record<string, boolean | string[] | undefined>
   /** Returns additional lines for `/metrics`, in Prometheus's text format. */
   metrics: () => Promise<string>

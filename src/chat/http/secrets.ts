@@ -27,7 +27,12 @@ interface SecretRequest {
 
 interface SecretPorts {
   box: {
+    /** Returns the open request for `handle`, the random part of the link. */
     findPrompt(handle: string): Promise<SecretRequest | undefined>
+    /**
+     * Submits a secret. Returns `unfit` if it isn't acceptable (too long, for example), `triesLeft` if the code is
+     * wrong, and `gone` if the request has ended or no tries are left.
+     */
     give(handle: string, code: string, secret: string): Promise<'given' | 'gone' | 'unfit' | { triesLeft: number }>
   }
   publicUrl: string

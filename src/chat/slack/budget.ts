@@ -22,6 +22,7 @@ export class TextBudget {
   /** The remaining characters. Slack doesn't document its limit, but it accepted 11,000 when we tried. */
   left = 9000
 
+  /** Escapes and truncates text. Like the other methods, it subtracts the resulting text from `left`. */
   escaped = (text: string, maxLength: number): string => this.#take(cutEscaped, text, maxLength)
 
   codeBlock = (text: string, maxLength: number): string =>

@@ -40,6 +40,8 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
       await respond({ text, response_type: 'ephemeral', replace_original: false, ...inThread(findOpenThread(body)) })
     }
 
+    // A button for a command's form opens the dialog, and its click is stored too. The other buttons that open a dialog
+    // (a note, or a card's own form) are only stored if there is no dialog.
     if (opensForm(button.action)) {
       // If this fails, the card that responds to the click has a button that opens the same dialog.
       await openDialog(ports, body.trigger_id, click.target, () => ports.forms.prepare(click))
@@ -56,6 +58,7 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
     if (result === 'failed') await replyPrivately('notStored')
   })
 
+  // Acknowledge and ignore clicks on Slack's legacy attachment buttons.
   app.action({ type: 'interactive_message' }, ({ ack }) => ack())
 }
 

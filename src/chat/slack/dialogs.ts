@@ -138,6 +138,7 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
     } catch (error) {
       log.error({ error: (error as Error).message }, 'a form from Slack could not be stored')
       const reason = translate('notStored', locales)
+      // Keep the dialog open with the reason. Slack can only attach an error to a field, so we use the first one.
       const [firstField] = Object.keys(values)
       if (firstField === undefined) return ack({ response_action: 'update', view: withModalNote(view, reason) })
       return ack({ response_action: 'errors', errors: { [firstField]: reason } })
@@ -150,6 +151,7 @@ function listenToClosing(app: App, { inbox, forms, membership }: ListenPorts): v
   app.view({ callback_id: /.*/, type: 'view_closed' }, async ({ ack, body, view }) => {
     await ack()
     const metadata = view.callback_id === formCallback ? readMetadata(view.private_metadata) : undefined
+    // Closing the dialog cancels the command, but only if its card is still waiting for arguments.
     if (!metadata || !(await forms.waits(metadata.card))) return
 
     const locales = await membership.localesOf(body.user.id)
@@ -171,6 +173,7 @@ function listenToSuggestions(app: App, { forms, membership }: ListenPorts): void
     const isOptional = options.view?.blocks.some(
       (block) => block.block_id === field && 'optional' in block && block.optional,
     )
+    // Offer "Not set" first, so that the user can clear an optional field.
     if (isOptional && options.value === '') choices.unshift(notSetChoice(await membership.localesOf(body.user.id)))
     await ack({ options: selectOptions(choices, options.value) })
   })

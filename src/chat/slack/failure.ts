@@ -53,6 +53,7 @@ export interface SlackFailure {
   isUnfamiliar?: boolean
   /** How long to wait after a `throttled` call. */
   retryAfterMs: number
+  /** For `missing-scope`, the OAuth scope that the call needs. */
   scope?: string | undefined
 }
 

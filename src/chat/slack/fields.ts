@@ -24,6 +24,7 @@ const maxColumnLength = 32
 /** Lays out fields in their original order: short values in two columns, and longer ones at full width. */
 export function fieldBlocks(fields: readonly Field[], language: Language, budget: TextBudget): KnownBlock[] {
   const blocks: KnownBlock[] = []
+  // The fields of the last two-column section. It is already in `blocks`, so pushing here extends that section.
   let columns: MrkdwnElement[] = []
   let shownCount = 0
 

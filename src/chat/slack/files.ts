@@ -31,6 +31,7 @@ export function listUploads({ image, files = [] }: Message): Upload[] {
 /** Decodes an embedded picture. Returns `undefined` if the image is only a link or is too large. */
 function decodePicture(image: NonNullable<Message['image']>): Upload | undefined {
   const [, format, base64] = /^data:image\/(png|jpeg|gif);base64,([A-Za-z0-9+/=]+)$/.exec(image.url) ?? []
+  // Base64 takes four characters for every three bytes.
   if (base64 === undefined || base64.length > (maxPictureBytes * 4) / 3) return undefined
 
   const filename = `picture.${format}`

@@ -41,6 +41,7 @@ export interface HomeContent {
 }
 
 export interface HomePage {
+  /** The tab's language and, for a simulated cluster, the label that says so. */
   look: CardStyle
   /** When the oldest part of the content was read, formatted with `timestampMarkup`. */
   updated: string
@@ -78,6 +79,7 @@ export function homeView({ look, updated, content }: HomePage, links: ReadonlyMa
     return { type: 'home', blocks: [section(reason), ...footer] }
   }
 
+  // The summaries: one for each cluster, followed by what waits for the user and the open incidents.
   const clusters = content.clusters.slice(0, limits.clusters)
   const blocks = clusters.map(({ name, status }) => clusterSummaryBlock(name, status, content.clusters.length))
   if (clusters.length < content.clusters.length) {
@@ -101,6 +103,7 @@ const header = (text: string): KnownBlock => ({ type: 'header', text: plainText(
 
 function summaryBlock(message: HomeEntry['message']): SectionBlock {
   const { title, text } = message
+  // Replace asterisks with a look-alike, because they would end the bold title.
   const titleLine = `*${cutEscaped(`${iconOf(message)} ${title.replaceAll('*', '∗')}`, limits.title)}*`
   return { type: 'section', text: mrkdwn(text ? `${titleLine}\n${cutEscaped(text, limits.text)}` : titleLine) }
 }

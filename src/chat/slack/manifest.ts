@@ -3,6 +3,7 @@
  * Socket Mode, the bot connects out to Slack and so needs no public address.
  */
 
+/** The OAuth scopes that the bot needs. The values only document why, and aren't sent to Slack. */
 const purposeByScope = {
   commands: '/pve',
   'chat:write': 'cards, their edits, refusals to one person',
@@ -32,6 +33,7 @@ export const newAppLink = (app: object): string =>
 export function manifest(options: { publicUrl?: string | undefined; socketMode: boolean }): object {
   const { socketMode } = options
   const url = socketMode ? {} : { request_url: `${options.publicUrl ?? 'https://YOUR.ADDRESS'}/slack/events` }
+  // The same URL goes under a different key for the slash command and for a menu's suggestions.
   const slashUrl = 'request_url' in url ? { url: url.request_url } : {}
   const menuUrl = 'request_url' in url ? { message_menu_options_url: url.request_url } : {}
   return {

@@ -113,6 +113,7 @@ export class SlackMembership implements Membership {
 
       // On Enterprise Grid, a user can be in several workspaces, and `team_id` lists at most one of them.
       const isInWorkspace = account.team_id === team || account.enterprise_user?.teams?.includes(team) === true
+      // `is_stranger` marks a user from another organization, and the two `restricted` flags mark guests.
       const isOutside = !isInWorkspace || account.is_stranger || account.is_restricted || account.is_ultra_restricted
       const isFull = !isOutside && !account.is_bot && !account.deleted && user !== 'USLACKBOT'
       return { isFull, locale: account.locale }

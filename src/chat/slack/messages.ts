@@ -57,6 +57,7 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
     if (!isTyped(message) || !message.text) return
     if (('bot_id' in message && message.bot_id) || message.user === membership.self?.user) return
 
+    // If the user edited the message, tell them that we don't run it. Ignore other changes, such as a link preview.
     if ('edited' in message && message.edited)
       return notifyAuthor({ ...message, channel: event.channel }, 'editIgnored', ports)
     if (event.subtype === 'message_changed') return
@@ -78,6 +79,7 @@ async function storeMessage(message: PersonMessage, id: string, command: string,
   }
   if (thread_ts !== undefined) typedLine.thread = threadKey(channel, thread_ts)
 
+  // A message has no response URL, so this only records which user the reply is for.
   responses.keep(ports.cardKeys.forLine(typedLine.event), undefined, user)
   await inbox.said(typedLine).catch((error: Error) => {
     log.error({ error: error.message }, 'a message from Slack could not be stored')
