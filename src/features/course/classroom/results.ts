@@ -100,6 +100,7 @@ function findExamStage(progress: Transcript): 'exam' | 'handedIn' | 'practice' {
   return attempt && isHandedIn(attempt) ? 'handedIn' : 'exam'
 }
 
+/** Counts the hints taken in the open exam attempt, or else in both parts of the open lesson. */
 function countOpenHints({ part, exams, results, lessonId = '' }: Transcript): number {
   if (part === 'exam') return exams?.at(-1)?.hintCount ?? 0
 
@@ -109,7 +110,10 @@ function countOpenHints({ part, exams, results, lessonId = '' }: Transcript): nu
 
 const recoveryTones = { down: 'bad', recovered: 'good', replaced: 'off' } as const
 
-/** Builds the cell that shows whether the student has recovered from the teacher's last `class cut`. */
+/**
+ * Builds the cell that shows whether the student has recovered from the teacher's last `class cut`, which takes a node
+ * down in every student's cluster. `replaced` means that they got a new cluster instead of bringing the node back.
+ */
 function describeRecovery(student: StudentRecord, language: Language): Cell | string {
   const recovery = judgeRecovery(student)
   if (!student.classCut || recovery === 'not-cut') return '-'

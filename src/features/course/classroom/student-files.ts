@@ -59,6 +59,7 @@ export function createRecord(student: NewStudent): StudentRecord {
   return { ...student, progress: { results: {} }, clusterId: newClusterId(), startingState }
 }
 
+/** A minimal check that a file holds a student record. `clusterId` is restricted because it becomes a file name. */
 const requiredFields = z.object({
   identity: z.string(),
   name: z.string(),

@@ -17,6 +17,7 @@ import { wordForStudent } from './student-wording.ts'
 
 export class StudentOutbox extends BullOutbox {
   readonly #student: StudentRecord
+  /** Replaces the simulator's internal cluster name and loopback URLs with those that the student should see. */
   readonly #present: (message: Message) => Message
 
   constructor(

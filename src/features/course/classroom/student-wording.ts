@@ -49,6 +49,7 @@ const lostAccess: ErrorWording = { says: 'noAccess', hint: 'reset' }
 const wordingByCode: Readonly<Record<string, ErrorWording>> = {
   'proxmox-unreachable': { says: 'noAnswer', hint: 'restore' },
   'proxmox-refused': { hint: 'fromProxmox' },
+  // A student can't repair Quorum's API token or the certificates that it trusts, so offer a new cluster.
   unauthorized: lostAccess,
   forbidden: lostAccess,
   'forbidden-unsaid': lostAccess,
@@ -56,6 +57,7 @@ const wordingByCode: Readonly<Record<string, ErrorWording>> = {
   'certificate-untrusted': lostAccess,
   'certificate-name': lostAccess,
   'certificate-expired': lostAccess,
+  // These are failures of Quorum itself, such as its audit log or Redis being unavailable.
   'audit-gone': { hint: 'askTeacher' },
   'redis-gone': { hint: 'askTeacher' },
   'forged-job': { hint: 'askTeacher' },
@@ -81,6 +83,7 @@ export function wordForStudent(message: Message, language: Language, cardKey?: s
   const reword = (text: string): string => (text.includes(' ') ? replaceAdvice(text, strings) : text)
 
   const reworded = { ...message, ...rewriteParts(message, reword) }
+  // `abridged` is a shorter version of the message, shown when the full one doesn't fit on a phone.
   if (message.abridged) reworded.abridged = rewriteParts(message.abridged, reword)
   if (message.actions) reworded.actions = message.actions.filter(({ line }) => line !== 'doctor')
 
@@ -88,6 +91,7 @@ export function wordForStudent(message: Message, language: Language, cardKey?: s
   const asksForDisk = cardKey?.endsWith(`.${swapCardName}`) && message.state === 'waiting'
   if (asksForDisk && reworded.text)
     reworded.text = strings.insertDisk + reworded.text.split(betweenSentences).slice(1).join('')
+  // An error has its own texts. If its hint gets replaced, also offer a button for the command in the new hint.
   if (!message.error) return reworded
 
   reworded.error = rewordError(message.error, strings)

@@ -40,7 +40,9 @@ interface SwitchCommand {
 export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: SwitchCommand): Command {
   return defineCommand({
     aliases: { es: [spanishVerb] },
+    // Teachers aren't a role. `requireTeacher` checks the caller in `plan` instead.
     role: 'anyone',
+    // `endangers` makes the teacher confirm a cut, while a restore runs right away.
     risk: verb === 'cut' ? 'endangers' : 'changes',
     cluster: false,
     args: z.object({
@@ -89,8 +91,8 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
       const gradedNames = students.filter(({ progress }) => isBeingGraded(progress)).map(({ name }) => name)
       const describeLeftOut = (names: string[]): Field[] => optionalField(translate('leftOut'), names.join(', '))
 
-      // Leave out `state`, which would make the teacher confirm again whenever the plan's facts change. Students switch
-      // lessons all the time.
+      // Pass no `state` to `planAction`. It would make the teacher confirm again whenever the facts below change, and
+      // students switch lessons all the time.
       return planAction({
         title: translate(`plan-${what}`, { node, count: affected.length }),
         fields: [

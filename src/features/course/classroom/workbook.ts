@@ -56,6 +56,7 @@ export async function writeWorkbook(
   // Import the library lazily, so that it uses no memory unless a teacher actually exports a workbook.
   const { default: writeExcelFile } = await import('write-excel-file/node')
   return writeExcelFile([
+    // The last argument has the widths of the leading columns, in characters.
     layOutSheet(strings.grades, gradeHeadings, gradeRows, [32, 28]),
     layOutSheet(strings.details, detailHeadings, detailRows, [32, 44, 36]),
   ]).toBuffer()

@@ -61,6 +61,7 @@ export function findRunningAttempt(progress: Transcript): ExamAttempt | undefine
 
 /** Returns the attempts that were started for a grade, oldest first. There are several after a retake. */
 export const listCountedAttempts = ({ exams = [] }: Transcript): ExamAttempt[] =>
+  // An attempt from an earlier release has no `isPractice`, and only counts if it was the student's first.
   exams.filter(({ isPractice }, index) => !(isPractice ?? index > 0))
 
 /** Returns the attempt that determines the grade. A retake replaces the previous attempt once it's handed in. */

@@ -88,6 +88,7 @@ export function examCard(progress: Transcript, language: Language): Message {
     state: 'info',
     text: `${describeShop(scenario, language)}\n\n${describeWork(language)}`,
     actions: examButtons(['sheet', 'finish'], language),
+    // Lesson 0 stands for the exam. It tells the web page that its side panel already shows this text.
     lesson: 0,
   }
 }

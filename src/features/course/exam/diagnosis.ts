@@ -21,6 +21,8 @@ export const causes = [
   'frozen',
   'locked',
   'unplugged',
+  // These keep HA from restarting a VM on another node: HA doesn't manage it, a strict rule ties it to one node, or it
+  // uses an ISO image or a disk on a local storage.
   'no-ha',
   'rule',
   'iso',
@@ -76,6 +78,7 @@ export function listSuspects({ services, hasCeph }: ExamCluster): Suspect[] {
     return { kind: 'node', name, aliases: hasCeph ? osds : [] }
   })
 
+  // The simulator's storages. `Storage` is the name of its shared disk array, and `vms` that of the Ceph pool.
   const storages: Suspect[] = [{ kind: 'storage', name: backupStorage, aliases: ['nas'] }]
   for (const name of ['Storage', 'local', 'local-lvm']) storages.push({ kind: 'storage', name, aliases: [] })
   if (hasCeph) storages.push({ kind: 'storage', name: 'vms', aliases: [] })
@@ -138,6 +141,8 @@ export function judgeDiagnosis(
   const wasTakenDown = service && (outage?.affects === 'two-nodes' || outage?.subjects.includes(service.node))
   if (wasTakenDown && cause === 'stopped') return 'consequence'
 
+  // Three kinds of report are true without naming a fault: a non-critical VM has no HA, a lost node or one of its VMs
+  // is off the network, or the student has caused the problem.
   const needsNoHa = cause === 'no-ha' && service?.isCritical === false
   const isCutOff = cause === 'unplugged' && outage?.subjects.includes(service?.node ?? subject)
   const isOwnDamage = damage.some((problem) => problem.subject === subject && causeByDamage[problem.kind] === cause)

@@ -34,6 +34,7 @@ const range = (first: number, count: number): number[] => Array.from({ length: c
 
 /** Draws the six services, with names such as `web4`. Each node gets one critical and one non-critical service. */
 export function drawServices(seed: number): Service[] {
+  // `range` takes a start and a count, so the VMIDs are from 101 to 199 and the digits from 2 to 9.
   const vmids = shuffle(range(101, 99), seed, 'vmids')
   const digits = shuffle(range(2, 8), seed, 'names')
   const nodes = [...shuffle(nodeNames, seed, 'critical nodes'), ...shuffle(nodeNames, seed, 'other nodes')]
@@ -55,6 +56,7 @@ export function buildShop({ services, hasCeph }: ExamCluster): StartingStep[] {
 
   for (const service of services) {
     const { vmid, name, node, isCritical } = service
+    // Both storages are shared by all nodes: `vms` is the Ceph pool, and `Storage` is a disk array.
     const storage = hasCeph && isCritical ? 'vms' : 'Storage'
     steps.push(
       createVm({ vmid, name }, node, { scsi0: `${storage}:4`, ide2: 'none,media=cdrom', onboot: 1 }),

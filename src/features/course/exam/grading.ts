@@ -60,6 +60,7 @@ export function addDamage(
   const isSideEffect = ({ kind, subject }: ExamProblem): boolean =>
     scenario.faults.some(({ subjects, sideEffects }) => subjects.includes(subject) && sideEffects?.includes(kind))
 
+  // `unreachable` isn't damage. It only means that the subject couldn't be inspected, because nodes are offline.
   const newDamage = problems.filter(
     (problem) => problem.kind !== 'unreachable' && !findResponsibleFault(scenario, problem) && !isSideEffect(problem),
   )

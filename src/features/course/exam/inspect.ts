@@ -35,8 +35,10 @@ interface ExamFacts extends LessonFacts {
   options: CallOptions
   /** A separate client for listing backups, because Proxmox hides them from the read-only token. */
   volumes: ReturnType<Services['volumes']>
+  /** The guests that HA manages. */
   managed: HaResource[]
   rules: HaRule[]
+  /** The configuration of each storage, i.e. the sections of `storage.cfg`. */
   sections: StorageConfig[]
   tasks: Task[]
 }
@@ -64,10 +66,12 @@ export async function inspectExamCluster(
     return { problems: [...listTotalOutageProblems(shop), ...listInterruptions(shop, student)], isSettling: false }
   }
 
+  // All requests share one timeout, which is extended while the cluster responds slowly.
   const signal = student.cluster.proxmox().pace.signal('usual')
   try {
     const facts = await readExamFacts(student, services, signal)
     const onlineGuests = facts.guests.filter(({ node }) => facts.onlineNodes.includes(node))
+    // Some node has power and network, so an unknown status on an online node, or no online node, is a missing reply.
     if (facts.onlineNodes.length === 0 || onlineGuests.some(({ status }) => status === 'unknown')) return 'unreadable'
 
     const problemLists = await Promise.all([
@@ -77,6 +81,7 @@ export async function inspectExamCluster(
     ])
     const problems = problemLists.flat()
 
+    // A node that has just got its power or network back takes a while to show up as online.
     const isAnyNodeJoining = nodes.some((node) => !isDisconnected(node) && !facts.onlineNodes.includes(node.name))
     return { problems, isSettling: isAnyNodeChanging || isAnyNodeJoining || isWorkInProgress(facts) }
   } catch (error) {
@@ -192,6 +197,7 @@ async function findPowerProblems(guest: Guest, facts: ExamFacts): Promise<ExamPr
   const { status } = await facts.proxmox.guestState(guest, facts.options)
   if (status !== 'running') return ['paused']
 
+  // A hard reset (`qmreset`) doesn't stop the VM, so it only shows in the task list.
   return wasStopped || hasSuccessfulTask(guest, ['qmreset'], facts) ? ['interrupted'] : []
 }
 
