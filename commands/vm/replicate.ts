@@ -85,6 +85,7 @@ export default defineCommand({
       .filter((run) => run.vmid === vmid)
       .filter(({ target }) => (args.to ?? target).toLowerCase() === target.toLowerCase())
       .sort((a, b) => a.lastSyncSeconds - b.lastSyncSeconds)
+    // On a single node, `wordForNodes` selects a message that doesn't assume there is a node to replicate to.
     if (!oldest) throw userError('no-replication', { vmid, ...wordForNodes(facts.nodes) })
     if (oldest.isDisabled && !args.enable) throw userError('replication-disabled', { vmid, target: oldest.target })
 

@@ -105,6 +105,8 @@ export default defineCommand({
     const { guest, config, state, tool } = facts
 
     const snapshots = await proxmox.snapshots(guest, { signal })
+    // With `day:yesterday`, choose among that day's snapshots. Without a name or a day, use the one that the guest is
+    // currently based on.
     const day = ChosenDay.read(context)
     const chosen = day
       ? findSnapshotOfDay(snapshots, args.name, guest.vmid, day)

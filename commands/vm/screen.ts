@@ -25,6 +25,7 @@ export default defineCommand({
   also: ['ct'],
   aliases: { en: ['screenshot'], es: ['pantalla'] },
   role: 'operator',
+  // Looking changes nothing, but a screen can show secrets, which is why viewers can't use this.
   risk: 'reads',
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes],
@@ -90,6 +91,7 @@ export default defineCommand({
         fields: [],
         explain: { shell: [], clicks: listConsoleClicks(context, facts) },
         isPrivate: true,
+        // A worker takes the screenshot. `id` identifies this request.
         act: (id) => visitAndShow(context, facts, { id }),
       })
     }

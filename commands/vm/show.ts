@@ -56,6 +56,7 @@ import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 import { toMessageError } from '../../src/syntax/error-message.ts'
 
 const maxAddresses = 6
+/** The longest value, in characters, that can share a line with other details on a phone. */
 const maxShortDetailLength = 16
 const chartTimeoutMs = 2500
 
@@ -146,6 +147,7 @@ export default defineCommand({
 /** Builds the message for a guest. Also returns the guest itself, unless its node isn't responding. */
 export async function showGuest(context: Context): Promise<{ card: Answer; guest?: Guest }> {
   const { args, proxmox, cluster, translate, strings, services, caller, signal } = context
+  // Start reading the backups now. We can ignore a failure to find the guest, because `readGuest` reports it below.
   const backups = bestEffort(readBackupsEarly(context), '`readGuest` fails in the same way')
   let facts: GuestFacts
   try {
@@ -171,6 +173,7 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   // Add the monitoring result, if any, that says whether the guest responds.
   const responseFields = describeAnswers(signals, toCurrentGuest(facts), caller)
   const isUnresponsive = responseFields.some(({ tone = 'good' }) => tone !== 'good')
+  // Build the message. `describeFormerType` adds the kind of guest in a field that only scripts get.
   const fields = [
     ...describeState(context, current, details),
     ...responseFields,
@@ -270,6 +273,7 @@ async function readDetails(
     proxmox.pace.tryWithin('urgent', () => proxmox.pendingChanges(guest)),
     drawChart(),
   ])
+  // Look up whether the newest backup has passed a restore test.
   const testFields =
     backups &&
     (await proxmox.pace.tryWithin('urgent', () =>
@@ -301,6 +305,7 @@ function listActions(facts: GuestFacts): Parameters<typeof guestButton>[0][] {
   if (condition === 'stopped') return ['vm start', 'vm snapshot', 'backup run']
   if (condition === 'works') return ['vm shutdown', 'vm reboot', 'vm snapshot', 'backup run']
 
+  // A `frozen` VM was paused by an I/O error. In `prelaunch`, its process exists but hasn't begun to execute.
   const canResume = condition === 'paused' || condition === 'frozen' || state.status === 'prelaunch'
   return canResume ? ['vm resume', 'vm stop'] : ['vm stop']
 }
@@ -343,6 +348,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
     ...optionalField(translate('lock'), config.lock),
     ...describeAccess(context, facts, details),
     { name: translate('lastBackup'), value: describeLastBackup(context, details) },
+    // If there are backups but their restore test couldn't be read, show it as unknown.
     ...(details.testFields ?? optionalField(restoreTestTexts[caller.language].test, details.backups && unknown)),
     asDetail({ name: 'Snapshots', value: snapshotNames }),
     ...optionalField(strings.guests.expires, expiresAt && timestampMarkup(expiresAt * 1000, caller)),

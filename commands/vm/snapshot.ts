@@ -125,6 +125,7 @@ export default defineCommand({
       return `${guestCliName(guest)} snapshot ${guest.vmid} ${snapshot}${memoryOption}`
     }
 
+    // Without a single guest, the user typed a filter, so plan one job for all matching guests.
     const typedGuest = singleGuest(args)
     if (typedGuest === undefined) {
       return planBulkJob(context, await selectGuests(context), guestBulk, {

@@ -75,6 +75,7 @@ export default defineCommand({
   aliases: { es: ['instantáneas'] },
   role: 'viewer',
   risk: 'reads',
+  // A user whose role is limited to resource pools only sees the guests in those pools.
   pools: 'shown',
   permissions: [readPermissions.guests, readPermissions.nodes],
   args,
@@ -147,23 +148,24 @@ async function listForAllGuests(context: Context): Promise<Answer> {
 
   const { guests: allGuests, nodes } = await readResources(proxmox, signal)
   const isForContainers = path.startsWith('ct')
+  // `ct snapshots` only covers containers, while `vm snapshots` covers both kinds.
   const guests = allGuests.filter(({ kind, template }) => !template && (kind === 'lxc' || !isForContainers))
-  const reading = await readAllSnapshots(proxmox, { guests, nodes }, signal)
+  const allSnapshots = await readAllSnapshots(proxmox, { guests, nodes }, signal)
 
   const nowSeconds = await readNowSeconds(context)
-  const listed = reading.snapshots.filter(
+  const listed = allSnapshots.snapshots.filter(
     ({ snapshot }) => args.older === undefined || nowSeconds - snapshot.takenAt > args.older,
   )
 
   const heading = translate(isForContainers ? 'containersTitle' : 'allTitle', { cluster, count: listed.length })
   const card: Answer = { title: withAgeLimit(heading, context) }
-  const unknownCount = reading.unread.length + reading.skippedCount
+  const unknownCount = allSnapshots.unread.length + allSnapshots.skippedCount
   if (unknownCount > 0) {
     card.title = translate('incomplete', { title: card.title, count: unknownCount })
     card.state = 'warning'
   }
 
-  const notes = describeUnreadGuests(reading, context)
+  const notes = describeUnreadGuests(allSnapshots, context)
   if (listed.length > maxRows) notes.push(translate('more', { count: maxRows }))
   if (notes.length > 0) card.text = notes.join('\n')
   if (listed.length === 0) return card

@@ -11,6 +11,7 @@ export default powerCommand(guestPower, {
   bulk: guestBulk,
   aliases: { es: ['detener'] },
   risk: 'endangers',
+  // Don't wait for a shutdown or reboot, because stopping is how a user ends one that hangs.
   overtakes: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'],
   text: {
     en: {

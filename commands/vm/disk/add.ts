@@ -23,6 +23,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 export default defineCommand({
   ...guestCommandDefaults,
   aliases: { es: ['agregar'] },
+  // `guest-config` can change any configuration key, but this command only needs the privileges for data disks.
   workers: [limitToKeys(guestConfig, dataDiskKeys)],
   args: z.object({
     guest: arg.guest(),
@@ -89,6 +90,7 @@ export default defineCommand({
       disk: args.size,
     })
 
+    // Find a free key such as `scsi1`. For a container it is `mp0` or similar, and `options.mp` is the mount path.
     const { key, options } = chooseDiskSlot(facts, args)
     const sizeGiB = Math.ceil(args.size.bytes / GiB)
     const { version } = await proxmox.capabilities({ signal })

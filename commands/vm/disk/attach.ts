@@ -74,8 +74,10 @@ export default defineCommand({
     const facts = await readUnlockedGuest(context, args.guest)
     const disk = findUnusedDisk(facts, args.disk)
     const { key, options } = chooseDiskSlot(facts, args)
+    // The empty key is the leading value without a name, such as `local-lvm:vm-100-disk-1`.
     const value = printOptions({ '': disk.volid, ...options })
     const after = [disk.volid, options.mp].filter(Boolean).join(', ')
+    // Ask for a confirmation if the disk would stop HA from starting the guest on other nodes.
     const { warnings = [], risk } = await readFailoverRisk(context, facts, { key, value })
     return planConfigChanges(context, facts, guestConfig, {
       values: { disk: disk.key },

@@ -78,6 +78,7 @@ export default defineCommand({
     const { vmid } = guest
     const { disks, isProtected } = parseConfig(config)
 
+    // Don't suggest detaching a container's `rootfs`, since that isn't possible.
     const isAttached = disks.some(({ key }) => key === args.disk && key !== 'rootfs')
     if (isAttached) throw userError('disk-attached', { vmid, disk: args.disk })
 

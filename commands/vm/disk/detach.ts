@@ -94,6 +94,7 @@ export default defineCommand({
     if (kind === 'unused' || kind === 'cloud-init') throw userError('not-detachable', { vmid, disk: key })
     if (isProtected) throw new UserError('guest-protected', { vmid })
 
+    // A drive has either a `volid` (a volume on a storage) or a `path` on the node.
     const becomesUnused = 'volid' in drive && (await readOwnership(context, guest, drive)) === 'own'
     const warnings: string[] = []
     if (kind === 'efi' || kind === 'tpm') warnings.push(translate('firmware'))

@@ -124,6 +124,7 @@ export default defineCommand({
     const target = chooseStorage(storages, node, { kind, storage: args.storage, disk: { bytes } })
     const { storage } = target
 
+    // Staying on the same storage is only useful for converting the format, which a cloud-init drive can't do.
     const isCloudInit = drive.kind === 'cloud-init'
     const oldFormat = formatOf(drive)
     const keepsFormat = isCloudInit || (args.format ?? oldFormat) === oldFormat
@@ -191,6 +192,7 @@ async function chooseFormat(
   if (prefersQcow2(disk, type, version)) return typed ?? 'qcow2'
   if (typed !== 'qcow2') return typed
 
+  // Thick LVM can hold qcow2 too, but only if the storage has this option.
   const section = (await proxmox.storageConfig({ signal })).find((candidate) => candidate.storage === storage)
   if (type === 'lvm' && isOn(section?.options['snapshot-as-volume-chain'])) return typed
   throw userError('no-qcow2', { disk, storage })

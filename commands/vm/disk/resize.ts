@@ -95,6 +95,7 @@ export default defineCommand({
     if (drive.kind !== 'disk') throw userError('fixed-size', { vmid: guest.vmid, disk })
 
     const oldBytes = await readDiskBytes(context, guest, drive)
+    // A container's volume with size 0 has no limit.
     if (oldBytes === 0 && guest.kind === 'lxc') throw userError('no-size-limit', { disk, storage })
     const typedBytes = args.size.isRelative ? oldBytes + args.size.bytes : args.size.bytes
     const bytes = Math.ceil(typedBytes / MiB) * MiB

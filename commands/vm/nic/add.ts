@@ -16,6 +16,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 export default defineCommand({
   ...guestCommandDefaults,
   aliases: { es: ['agregar'] },
+  // `guest-config` can change any configuration key, but this command only needs the privileges for network settings.
   workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), ...nicArgs }),
   positionals: ['guest', 'bridge'],
