@@ -76,6 +76,7 @@ export default defineCommand({
 
     const facts = await readUnlockedGuest(context, guest)
     const nic = findNic(facts, typedNic)
+    // Check that the node has the bridge and VLAN. The card's current value fills in whichever of them wasn't typed.
     await requireBridge(proxmox, facts.guest.node, args, facts.config[nic])
 
     const mayLoseConnection = facts.state.status !== 'stopped'

@@ -89,6 +89,7 @@ export function translateIssue(issue: z.core.$ZodIssue, source: Source): Bluepri
 
   const position = locate(path, source)
   if (issue.code === 'custom') return [{ ...position, ...(issue.params as Issue) }]
+  // Single values are checked by `custom` issues, so what remains is a missing key, or a non-list or non-map value.
   if (issue.input === undefined) return [{ ...position, code: 'missing' }]
 
   const expectsList = issue.code === 'invalid_type' && issue.expected === 'array'

@@ -78,6 +78,7 @@ async function planCephStorage(
     const { services, cluster, signal } = context
     const hasRoot = isJoining || (await services.hasRootWorker(cluster))
     if (hasRoot) await requireRootAccess(services, cluster, rootNodes, signal)
+    // Without root access, the user has to paste shell commands for the job.
     else warnings.push(context.texts.byPaste)
 
     return todo(title, {
@@ -109,6 +110,7 @@ async function checkBeforeJoins({ nodes, disks, release }: SetupRequest, context
   const planned = listPlannedNodes(context)
   const requestedNodes = new Set(nodes.map((name) => findAnyNode(planned, name, context.cluster)))
   const count = requestedNodes.size || planned.length
+  // Ceph keeps each of its three copies on a different node. If no nodes are listed, all of them are used.
   if (count < copyCount) throw new UserError('ceph-few-nodes', { count })
 
   const isUsed = (name: string): boolean =>

@@ -172,6 +172,7 @@ async function readLinks(proxmox: Proxmox, basics: Basics, signal: AbortSignal):
     proxmox.joinInfo(local, { signal }),
     proxmox.addresses(local, { signal }),
   ])
+  // `links` has the node's address on each link, and `linkNumbers` the matching link numbers, such as `[0, 1]`.
   const { links = [], linkNumbers = [] } = info?.members.find(({ name }) => name === local) ?? {}
   const cidrAt = (index: number) => addresses.find(({ address }) => address === links[index])?.cidr
   return { links: linkNumbers.map((number, index) => ({ number, cidr: cidrAt(index) })) }

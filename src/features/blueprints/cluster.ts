@@ -84,6 +84,7 @@ function planCreation(
   }
 
   const ip = status.members.find(({ local }) => local)?.ip
+  // If only `link1` is set, and not to the host's main address, `completeLinks` adds that address as `link0`.
   const links = listLinks(completeLinks(chosenLinks, { name: first, ip }))
   return todo(title, {
     worker: 'cluster-create',

@@ -37,6 +37,7 @@ function planDownload(download: Download, blueprint: Blueprint, current: ApplyFa
   // The schema only accepts file names whose extension maps to a content type, so this is never undefined.
   const content = detectContentType(name)!
   const allowedContent: readonly string[] = existing?.content ?? planned?.content ?? [content]
+  // A `ceph` storage only holds guest disks, never files.
   const acceptsFile = planned?.type !== 'ceph' && allowedContent.includes(content)
   if (!acceptsFile) return impossible(title, 'not-taken', { storage, content })
 

@@ -79,6 +79,7 @@ function planResource(resource: BlueprintResource, blueprint: Blueprint, current
   const after: ResourceSettings = { ...(before ?? defaults), ...wanted }
   if (!hasRules && prefer !== undefined) after.group = prefer
 
+  // `was` and `to` are the settings before and after the change. `was` is `null` if HA doesn't manage the guest yet.
   return planChange(title, { what: 'resource', id: sid, was: before, to: after }, { sid, name, state: wanted.state })
 }
 

@@ -49,6 +49,7 @@ export async function planBlueprint({ args, proxmox, cluster, services, caller, 
     ...haSteps(blueprint, current),
   ]
 
+  // For example, `until:storage` keeps the sections `cluster` and `storage`. `ha` is the last one.
   const wantedSections = sections.slice(0, sections.indexOf(args.until ?? 'ha') + 1)
   const steps = allSteps.filter(({ title }) => wantedSections.includes(sectionOf[title.kind]))
 

@@ -273,6 +273,7 @@ type CrossFault = Issue & { path: (string | number)[] }
 /** Finds the errors that involve several values: duplicate IDs, and references to an undefined `prefer` entry. */
 export function findCrossFaults({ storage, guests, ha }: Blueprint): CrossFault[] {
   const findDuplicates = (list: string[], key: string, names: readonly (string | number)[]): CrossFault[] =>
+    // Report every occurrence but the first, at a path such as `['guests', 2, 'id']`.
     names.flatMap((name, i) => (names.indexOf(name) < i ? [{ path: [...list, i, key], code: 'twice' as const }] : []))
   const rules = Object.keys(ha.prefer)
   const unknownRuleFaults = ha.guests.flatMap(({ prefer }, i): CrossFault[] =>
