@@ -46,7 +46,7 @@ export async function startExam(
   const isPractice = !willCount(progress, student.examState())
   const attempt = { seed, faults, isPractice, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
 
-  // Starting an exam uses up the permission for a retake.
+  // Starting an exam uses up the permission for a retake, so drop `mayRetake` from the progress.
   const { mayRetake: _used, exams = [], ...kept } = progress
   await student.saveProgress({ ...kept, part: 'exam', exams: [...exams, attempt] })
 }
@@ -57,6 +57,7 @@ export function planStart({ caller: { identity, language }, services }: PartCont
   const isGraded = willCount(student.progress(), student.examState())
   const grade = findCountedAttempt(student.progress())?.grade
 
+  // Tell the student whether this attempt counts and, if they already have a grade, whether it will be replaced.
   const firstAttemptWarning = isGraded ? start.counts : start.notOpen
   const gradeWarning =
     grade === undefined ? firstAttemptWarning : interpolate(isGraded ? start.retake : start.gradeStays, { grade })
@@ -65,6 +66,7 @@ export function planStart({ caller: { identity, language }, services }: PartCont
     title: isGraded ? start.title : start.practiceTitle,
     fields: [
       {
+        // An exam that counts and was opened by a teacher lasts until they close it. Any other has no time limit.
         name: start.task,
         value: student.examState() === 'automatic' || !isGraded ? start.summary : start.summaryInClass,
       },
@@ -99,7 +101,8 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
     }
   }
 
-  // Reverse the list so that a lost node comes first, since other faults can't be repaired without quorum.
+  // `faults` lists a lost node last. Reverse it to hint at that first, since other faults can't be repaired without
+  // quorum.
   const remaining = faults.filter(({ kind }) => !hintedFaults.includes(kind)).reverse()
   const next = remaining.find((fault) => !isFound(fault, attempt)) ?? remaining[0]
   if (!next) return answer(buildHintsCard(hintedFaults))
@@ -152,6 +155,7 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
   const inspection = await inspectExamCluster(scenario, student, services)
   if (inspection === 'unreadable') return answer({ ...unreadable, state: 'warning' })
 
+  // Warn about anything that could make the grade lower than the student expects: unfinished work or missing reports.
   const jobs = await listBusyJobs(services)
   const warnings = jobs.map(({ title }) => interpolate(finish.busy, { job: title }))
   if (jobs.length === 0 && inspection.isSettling) warnings.push(finish.settling)

@@ -34,6 +34,9 @@ const texts = defineTexts({
   },
 })
 
+/**
+ * What a command puts at risk: every VM on a `node`, one `guest`, the shop's `data`, or a `setting` that it expects.
+ */
 type Price = keyof typeof texts.en
 
 const commandsByPrice: Record<Price, readonly string[]> = {
@@ -58,6 +61,8 @@ const commandsByPrice: Record<Price, readonly string[]> = {
  * only pulls a disk, and `ha set` only stops one for some states.
  */
 function findPrice({ path, values }: Pick<Order, 'path' | 'values'>): Price | undefined {
+  // `ha set state:ignored` leaves the VM running but unprotected. Like a pulled disk, that can be undone before handing
+  // in.
   if (path === 'learn cut' && values.what === 'disk') return 'setting'
   if (path === 'ha set' && values.state === 'ignored') return 'setting'
   if (path === 'ha set') return ['stopped', 'disabled'].includes(values.state ?? '') ? 'guest' : undefined
@@ -65,6 +70,7 @@ function findPrice({ path, values }: Pick<Order, 'path' | 'values'>): Price | un
 }
 
 export const describePrice = (price: Price, language: Language): string =>
+  // `perNode` is the cost of stopping a node's two VMs, including the lost bonus.
   interpolate(texts[language][price], { ...examPoints, perNode: 2 * examPoints.perDamage + examPoints.bonus })
 
 /** Adds the warning to a command's plan if the student is in an exam. Otherwise returns the plan unchanged. */

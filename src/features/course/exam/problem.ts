@@ -13,10 +13,13 @@ export const problemKinds = [
   'deleted',
   'no-disk',
   'no-backup',
+  // A node is `offline` or has a Ceph disk out of service (`osd-down`).
   'offline',
   'osd-down',
+  // The backup storage is removed, disabled or otherwise unable to take backups from every node.
   'storage-off',
   'storage-full',
+  // A critical VM isn't managed by HA, or HA isn't asked to keep it running.
   'unprotected',
   // A guest is `stopped` if it stopped during the exam, `interrupted` if it's running again, and `down` if it never
   // ran.
@@ -24,6 +27,7 @@ export const problemKinds = [
   'down',
   'paused',
   'interrupted',
+  // A critical VM has a disk or an ISO image that only its own node can read.
   'local-disk',
   'local-iso',
   // A strict HA rule only allows the guest on one node.

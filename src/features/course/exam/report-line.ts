@@ -33,6 +33,7 @@ const causeSynonyms: Record<Cause, RegExp> = {
 /** Matches `report mail3 locked` or `/pve learn report …`, but not input with named arguments like `cause:locked`. */
 const reportLine = /^(?:\/pve\s+)?(?:(?:learn|aprender)\s+)?(report|reportar|informar)\s+([^:]+)$/i
 
+/** Returns the line as a `learn report` command, in the language of its verb, or unchanged if it isn't understood. */
 export function arrangeReport(line: string): string {
   const [, verb, rest] = reportLine.exec(line.trim()) ?? []
   if (!verb || !rest) return line

@@ -54,6 +54,7 @@ export function findResultCard(
   if (!attempt) return undefined
 
   const card = resultCard(attempt, progress, language)
+  // When showing the counted attempt, also mention the grade of the latest practice attempt.
   if (!practice || attempt === practice) return card
   return {
     ...card,
@@ -102,6 +103,7 @@ function listExplanations(attempt: ExamAttempt, reader: 'student' | 'teacher', l
 /** For a retake, returns a paragraph that lists the grades it replaced. Otherwise returns an empty list. */
 function describeReplacedGrades(attempt: ExamAttempt, progress: Transcript, language: Language): string[] {
   const counted = listCountedAttempts(progress)
+  // Take the counted attempts before this one. For a practice attempt `indexOf` is -1, so there are none.
   const grades = counted.slice(0, Math.max(0, counted.indexOf(attempt))).map(({ grade }) => grade)
   return grades.length > 0 ? [interpolate(resultTexts[language].replaces, { grades: grades.join('; ') })] : []
 }
@@ -131,6 +133,7 @@ function describeOutcome(fault: ExamFault, number: number, attempt: ExamAttempt,
   })
   const lines = [heading, describeExamFault(fault, 'cause', language)]
 
+  // If the student missed the fault, show a report that would have been accepted.
   const diagnosis = describeDiagnosis({ cause: fault.causes[0], subject: fault.subjects[0]! }, language)
   if (!wasFound) lines.push(interpolate(texts.report, { diagnosis: `«${diagnosis}»` }))
   return lines.join('\n')

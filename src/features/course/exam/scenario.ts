@@ -108,10 +108,12 @@ export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = dra
 
   const faults = kinds.map((kind, index): ExamFault => {
     const recipe = recipes[kind]
+    // Using the fault's index gives each fault a different VM. A fault of a node or storage just ignores its VM.
     const service = recipe.affects === 'critical-service' ? critical[index]! : others[index]!
     const target = { service, nodes: nodes.slice(0, recipe.affects === 'two-nodes' ? 2 : 1).sort() }
     return { ...recipe, kind, target, subjects: listSubjects(recipe, target) }
   })
+  // Move a fault that takes nodes down to the end, because the other faults' API calls need a working cluster.
   faults.sort((a, b) => Number(losesNodes(a)) - Number(losesNodes(b)))
 
   // A lost node would hide the faults of its guests, so move those guests to the node that no fault affects.

@@ -33,6 +33,7 @@ export const drawSchema: z.ZodType<DrawPool[]> = z.record(z.string(), z.unknown(
 
   return Object.entries(entries).map(([key, written]) => {
     const names = key.split(',').map((name) => name.trim())
+    // `refuse` records a validation error with this code and these message values, at the path `[key]`.
     if (!names.every((name) => /^[\p{L}\d_-]+$/u.test(name))) return refuse(context, 'draw-name', {}, [key])
 
     const values = listValues(written)
@@ -73,6 +74,8 @@ export function drawValues(pools: readonly DrawPool[], seed: number, stored: Dra
 /**
  * Returns a set of draws in which every name gets each of its values at least once. Validating all of them finds
  * mistakes before a student runs into one.
+ *
+ * Each draw shifts the values by one place, so `from, to: [a, b, c]` gives (a, b), (b, c) and (c, a).
  */
 export function listCoveringDraws(pools: readonly DrawPool[]): DrawnValues[] {
   const drawCount = Math.max(1, ...pools.map(({ values }) => values.length))

@@ -78,6 +78,7 @@ export function readOwnLessons(folder: string): LessonFileResult[] {
   })
 }
 
+/** Builds the result for an error that concerns a whole file or folder. `values` fills in its message. */
 function rejectFile<Code extends LessonFaultCode>(
   file: string,
   code: Code,
@@ -89,6 +90,7 @@ function rejectFile<Code extends LessonFaultCode>(
 function readLessonFile(path: string, identity: Pick<Lesson, 'id' | 'isBuiltIn'>): ParsedLesson {
   // Only read regular files, because opening a named pipe would block forever.
   const isFile = statSync(path, { throwIfNoEntry: false })?.isFile()
+  // `allowsAnsi` also accepts a file that Windows has saved in its legacy encoding instead of UTF-8.
   const result = isFile ? readTextFile(path, maxBytes, { allowsAnsi: true }) : ({ cause: 'unreadable' } as const)
   if ('cause' in result) return { faults: [toLessonFault({ line: 1, column: 1, path: '', code: result.cause })] }
   return parseLesson(result.text, identity)

@@ -105,6 +105,7 @@ export function parseLesson(text: string, identity: Identity): ParsedLesson {
   const faults = validator.listFaults()
   if (!file || !pools || faults.length > 0) return { faults }
 
+  // The text is valid. List what is left for the caller to try out on a simulated cluster or look up.
   const trials: Trials = {
     starts: [validator.planTrial(file.start, ['start'])],
     challenges: draws
@@ -206,6 +207,7 @@ export function toLessonFault(fault: BlueprintFault & { says?: LessonText }): Le
   return { line: fault.line, path: fault.path, says }
 }
 
+/** Builds the lesson. Its challenge stays unparsed until `drawChallenge` fills in one student's values. */
 function toLesson(file: LessonFile, pools: readonly DrawPool[], identity: Identity): Lesson {
   const { title, explanation, picture, terms, steps, start, challenge } = file
 
@@ -241,6 +243,7 @@ function toLesson(file: LessonFile, pools: readonly DrawPool[], identity: Identi
   }
 }
 
+/** Converts the guided part or a filled-in challenge. One without its own `start` uses the lesson's. */
 function toTask(part: Omit<ChallengeFile, 'draw'>, lessonStart: Start): LessonTask {
   const { start = lessonStart, goal, checks, hints, question } = part
   const vmidByName = new Map(start.blueprint.guests.map(({ name, id }) => [name, id]))

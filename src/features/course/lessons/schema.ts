@@ -26,6 +26,7 @@ const question: z.ZodType<Question> = map({
   return { text, answers: answers.map(({ right, ...strings }) => ({ ...strings, isRight: right })) }
 })
 
+/** The name of a glossary entry that the lesson introduces. */
 const term = singleText(60).transform((name, context) => (findTerm(name) ? name : refuse(context, 'unknown-term')))
 
 /** Instructions for doing something in Proxmox without Quorum, as shell commands and clicks. */

@@ -35,6 +35,7 @@ const fault = byFirstKey({
 export type StartingFault = z.output<typeof fault>
 
 const fields = map({
+  // The base cluster. `ready` is three clustered nodes with shared storages, and `ceph` adds Ceph to that.
   cluster: wordOf(['ready', 'no-shared-storage', 'separate-hosts', 'ceph']).default('ready'),
   blueprint: blueprintSchema.prefault({}),
   faults: listOf(fault, 20).default([]),
@@ -48,10 +49,12 @@ export type Start = z.output<typeof fields>
  */
 export const startSchema: z.ZodType<Start> = fields.transform((start, context) => {
   const { blueprint, faults } = start
+  // Report the blueprint's own inconsistencies, such as two guests with the same VMID.
   for (const { path, ...params } of findCrossFaults(blueprint)) {
     context.addIssue({ code: 'custom', message: params.code, path: ['blueprint', ...path], params })
   }
 
+  // Faults refer to guests by name, so the names must be unique and each fault must use one of them.
   const names = blueprint.guests.map(({ name }) => name)
   if (names.length > maxGuests) return refuse(context, 'too-many', { limit: maxGuests }, ['blueprint', 'guests'])
   for (const [index, name] of names.entries()) {

@@ -95,6 +95,7 @@ export const clusterFaults = {
   },
   'full-storage': {
     affects: 'backup-storage',
+    // Disabling the storage makes `storage-full` disappear too, but isn't a repair.
     hiddenBy: ['storage-off'],
     causes: ['full'],
     symptoms: ['storage-full'],

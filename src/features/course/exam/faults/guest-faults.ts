@@ -20,6 +20,7 @@ export const guestFaults = {
     affects: 'other-service',
     endsWithRestart: true,
     causes: ['stopped'],
+    // `down` means that it hasn't run during the exam, and `stopped` that it was started but has stopped again.
     symptoms: ['down', 'stopped'],
     steps: ({ service: { vmid } }) => [{ kind: 'crash-guest', vmid }],
     text: defineTexts({
@@ -38,6 +39,7 @@ export const guestFaults = {
   frozen: {
     affects: 'other-service',
     endsWithRestart: true,
+    // Restarting the VM also unfreezes it, so that interruption doesn't count as damage.
     sideEffects: ['interrupted'],
     causes: ['frozen'],
     symptoms: ['paused', 'stopped'],

@@ -51,6 +51,7 @@ export const haFaults = {
   },
   'local-disk': {
     affects: 'critical-service',
+    // Deleting the disk makes the symptom disappear too, but isn't a repair.
     hiddenBy: ['no-disk'],
     causes: ['local-disk'],
     symptoms: ['local-disk'],
@@ -72,6 +73,7 @@ export const haFaults = {
   },
   'strict-rule': {
     affects: 'critical-service',
+    // Taking the VM out of HA makes the symptom disappear too, but isn't a repair.
     hiddenBy: ['unprotected'],
     causes: ['rule'],
     symptoms: ['pinned'],
