@@ -44,6 +44,8 @@ export function listStartingSteps(start: Start): LocatedStep[] {
     ...addHa(blueprint.ha),
   ]
 
+  // Let the cluster settle before the faults. Proxmox only lists a new guest's name after its node's next status
+  // report.
   if (blueprint.ha.guests.length > 0) steps.push({ step: waitForHa, path: [] })
   else if (blueprint.guests.length > 0) steps.push({ step: waitForStatistics, path: [] })
 
@@ -83,6 +85,8 @@ function addGuest(guest: Blueprint['guests'][number], faults: readonly StartingF
   const { id: vmid, name, node, cores, memory, disk, iso } = guest
   const settings: Record<string, string | number> = {
     cores,
+    // Proxmox takes memory in MiB, and creates a disk from `storage:GiB`. `'M'` and `'G'` are the units of a bare
+    // number.
     memory: Math.floor(parseSize(memory, 'M')! / 1024 ** 2),
     scsi0: `${disk.storage}:${Math.ceil(parseSize(disk.size, 'G')! / 1024 ** 3)}`,
   }
@@ -93,6 +97,10 @@ function addGuest(guest: Blueprint['guests'][number], faults: readonly StartingF
   return staysStopped ? [create] : [create, startVm({ vmid, name }, node)]
 }
 
+/**
+ * Puts the guests under HA, then creates a node affinity rule for each entry of `prefer` that a guest uses. An entry
+ * maps nodes to priorities, such as `{ pve1: 2, pve2: 1 }`.
+ */
 function addHa({ prefer, guests }: Blueprint['ha']): LocatedStep[] {
   const resources = guests.flatMap(({ guest, state, maxRestart, maxRelocate }, i) => {
     const params = { sid: `vm:${guest}`, state, max_restart: maxRestart, max_relocate: maxRelocate }
@@ -100,11 +108,11 @@ function addHa({ prefer, guests }: Blueprint['ha']): LocatedStep[] {
   })
 
   const rules = Object.entries(prefer).flatMap(([rule, priorities]) => {
-    const sids = guests.filter((member) => member.prefer === rule).map(({ guest }) => `vm:${guest}`)
-    if (sids.length === 0) return []
+    const haIds = guests.filter((member) => member.prefer === rule).map(({ guest }) => `vm:${guest}`)
+    if (haIds.length === 0) return []
 
     const nodes = Object.entries(priorities).map(([node, priority]) => `${node}:${priority}`)
-    const params = { rule, type: 'node-affinity', resources: sids.join(','), nodes: nodes.join(',') }
+    const params = { rule, type: 'node-affinity', resources: haIds.join(','), nodes: nodes.join(',') }
     return locate(['blueprint', 'ha', 'prefer', rule], [call('POST', '/cluster/ha/rules', params)])
   })
   return [...resources, ...rules]

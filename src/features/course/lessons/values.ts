@@ -41,6 +41,7 @@ export function refuse<Code extends LessonFaultCode>(
 export function refuse(context: Context, code: LessonFaultCode, values?: Values, path: PropertyKey[] = []): never {
   // No placeholder check is needed here, because the public signature has already done it.
   const describe = (language: Language) => interpolateUnchecked(lessonFaultTexts[language][code], values)
+  // `code: 'wrong'` only makes this look like a blueprint error. The message that is shown comes from `says`.
   const params = { code: 'wrong', says: { en: describe('en'), es: describe('es') } }
   context.addIssue({ code: 'custom', message: code, path, params })
   return z.NEVER
@@ -106,6 +107,7 @@ export function listOf<T>(item: z.ZodType<T>, maxCount: number): z.ZodType<T[]> 
 export const nodeName: z.ZodType<string> = wordOf(nodeNames)
 export const nodeList: z.ZodType<string[]> = listOf(nodeName, nodeNames.length)
 
+/** The union of the schemas' outputs, each tagged with its key as `kind`. */
 type Variant<S> = { [K in keyof S]: S[K] extends z.ZodType<infer T> ? T & { kind: K } : never }[keyof S]
 
 /**

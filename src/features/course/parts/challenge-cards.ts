@@ -46,13 +46,15 @@ export function describeStanding({ result }: Challenge, language: Language): str
   const grade = result.firstAnswer === undefined ? undefined : gradeChallenge(result)
   const standing =
     grade === undefined
-      ? interpolate(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
+      ? // The best grade is the goal's points, less the cost of the hints so far, plus the points for a correct answer.
+        interpolate(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
       : interpolate(texts.isGraded, { grade, verdict: describeVerdict(grade, language) })
   return `${standing} ${describePassMark(language)}`
 }
 
 export function challengeQuestionCard({ number, task }: Challenge, language: Language): Message {
   const title = courseTexts[language].challenge.goalMet
+  // The buttons carry a reference such as `3 challenge`, so that an old card can't answer another question.
   return { title, state: 'ok', ...describeQuestion(task.question, `${number} challenge`, language) }
 }
 

@@ -113,6 +113,7 @@ export function planChallenge(lesson: Lesson, { caller: { language }, services }
   const card = challengeCard(challenge, language)
 
   return changeLab(card.title, async () => {
+    // An empty change still stores the seed and the drawn values, so the challenge stays the same from now on.
     await saveChallenge(student, challenge, {})
     if (!isOpen(progress, lesson, 'challenge')) await openPart(student, lesson, 'challenge', challenge.task)
     return card
@@ -130,10 +131,12 @@ function check({ caller: { language }, services }: PartContext): Plan {
   if (waitsForAnswer) return answer(challengeQuestionCard(challenge, language))
 
   return changeLab(interpolate(texts.checkTitle, { number }), async () => {
+    // `findings` lists what is still missing, so the goal is met if it's empty.
     const findings = await checkGoal(task, student)
     if (findings.length > 0)
       return notDoneCard(interpolate(texts.challenge.notYet, { number }), findings, services, language)
 
+    // The student is repeating a challenge that is already graded, so don't ask the question again.
     if (result.firstAnswer !== undefined) return gradeCard(challenge, [texts.challenge.practiceDone], language)
     return challengeQuestionCard(await saveChallenge(student, challenge, { isGoalMet: true }), language)
   })
@@ -152,6 +155,7 @@ async function hint(context: PartContext): Promise<Plan> {
 
   const texts = courseTexts[language]
   const hintCount = result.hintCount + 1
+  // The solution counts as one more hint after the lesson's own, hence the `+ 1`.
   const title = interpolate(texts.hintTitle, { number: hintCount, count: task.hints.length + 1 })
   return afterConfirmation({
     title,
@@ -179,7 +183,8 @@ async function planSolution(challenge: Challenge, { caller: { language }, servic
   const solution = describeSolution(findings, language)
   const card: Answer = { title, state: 'info', text: solution, actions: learnButtons(['check'], language) }
 
-  // Find the commands that the student hasn't paid for yet. `learn reset` is always free.
+  // Find the commands that the student hasn't paid for yet (`givenLines`). `learn reset` is always free, and so is
+  // everything once the goal has been met.
   const newLines = listCommands(findings)
     .filter((line) => line !== 'learn reset')
     .map((line) => normalizeLine(line, services.catalogue))

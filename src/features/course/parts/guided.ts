@@ -83,8 +83,8 @@ export function planLesson(lesson: Lesson, { caller: { identity, language }, ser
 }
 
 /**
- * Formats the title. Only built-in required lessons get "Lesson 3 of 13", and only if their number is within that
- * total, which it may not be because optional lessons are numbered too.
+ * Formats the title as "Lesson 3 of 13: …", where the total counts the required lessons. A teacher's lesson gets no
+ * total. Neither does a lesson whose number exceeds it, which happens because optional lessons are numbered too.
  */
 function formatTitle(lesson: Lesson, lessons: readonly Lesson[], language: Language): string {
   const texts = courseTexts[language]
@@ -109,6 +109,7 @@ function formatExplanation({ explanation, terms }: Lesson, language: Language): 
 
 /** Formats the goal and the numbered steps as Markdown. */
 function formatTask({ guided: { goal, steps } }: Lesson, language: Language): string {
+  // Indent a step's later lines, so that Markdown keeps them in the same list item.
   const items = steps.map((step, index) => `${index + 1}. ${step[language].replaceAll('\n', '\n    ')}`)
   return [interpolate(courseTexts[language].goal, { goal: goal[language] }), '', ...items].join('\n')
 }
@@ -201,6 +202,7 @@ export function planGuidedAnswer(
   const feedback = toCardText(answer.feedback[language])
   return changeLab(interpolate(texts.answerTitle, { number }), async () => {
     if (!answer.isRight) {
+      // The question can be answered again after passing, but that no longer changes the student's record.
       if (!passedAt) await saveResult(student, lesson, { wrongAnswerCount: wrongAnswerCount + 1 })
       const question = guidedQuestionCard(lesson, student.lessons, language)
       return { ...question, title: texts.wrong, state: 'warning', text: `${feedback}\n\n${question.text}` }
@@ -208,7 +210,8 @@ export function planGuidedAnswer(
 
     if (!passedAt) await saveResult(student, lesson, { passedAt: new Date().toISOString() })
 
-    // The student may have clicked an old card's button, in which case the cluster belongs to another lesson.
+    // Show how to make the student's changes in Proxmox itself. Skip them if the student has clicked an old card's
+    // button, because the cluster then belongs to another lesson or part.
     const changes = isOpen(student.progress(), lesson, 'guided') ? student.cluster.changes() : []
     const nextStep = lesson.drawChallenge ? texts.goOnToChallenge : texts.goOn
     return {

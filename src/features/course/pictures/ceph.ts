@@ -47,6 +47,7 @@ export function layOutCeph(language: Language): Drawing {
 function nodeRow(y: number, disksOfPve2: DiskState[]): string {
   const nodes = [healthyDisks, disksOfPve2, healthyDisks].map((states, index) => {
     const x = 13 + index * 129
+    // A node is 116 wide with a gap of 13, and its two disks are 44 wide with a gap of 10.
     const disks = states.map((state, bay) =>
       disk({ x: x + 9 + bay * 54, y: y + 39, width: 44, height: 54 }, state, 'A'),
     )

@@ -49,6 +49,7 @@ export function layOutNetwork(language: Language): Drawing {
     const cableY = y + cableOffset
     shapes.push(
       node(name, { x: 34, y, width: 332, height: 98 }),
+      // Each cable runs from its label at the top, down the edge of the picture, and into the node's bridge.
       path(`M22 20H12V${cableY}H100`, { stroke: colors.amber }, 4),
       networkCard('eno1', 22, cableY, colors.amber),
       bridge('vmbr0', address, { x: 86, y: cableY, width: 124, fill: colors.paleAmber, stroke: colors.amber }),

@@ -48,6 +48,7 @@ export function layOutPriorities(language: Language): Drawing {
     )
   }
 
+  // Draw web1 as an outline on pve1 and running on pve2, with an arrow from the one node to the other.
   shapes.push(
     vm('web1', { x: 71, y: 106 }, 'absent'),
     vm('web1', { x: 200, y: 156 }, 'running'),

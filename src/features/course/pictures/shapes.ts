@@ -38,6 +38,7 @@ export function node(name: string, area: Area, state: DrawnNodeState = 'online')
   const { x, y, width } = area
   const body = box(area, nodePaints[state])
   const color = state === 'online' ? colors.slate : colors.red
+  // A rectangle with rounded top corners.
   const titleBar = path(`M${x} ${y + 28}v-20q0 -8 8 -8h${width - 16}q8 0 8 8v20z`, { fill: color, stroke: color })
   const label = text(name, { x: x + 10, y: y + 13 }, { size: 17, weight: 'bold', color: colors.white, anchor: 'start' })
 
@@ -65,6 +66,7 @@ export function vm(name: string, { x, y }: Point, state: 'running' | 'absent'): 
 export function disk(area: Area, state: DiskState, label: string): string {
   const { x, y, width, height } = area
   const paint = diskPaints[state]
+  // The cylinder's ends are ellipses with a vertical radius of 7. `arc` is half of one, still without its end point.
   const arc = `a${width / 2} 7 0 0 0`
   const side = path(`M${x} ${y + 7}v${height - 14}${arc} ${width} 0v${14 - height}`, paint)
   const lidFill = state === 'filled' ? colors.paleBlue : colors.white

@@ -27,6 +27,7 @@ const texts = defineTexts({
 
 export function layOutStorage(language: Language): Drawing {
   const strings = texts[language]
+  // Top half: the disk is inside the failed node, and a crossed-out line shows that pve2 can't reach it.
   const local = [
     heading(strings.local, 24),
     node('pve1', { x: 13, y: 46, width: 108, height: 104 }, 'failed'),
@@ -37,6 +38,7 @@ export function layOutStorage(language: Language): Drawing {
     badge('bad', { x: centerX, y: 112 }),
     verdict('bad', strings.outOfReach, 160),
   ]
+  // Bottom half: the disk is on the NAS between the nodes, and pve2 uses it.
   const shared = [
     heading(strings.shared, 230),
     node('pve1', { x: 13, y: 252, width: 108, height: 104 }, 'failed'),

@@ -50,6 +50,7 @@ export const colors = {
   paleBlue: '#dbeafe',
   green: '#15753a',
   paleGreen: '#dcfce7',
+  /** The status light of a running server. */
   light: '#6ee7a0',
   red: '#c0262d',
   paleRed: '#fee9e7',
@@ -71,6 +72,7 @@ export const centerOf = ({ x, y, width, height }: Area): Point => ({ x: x + widt
  */
 export function text(words: string, { x, y }: Point, style: TextStyle = {}): string {
   const { size = 16, weight = 'normal', color = colors.ink, anchor = 'middle' } = style
+  // SVG places text by its baseline. Capital letters are about 0.72 of the font size high, so move down by half that.
   const baseline = Math.round(y + size * 0.36)
   return `<text x="${x}" y="${baseline}" font-size="${size}" font-weight="${weight}" fill="${color}" text-anchor="${anchor}">${words}</text>`
 }
