@@ -29,6 +29,7 @@ export const describeWarnings = (blueprint: Blueprint, current: ApplyFacts, stri
   ...listDiskWarnings(blueprint, current, strings),
   ...listStartWarnings(blueprint, current, strings),
   ...listNodeWarnings(blueprint, current, strings),
+  // `configs` only has existing guests, so this selects the VMs that are still to be created.
   ...blueprint.guests.filter(({ id }) => !current.configs.has(id)).flatMap((vm) => warnOfWindowsImage(vm, strings)),
 ]
 
@@ -39,6 +40,7 @@ export const describeWarnings = (blueprint: Blueprint, current: ApplyFacts, stri
 function listVolumeGroupWarnings({ storage }: Blueprint, { luns }: ApplyFacts, strings: Strings): string[] {
   return storage.flatMap(({ id, vg }) => {
     const lun = luns.get(id)
+    // Skip a LUN that couldn't be inspected (an error with a `code`). `ours` means that the volume group exists.
     if (vg === undefined || !lun || 'code' in lun || lun.holds !== 'ours') return []
     return interpolate(strings.storage.groupKept, { lun: lun.volid, size: formatSize(lun.size), vg })
   })
@@ -49,6 +51,7 @@ function listVolumeGroupWarnings({ storage }: Blueprint, { luns }: ApplyFacts, s
  * that node anyway.
  */
 function listNodeWarnings({ guests }: Blueprint, { ha }: ApplyFacts, strings: Strings): string[] {
+  // The empty list leaves out drained nodes.
   const closedNodes = findClosedNodes(ha, [])
   const vmsToCreate = guests.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
   return [...new Set(vmsToCreate.map(({ node }) => node))].flatMap((node) =>

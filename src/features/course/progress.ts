@@ -76,6 +76,7 @@ export async function saveResult(student: Student, lesson: Lesson, change: Parti
   await student.saveProgress({ ...progress, results })
 }
 
+/** Returns whether the student's cluster is currently set up for this part of this lesson. */
 export const isOpen = (
   { lessonId, part = 'guided' }: Transcript,
   lesson: Lesson,
@@ -90,5 +91,6 @@ export async function openPart(
   { start }: LessonTask,
 ): Promise<void> {
   await student.cluster.reset(start)
+  // `triedWeights` are the attempts of `learn compare`. Clear them, so that earlier ones can't meet the new goal.
   await student.saveProgress({ ...student.progress(), lessonId: lesson.id, part, triedWeights: [] })
 }

@@ -31,6 +31,7 @@ export const isDisconnected = ({ power, network }: NodeSwitches): boolean => pow
  * cluster can't be queried, that's returned as a finding instead of being thrown.
  */
 export async function checkGoal(task: LessonTask, student: CheckedStudent): Promise<GoalFinding[]> {
+  // Give all requests of this check one shared deadline.
   const signal = student.cluster.proxmox().pace.signal('usual')
   try {
     const facts = await readFacts(student, signal)

@@ -60,6 +60,7 @@ const normalizeReply = (text: string): string =>
   text
     .normalize('NFD')
     .replace(/\p{Diacritic}/gu, '')
+    // Remove punctuation at the end of a word, `¿` and `¡` at its start, and apostrophes anywhere.
     .replace(/(?<![¿?¡!.,;:'’])[¿?¡!.,;:'’]+(?=\s|$)|(?<=^|\s)[¿¡]+|['’]/gu, '')
     .trim()
     .replace(/\s+/g, ' ')

@@ -85,6 +85,7 @@ function listTotals(progress: Transcript, lessons: readonly Lesson[], language: 
  * Returns an empty list if there are none.
  */
 function describeOpenChallenges(progress: Transcript, lessons: readonly Lesson[], language: Language): string[] {
+  // A challenge is finished once its question has been answered.
   const ungraded = listRequired(lessons).filter(
     (lesson) =>
       lesson.drawChallenge && hasPassed(progress, lesson) && !resultOf(progress, lesson).challenge?.firstAnswer,

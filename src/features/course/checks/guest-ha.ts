@@ -26,6 +26,7 @@ export async function checkHa(check: GuestCheck, guest: Guest, facts: LessonFact
   if (ha === undefined && prefers === undefined && !startsAnywhere) return []
 
   const snapshot = await readHa(facts.proxmox, facts.signal)
+  // Find the HA group (or node affinity rule) that the guest is in. The empty list leaves out draft groups.
   const group = listGroups(snapshot, []).find(({ sids }) => sids.includes(sidOf(guest)))
 
   const findings: GoalFinding[] = []
@@ -43,6 +44,7 @@ async function checkDevices(guest: Guest, facts: LessonFacts): Promise<GoalFindi
   const blockers = findStartBlockers(guest, config, await readStartFacts(proxmox, [config], signal), nodeNames)
 
   return blockers.map(({ values }) => {
+    // `key` is the device's key in the configuration, such as `scsi0` or `ide2`.
     const key = String(values.key)
     if (config[key]?.includes('media=cdrom')) return missing('blocked', { ...values, name }, `vm cdrom ${name} eject`)
 

@@ -35,6 +35,7 @@ export async function checkHardware(check: GuestCheck, guest: Guest, facts: Less
 
   // Rebuild the configuration that the guest is actually running with, by reverting the pending changes.
   const inEffect: Record<string, string | undefined> = { ...config }
+  // `now` is the value that is in effect, or `undefined` if the key only exists as a pending change.
   for (const { key, now } of pending) inEffect[key] = now
   const definedEntries = Object.entries(inEffect).filter(([, value]) => value !== undefined)
 
