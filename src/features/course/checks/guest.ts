@@ -132,6 +132,7 @@ function formatCreateOptions({ node, cores, memory, disk }: GuestCheck): string 
 async function checkCandidate(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<GoalFinding[]> {
   const { name, node } = guest
   if (!facts.onlineNodes.includes(node)) {
+    // HA will restart the guest on another node by itself, so there is no command to suggest.
     const waitsForHa = guest.haState !== undefined && guest.haState !== 'stopped'
     if (waitsForHa) return [missing('waitsForHa', { name, vmid: guest.vmid })]
     return [missing('onOfflineNode', { name, node }, `learn restore ${node}`)]

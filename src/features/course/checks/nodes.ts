@@ -71,15 +71,24 @@ export async function checkBridge(check: CheckOf<'bridge'>, facts: LessonFacts):
     node,
     names: await readBridges(node, card, facts),
   }))
+  // If the student may choose the name, expect the one that most nodes already use.
   const bridge = check.bridge === any ? findMostCommonName(bridgesByNode.flatMap(({ names }) => names)) : check.bridge
 
-  return bridgesByNode
-    .filter(({ names }) => !names.includes(bridge))
-    .map(({ node, names: [has] }) => {
-      const create = `node network ${node} ${bridge} type:bridge ports:${card}`
-      if (has === undefined) return missing('noBridge', { node, card }, create)
-      return missing('otherBridgeName', { node, card, has, bridge }, `node network ${node} ${has} remove:true`, create)
-    })
+  return (
+    bridgesByNode
+      .filter(({ names }) => !names.includes(bridge))
+      // `has` is the name of the bridge that the node has on this card instead, if any.
+      .map(({ node, names: [has] }) => {
+        const create = `node network ${node} ${bridge} type:bridge ports:${card}`
+        if (has === undefined) return missing('noBridge', { node, card }, create)
+        return missing(
+          'otherBridgeName',
+          { node, card, has, bridge },
+          `node network ${node} ${has} remove:true`,
+          create,
+        )
+      })
+  )
 }
 
 /** Returns the most frequent bridge name. If there's no bridge yet, returns `vmbr1`, as Proxmox would suggest. */
@@ -105,6 +114,7 @@ function usesCard(name: string, card: string, interfaces: readonly HostInterface
 
   // Leave this interface out of the recursion, so that it ends even if interfaces refer to themselves.
   const others = interfaces.filter((candidate) => candidate !== current)
+  // Follow a bridge's `ports`, a bond's `slaves`, and a VLAN's parent (`rawDevice`, or `eno2` for `eno2.20`).
   const underlying = [...current.ports, ...current.slaves, current.rawDevice ?? name.replace(/\.\d+$/, '')]
   return underlying.some((port) => usesCard(port, card, others))
 }

@@ -48,9 +48,11 @@ const weight: z.ZodType<[Criterion, number]> = singleText(30).transform((written
 
 const guest = map({
   guest: scalar('guestName'),
+  // `is` restricts the kind of guest, and `node` lists the nodes that it may be on.
   is: wordOf(['vm', 'clone', 'container']).optional(),
   state: wordOf(['running', 'stopped', 'deleted']).optional(),
   node: nodeList.optional(),
+  // These three are minimums.
   cores: scalar('cores').optional(),
   memory: scalar('size').optional(),
   disk: scalar('size').optional(),
@@ -61,8 +63,11 @@ const guest = map({
   unlocked: flag,
   connected: flag,
   ha: flag,
+  // The nodes in the order of their HA priorities. `startsAnywhere` means that nothing ties the guest to a node.
   prefers: anyOr(nodeList).optional(),
   startsAnywhere: flag,
+  // These three are about the guest's history: it was never interrupted, it was started while a node was offline, or it
+  // ran again elsewhere after its node went down.
   neverStopped: flag,
   startedWithout: anyOr(nodeName).optional(),
   survived: listOf(wordOf(['shutdown', 'crash']), 2).optional(),
@@ -88,6 +93,7 @@ export const checkSchema = byFirstKey({
   storage: map({ storage: scalar('storage'), content: wordList('content').default(['images']), ...overrides }),
   ceph: map({ ceph: wordOf(['healthy', 'rebuilt']), node: nodeName.optional(), ...overrides }),
   comparison: map({
+    // The platforms that must win in `learn compare`. `order` lists criteria from the highest weight to the lowest.
     comparison: anyOr(listOf(wordOf(hypervisors.map(({ name }) => name)), hypervisors.length)),
     weights: listOf(weight, criteria.length).default([]),
     order: listOf(wordOf(criteria), criteria.length).default([]),

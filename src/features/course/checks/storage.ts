@@ -81,6 +81,7 @@ export async function checkCeph(check: CheckOf<'ceph'>, facts: LessonFacts): Pro
   const withoutSpare = downOsds.find((osd) => !osds.some(({ node, isUp }) => node === osd.node && isUp))
   if (withoutSpare) return [missing('noSpare', withoutSpare, `ceph osd replace ${withoutSpare.id}`)]
 
+  // Ceph tracks its data in placement groups (PGs), each with states such as `active` and `clean`.
   const isClean = ceph.state === 'running' && ceph.status.pgStates.every(({ states }) => states.includes('clean'))
   return isClean ? [] : [missing('degraded', {})]
 }

@@ -95,6 +95,7 @@ export function writeCanvasFile(
  */
 function listGradeHeadings(lessons: readonly Lesson[], language: Language): string[] {
   const { exam, mean } = gradebookStrings[language]
+  // Only lessons with a challenge have `drawChallenge`.
   const challenges = numberTitles(lessons, language).filter((_, index) => lessons[index]!.drawChallenge)
   return [exam, mean, ...challenges].map((title) => escapeFormulas(`${title.replace(/\s+/g, ' ')} (Quorum)`))
 }

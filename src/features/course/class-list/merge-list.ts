@@ -49,6 +49,7 @@ export function mergeClassList(
       if (entries.filter((other) => isSamePerson(student, other)).length > 1) continue
 
       matches.set(entry, student)
+      // Don't ask the teacher to verify a match that neither renames the student nor adds an identifier.
       const isUnchanged = student.name === entry.listing.name && listIdentifiers(entry.listing).length === 0
       if (!isUnchanged) matchesByName.push({ student, listing: entry.listing })
     }

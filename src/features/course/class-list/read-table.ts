@@ -60,6 +60,7 @@ export function readTable(text: string): Sheet {
  * is enough, because no known heading contains a separator.
  */
 function countHeadings(line: string, delimiter: string): number {
+  // A cell that still contains a semicolon or tab was split with the wrong separator, so it doesn't count.
   const meanings = line.split(delimiter).flatMap((cell) => (/[;\t]/.test(cell) ? [] : (meaningOf(cell) ?? [])))
   return meanings.includes('name') ? meanings.length : 0
 }

@@ -34,6 +34,7 @@ export function addCutNode({ classCut, clusterId }: StudentRecord, node: string)
   return { clusterId, downNodes: [...new Set([...earlierNodes, node])].sort() }
 }
 
+/** Returns whether the student's nodes are back since the last `class cut`. */
 export function judgeRecovery({ classCut, clusterId }: StudentRecord): CutState {
   if (!classCut) return 'not-cut'
   if (classCut.downNodes.length === 0) return 'recovered'

@@ -116,6 +116,7 @@ function buildLessonEntry({ results, lessonId }: Transcript, { id, drawChallenge
   if (!result) return id === lessonId ? { ...notBegun, stage: 'begun' } : notBegun
 
   const marks = markLesson(result)
+  // A lesson without a challenge (no `drawChallenge`) is complete once its guided part is passed.
   const isComplete = !drawChallenge && result.passedAt !== undefined && marks.grade === undefined
   const stage = isComplete ? 'passed' : findStage(result, marks)
   return { ...marks, stage, passedAt: result.passedAt, challenge: result.challenge }

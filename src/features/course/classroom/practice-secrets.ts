@@ -19,6 +19,7 @@ export function practiceSecrets(outbox: Outbox): Secrets {
     async request({ job, label, language, target }) {
       const message = notice('password-given', language, { label })
       await outbox.put({ key: `password-${job}`, target, language, message, order: CardStage.final })
+      // `cli` is normally the shell command for entering the secret, which isn't needed here.
       return { handle: 'practice', cli: '' }
     },
     state: async () => 'given',
