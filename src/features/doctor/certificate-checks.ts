@@ -34,6 +34,7 @@ export function checkCertificateFile(problem: CertificateProblem, translate: Doc
         setting,
         translate('certificateDenied', { path, user }),
         translate('certificateAllow', { user }),
+        // `shellLine` quotes the path for the shell. `namei -l` lists the permissions of every folder on the way to it.
         shellLine`namei -l ${path}`,
       )
     case 'untested':

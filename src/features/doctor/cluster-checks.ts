@@ -73,6 +73,8 @@ export async function endpointCheck(ports: EndpointPorts, translate: DoctorTexts
     )
   }
 
+  // The certificate is trusted, so check the version. If it expires soon, add that and the renewal steps to the same
+  // row.
   const days = Math.floor((certificate.validUntil - ports.now()) / dayMs)
   const check = await checkVersion(ports, translate(isPinned ? 'pinned' : 'byCa', { days }), translate)
   const expiresSoon = days < (isPinned ? warningDays.pinned : warningDays.trusted)
@@ -112,6 +114,7 @@ async function checkVersion(ports: EndpointPorts, certificate: string, translate
 /** Returns whether this Proxmox VE version is older than 7.2, the oldest that Quorum supports. */
 export const isOld = ({ major, minor }: Version): boolean => major < 7 || (major === 7 && minor < 2)
 
+/** Returns whether Quorum has been tested with this version: 7.2, 8.4 or later, or any 9.x. */
 function isTested({ major, minor }: Version): boolean {
   if (major === 7) return minor === 2
   if (major === 8) return minor >= 4
@@ -132,6 +135,7 @@ export function quorumCheck(
 
   const { cluster, members } = status
   if (members.length === 0) return result('unknown', what, translate('noNodes'))
+  // `cluster` is only missing on a standalone host, which needs no quorum.
   if (!cluster) return result('pass', what, translate('lone'))
 
   const count = members.length
@@ -179,6 +183,7 @@ export async function clockCheck(
     const fast = times.at(-1)!
     const seconds = fast.at - slow.at
     if (seconds <= maxClockDifferenceSeconds + elapsedSeconds) {
+      // Even equal readings can be up to a second apart, so never claim a difference of 0.
       return result('pass', what, translate('clocksPass', { seconds: Math.max(1, seconds) }))
     }
 
@@ -202,6 +207,7 @@ export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate:
   if (report === 'nobody') return result('unknown', what, translate('tokenNobody'), 'quorum worker')
 
   const { token } = report
+  // A report with `permissions` means that the token works. Otherwise Proxmox was unreachable or has rejected it.
   if ('permissions' in report) return checkTokenExpiry(what, report, translate)
   if (report.trouble === 'unreachable') {
     return result('fail', what, translate('tokenUnreachable', { token, raw: report.raw }), translate('tokenRetry'))
@@ -225,6 +231,7 @@ function checkTokenExpiry(
 
   const message = translate('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().slice(0, 10) })
   const endsSoon = expiry.atSeconds - Date.now() / 1000 < warnBeforeExpirySeconds
+  // `expiry.line` is the shell command that removes the expiry date.
   return endsSoon ? result('warn', what, message, expiry.line) : result('pass', what, message)
 }
 
@@ -275,6 +282,7 @@ export function screenChecks(read: TokenReport, act: TokenReport, translate: Doc
   const { token } = act
   if (hasConsolePrivilege(act.permissions)) return [result('pass', what, translate('screensOn', { token }))]
 
+  // Show how to turn screens on, unless granting that to the shared token would give the bot console access too.
   const lines = isSharedWithBot ? [] : describeConsoleGrantTo(token).split('\n')
   return [result('pass', what, translate('screensOff', { token }), ...lines)]
 }

@@ -46,6 +46,7 @@ export function commandChecksWithoutVersion(
   )
 }
 
+/** `read` only reads, `act` makes changes, and the optional `access` token manages users and permissions. */
 const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
 const worstFirst = ['fail', 'warn', 'unknown'] as const
 
@@ -67,6 +68,7 @@ function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports,
   const worst = worstFirst.find((verdict) => verdicts.includes(verdict))!
   const next = new Set(problems.flatMap((check) => check.next))
   const combined = result(worst, what, problems.map(({ found }) => found).join('; '), ...next)
+  // An inconclusive row also keeps its `causes`, so that the report can summarize many commands in one line.
   return worst === 'unknown' ? { ...combined, causes: problems.flatMap(({ causes = [] }) => causes) } : combined
 }
 
@@ -90,6 +92,7 @@ function findMissingPrivileges(
   const names = listPrivileges(permissions, reports.major)
   if (names === '') return []
 
+  // A string means that there is no report on this token, and a report without `permissions` that its request failed.
   if (typeof report === 'string' || !('permissions' in report)) {
     const token = typeof report === 'string' ? translate(tokenStrings[kind]) : report.token
     const isOptionalTokenAbsent = kind === 'access' && typeof report === 'string'
@@ -99,15 +102,18 @@ function findMissingPrivileges(
 
   const { token } = report
   return privilegesByPath(permissions, reports.major).flatMap(({ path, privileges }) =>
+    // Skip privileges that this Proxmox version doesn't have yet.
     keepKnownPrivileges(privileges, report.roles).flatMap((privilege) => {
       const coverage = getPrivilegeCoverage(report.permissions, path, privilege)
       if (coverage === 'everywhere') return []
 
-      // Only warn, because tokens from earlier releases don't have this privilege and an upgrade must not fail them.
+      // A missing `Sys.Syslog` is only a warning, because tokens from earlier releases don't have it and an upgrade
+      // must not fail them.
       if (privilege === logPrivilege) {
         return result('warn', '', translate('logsMissing', { token }), ...listLogGrantLines(token, report.roles))
       }
 
+      // If the token's role has to be created, it should get the privileges of all commands, not just this one.
       const allPrivileges = keepKnownPrivileges(listAllPrivileges(catalogue, kind, reports.major), report.roles)
       const next = grantLines(report, { path, privileges: [privilege] }, kind, allPrivileges)
       if (coverage === 'nowhere') {

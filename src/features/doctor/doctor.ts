@@ -106,6 +106,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       const selectedClusters = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
 
       const isLocal = await isRedisLocal(ports)
+      // Run the checks that make requests in parallel. `asError` turns a rejection into a value that becomes a row.
       const [reports = [], keyFit, redis, chat, cards, entries, clusterResults] = await Promise.all([
         ports.processReports?.list().catch(asError),
         ports.keyFit?.().catch(asError),
@@ -122,6 +123,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         ),
       ])
 
+      // The remaining checks work from what has been collected.
       const installationFacts = ports.installation()
       const installation =
         'faults' in installationFacts
@@ -185,6 +187,7 @@ async function examineCluster(
       read && oncall ? readSpareNodes({ proxmox: read, services: { oncall }, cluster: name, signal }) : [],
     ])
 
+  // Build the rows about the cluster itself. `spares` are nodes that are switched off on purpose.
   const members = status instanceof Error ? [] : status.members
   const hasRoot = rootReport.isKnown && rootReport.value
   const online = listUpNodes(members)
@@ -198,6 +201,7 @@ async function examineCluster(
   if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, translate))
   clusterChecks.push(...ups)
 
+  // Build one row per chat command, which says whether the tokens have the privileges that it needs.
   const tokenReports = { read: readReport, act: actReport, access: accessReport, root: hasRoot }
   const commands = version.isKnown
     ? commandChecks(catalogue, { ...tokenReports, major: version.value.major }, translate)
@@ -206,6 +210,7 @@ async function examineCluster(
     ...assignArea({ area: 'cluster', cluster: name }, clusterChecks),
     ...assignArea({ area: 'command', cluster: name }, commands),
   ]
+  // Collect what `locationChecks` needs: the nodes' addresses, and where the configuration says that Quorum runs.
   const nodes = await resolveNodeAddresses(cluster, members, network)
   // Pass no addresses, so that `locateBot` goes only by the `runsQuorumOn` setting.
   const setting = { findOwnPlace: () => cluster.ownPlace, listOwnAddresses: () => [] }
@@ -221,6 +226,7 @@ async function examineUps(
   const upsFacts = await cluster.ups()
   if (upsFacts.reading.state === 'not-configured') return []
 
+  // The record of the last cluster shutdown tells how long one takes, which the battery has to outlast.
   const record =
     shutdowns && (await bestEffort(shutdowns.readNewest(cluster.name), 'the time is then called an estimate'))
   return upsChecks({ ...upsFacts, record, proxmox: cluster.read }, language)

@@ -51,6 +51,7 @@ export function grantLines(
 
   const lines = new Set<string>()
   for (const subject of subjects) {
+    // Find the ACL entries that currently apply to this subject on the path, and what their roles don't grant.
     const entries = findNearestEntries(rights.acl ?? [], subject.id, path)
     const granted = new Set(entries.flatMap(({ role }) => findRole(role)?.privileges ?? []))
     const ungranted = missing.privileges.filter((privilege) => !granted.has(privilege))
@@ -71,6 +72,7 @@ export function grantLines(
           : `pveum role add ${role} --privs "${allPrivileges.join(',')}"`,
       )
     }
+    // Assign the role where the existing entries are, so that it adds to them instead of replacing them.
     lines.add(aclLine(subject, entries[0]?.path ?? '/', role))
   }
   if (lines.size > 0) return [...lines]

@@ -25,6 +25,7 @@ export interface OncallFacts {
 /** Checks that someone would be alerted about incidents, and about a failure of Quorum itself. */
 export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, translate: DoctorTexts): CheckResult[] => [
   checkRotation(people, translate),
+  // A pager service can wake people. Without one, each of them needs push notifications.
   pager === 'none' ? checkPush(people, translate) : checkPager(pager, translate),
   hasHeartbeat
     ? result('pass', 'Heartbeat', translate('heartbeatPass'))
