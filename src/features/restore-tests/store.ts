@@ -84,10 +84,12 @@ export class RestoreTestStore extends KeyspaceStore<StoreCommands> {
     return { testId, png: Buffer.from(base64, 'base64') }
   }
 
+  /** Returns the temporary guests that may still exist, so that a later job can delete them. */
   copies(cluster: string): Promise<NotedCopy[]> {
     return this.#list(copyPurpose, cluster)
   }
 
+  /** Records a temporary guest under the ID (`upid`) of the Proxmox task that restores it. */
   noteCopy(cluster: string, copy: NotedCopy): Promise<void> {
     return this.#save(copyPurpose, cluster, copy.upid, copy)
   }
@@ -101,6 +103,7 @@ export class RestoreTestStore extends KeyspaceStore<StoreCommands> {
 
   async #list<T>(purpose: HashPurpose, cluster: string): Promise<T[]> {
     const entries = Object.entries(await this.redis.hgetall(this.#key(purpose, cluster)))
+    // Leave out any record whose signature doesn't verify.
     return entries.flatMap(
       ([field, stored]) => this.recordCrypto.unwrap<T>(purpose, `${cluster}/${field}`, stored) ?? [],
     )

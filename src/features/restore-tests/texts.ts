@@ -32,6 +32,7 @@ export const restoreTestTexts = defineTexts({
     deletingCopy: 'Delete the copy {vmid} that a restore test has left',
     levels: { failed: 'failed', restored: 'restored', started: 'started', booted: 'booted' },
     reasons: {
+      // Why a test stopped short of `booted`. If there is a reason, it is shown instead of the level.
       unfinished: 'not finished',
       'restore-failed': 'the restore failed',
       'shared-devices': 'not started: shares devices',
@@ -123,7 +124,7 @@ export function skipCell(code: string, language: Language): Cell {
   return { text: interpolate(skipped, { why }), tone: 'off' }
 }
 
-/** Describes the last proof by its date and the date of its backup, which may not be the newest backup. */
+/** Describes the last test in which the guest booted, by its date and the date of the backup that it restored. */
 export function describeLastProof(tests: readonly RestoreTest[], locale: Locale): string {
   const texts = restoreTestTexts[locale.language]
   const proof = findLastProof(tests)

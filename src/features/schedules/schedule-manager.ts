@@ -66,6 +66,8 @@ export class ScheduleManager<S extends Schedule> {
   }
 
   start(loops: Loops, name: LoopName): this {
+    // A schedule that fails stays reserved, so rounds skip it for a while. `holdsBackMs` stops the loop monitor from
+    // mistaking those rounds for a recovery.
     this.#loop ??= loops.start({ name, intervalMs: checkIntervalMs, holdsBackMs: reserveForMs }, async ({ fail }) => {
       for (const cluster of this.#options.clusters) {
         await this.#checkCluster(cluster, fail).catch((error) => fail(error, { cluster }))
@@ -119,6 +121,7 @@ export class ScheduleManager<S extends Schedule> {
           await actions.reportWaiting(schedule, at, outcome.reasons)
           return 'waits'
         }
+        // Only store the decision. The next iteration of `check` finds it as a `carry-out` task.
         await store.saveOutcome(schedule, at, outcome)
         break
       }

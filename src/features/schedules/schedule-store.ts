@@ -128,6 +128,10 @@ export class ScheduleStore<S extends Schedule> {
     return this.#schedules(cluster).update(id, (stored) => stored && change(stored))
   }
 
+  /**
+   * Logs a cancellation. The check before each run looks for `rejected` entries whose `result` is the schedule's ID
+   * (all runs) or `<id>@<due time>` (one run).
+   */
   async #writeAudit(path: string, { cluster, id }: ScheduleKey, who: Identity, result: string): Promise<void> {
     await this.#options.audit({ kind: 'rejected', who, cluster, path, line: `${path} ${id}`, result })
     await this.#options.note()

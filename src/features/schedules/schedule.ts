@@ -40,7 +40,9 @@ export interface Schedule extends ScheduleTimes {
   line: string
   requester: Identity
   approvedBy: Identity[]
+  /** The channel in which each approver agreed, which is where their role is checked again before a run. */
   approvedIn?: Record<Identity, Target> | undefined
+  /** The channel in which the schedule was requested. */
   target: Target
   language: Language
   createdAt: number
@@ -116,7 +118,10 @@ const graceMs = 5 * 60_000
 /** Returns whether it is too late to start the run that was due at `at`. */
 export const isTooLate = ({ withinMs }: Schedule, at: number, now: number): boolean => now > at + withinMs + graceMs
 
-/** Returns the latest time to announce a run, which leaves users at least half of the promised notice to cancel it. */
+/**
+ * Returns the latest time to announce a run: 5 minutes late, but leaving users at least half of the promised notice.
+ * For a run at 03:00 with an hour's notice, that is 02:05.
+ */
 const announcementDeadline = ({ noticeMs }: Schedule, at: number): number =>
   at - noticeMs + Math.min(graceMs, noticeMs / 2)
 

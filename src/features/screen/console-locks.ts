@@ -10,7 +10,9 @@ import { type ConsolePorts, visitTimeoutMs } from './console-visit.ts'
 
 const retryIntervalMs = 100
 
-/** Creates the locks. `localRecord` is a log in this host's files, which backs up the key claims in Redis. */
+/**
+ * Creates the locks. `localRecord` is this host's on-disk log of ended jobs, which we reuse to remember key presses.
+ */
 export function openConsoleLocks(
   redis: Redis,
   prefix: string,
@@ -20,6 +22,7 @@ export function openConsoleLocks(
     (await redis.set(key, '1', 'PX', forMs, 'NX')) !== null
 
   return {
+    // Returns `true` only the first time that it is called with this request ID.
     async claimKey(id) {
       // Redis can lose its last second of writes in a crash, so also record the claim in a local file.
       const name = `key-${id}`
@@ -30,6 +33,7 @@ export function openConsoleLocks(
       return true
     },
 
+    // Runs `work` while holding the console lock of `subject`, which identifies a VM as `<cluster>/<vmid>`.
     async takeTurn(subject, signal, work) {
       // If a worker is killed, its lock expires after the timeout for the whole console request.
       const lock = `${prefix}:console-turn:${subject}`

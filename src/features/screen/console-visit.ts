@@ -76,6 +76,7 @@ export const subjectOf = (cluster: string, { vmid }: Pick<GuestRef, 'vmid'>): st
 export async function visitConsole(request: ConsoleRequest, ports: ConsolePorts): Promise<ConsoleResult> {
   const { proxmox, pictures } = ports
   const { cluster, guest, caller } = request
+  // `pace.stretch` extends the deadline if this node has recently been slow to respond.
   const deadline = startDeadline(visitTimeoutMs, undefined, proxmox.pace.stretch('attempt', guest.node))
   const { signal } = deadline
   const subject = subjectOf(cluster, guest)

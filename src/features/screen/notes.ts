@@ -52,6 +52,7 @@ const entities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"'
  * (the expiry date and the job that created the guest).
  */
 export function toPlainNotes(description: string | undefined): string {
+  // Setting the expiry to `undefined` removes the `Quorum expiry: …` line.
   return withExpiry(description, undefined)
     .replace(invisibleHtml, '')
     .replace(blockTag, '\n')
@@ -110,6 +111,7 @@ export async function planNotes(context: CommonPlanContext<{ guest: string }>): 
         subject: `notes of ${cluster}/${guest.vmid}`,
         takenAtMs: Date.now(),
       })
+      // The `alt` text is what the user sees once the stored copy has expired.
       const card = { title, state: 'info', image: { alt: strings.expired, url: referenceTo(id) } } as const
       return characters.length > maxCharacters ? { ...card, text: strings.cut } : card
     },

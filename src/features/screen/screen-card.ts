@@ -93,6 +93,7 @@ export async function visitAndShow(
   const { node, kind, vmid } = facts.guest
   const translate = createTranslate(screenTexts[caller.language])
 
+  // If no worker responds in time, one may still have pressed the key.
   const unanswered: ConsoleResult = {
     key: key === undefined ? 'not-sent' : 'perhaps-sent',
     picture: { failure: screenError('screen-no-worker') },

@@ -79,6 +79,7 @@ export function explainConsoleError(error: unknown, { identity }: Proxmox, { vmi
 function explainScreenError({ reason, hasNoSocket, width = 0, height = 0 }: ScreenError, vmid: number): UserError {
   switch (reason) {
     case 'closed':
+      // A WebSocket that never opened suggests a proxy in the way. Show that advice, under the same error code.
       if (hasNoSocket) return new UserError('no-websocket', { vmid }).withCode('screen-closed')
       return screenError('screen-closed', { vmid })
     case 'timeout':

@@ -31,11 +31,13 @@ export async function requireHealthy(
   language: Language,
   absentNodes: readonly string[] = [],
 ): Promise<Voters> {
+  // Quorum: check the votes of the nodes and the QDevice.
   const voters = await readVoters(proxmox, {})
   requireSpareVotes(voters, nodes, absentNodes)
 
   const manager = await proxmox.managerStatus()
   const services = Object.entries(manager.services).map(([sid, { state }]) => ({ sid, state }))
+  // HA: refuse if a guest is in a state that we don't know, since we can't tell whether it is safe.
   const unfamiliar = services.find(({ state = '' }) => !isFamiliarHaState(state))
   if (unfamiliar) throw updateError('update-ha-guest', { guest: vmidOfSid(unfamiliar.sid), state: unfamiliar.state })
 
@@ -47,6 +49,7 @@ export async function requireHealthy(
   )
   if (failedNode) throw updateError('update-node-offline', { node: failedNode })
 
+  // For each node, check that HA has settled and that Ceph can do without the node's disks and daemons.
   await requestEach(nodes, async (node) => {
     const cephLoss = await readCephLoss(proxmox, { node })
     // Pass no failover predictions, because the drain itself detects guests that can't move anywhere.
@@ -59,6 +62,7 @@ export async function requireHealthy(
     if (objections.includes('ceph-degraded')) throw updateError('update-ceph-degraded')
   })
 
+  // If there are HA guests, HA must regard every online node as available.
   const unknownToHa = voters.members.filter(isUp).find(({ name }) => !isKnownToHa(name, manager))
   if (unknownToHa && services.length > 0) throw updateError('update-ha-service', { node: unknownToHa.name })
   return voters
@@ -71,7 +75,8 @@ export async function requireHealthy(
 export function requireSpareVotes(voters: Voters, nodes: readonly string[], absentNodes: readonly string[] = []): void {
   if (!voters.quorate) throw updateError('update-no-quorum')
 
-  // A node in `absentNodes` may stay offline, unless it is to be updated or quorum would be at risk.
+  // An essential node is one whose loss would, or might, cost quorum. A node that was already offline (`absentNodes`)
+  // may stay so, unless it is to be updated or there is an essential node.
   const essentialNodes = nodes.filter((node) => findQuorumObjections(node, voters).length > 0)
   const isNeeded = (name: string): boolean =>
     essentialNodes.length > 0 || nodes.includes(name) || !absentNodes.includes(name)

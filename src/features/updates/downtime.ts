@@ -58,6 +58,7 @@ async function readPeriodsMs(proxmox: Proxmox, tasks: readonly Task[]): Promise<
       periodsMs.push((endtime - starttime) * 1000)
       restartedAtSeconds = endtime
     } else if (!stopTask && type === 'qmigrate') {
+      // A `limit` of 0 fetches the whole log.
       const { lines } = await proxmox.taskLog(task.upid, { start: 0, limit: 0 })
       periodsMs.push(Number(/ - downtime (\d+) ms/.exec(lines.join('\n'))?.[1]))
     }

@@ -60,18 +60,21 @@ export async function readRunningFacts(
   signal: AbortSignal,
 ): Promise<MigrationFacts> {
   const active = await readActiveGuests(proxmox, ({ node }) => nodes.includes(node))
-  const sids = new Set(active.map(({ sid }) => sid))
+  const activeSids = new Set(active.map(({ sid }) => sid))
 
   // If a node's list couldn't be fetched, query its guests one by one. An error here aborts the planning, so that the
   // plan is never based on a guess.
   const unread = active.filter(({ status }) => status === 'unknown')
   await requestEach(unread, async (guest) => {
-    if ((await proxmox.guestState(guest)).status === 'stopped') sids.delete(guest.sid)
+    if ((await proxmox.guestState(guest)).status === 'stopped') activeSids.delete(guest.sid)
   })
 
-  const facts = await readMigrationFacts(proxmox, (guest) => sids.has(sidOf(guest)), signal)
+  const facts = await readMigrationFacts(proxmox, (guest) => activeSids.has(sidOf(guest)), signal)
 
-  const running = facts.model.guests.filter(({ sid }) => sids.has(sid)).map((guest) => ({ ...guest, running: true }))
+  // Keep the running guests on `nodes`, which have to move, and all guests on other nodes, which take up room.
+  const running = facts.model.guests
+    .filter(({ sid }) => activeSids.has(sid))
+    .map((guest) => ({ ...guest, running: true }))
   const elsewhere = facts.model.guests.filter(({ node }) => !nodes.includes(node))
   return { ...facts, model: { ...facts.model, guests: [...running, ...elsewhere] } }
 }
@@ -124,6 +127,7 @@ export async function requireDrained(
   const [first] = remaining
   if (!first) return
 
+  // Each warning names its guest by HA ID in parentheses, such as `(vm:100)`.
   const reasons = drainWarnings.filter((warning) => remaining.some(({ sid }) => warning.includes(`(${sid})`)))
   throw updateError(
     'update-guests-left',
@@ -155,6 +159,7 @@ export async function planGuestReturn(
   const sids = drain ? await findUnreplacedGuests(proxmox, drain.guests) : []
   const hasLeft = (guest: Guest): boolean => sids.includes(sidOf(guest))
   const facts = await readMigrationFacts(proxmox, hasLeft, signal)
+  // `failbackSids` are the guests whose failback we are about to turn on again, so HA may move them back itself.
   const { failbacks, failbackSids } = planFailbackRelease(facts.snapshot.ha, node, allDrains)
 
   const active = await readActiveGuests(proxmox, hasLeft)
@@ -245,6 +250,7 @@ export async function restartGuests(
   const { proxmox, runStep } = context
   if (guests.length === 0) return
 
+  // Wait for the boot to finish, and then list the guests that are still stopped and that HA won't start.
   const stopped = await runStep('start', async () => {
     await requireBoot(context, node)
 
@@ -256,6 +262,7 @@ export async function restartGuests(
 
   for (const [i, { sid }] of stopped.entries()) {
     const guest = { node, kind: kindOfSid(sid), vmid: vmidOfSid(sid) }
+    // `iteration` stores each guest's start separately, so that a job that resumes after a crash doesn't repeat it.
     await runTask(context, 'start', {
       guest,
       iteration: i + 1,
