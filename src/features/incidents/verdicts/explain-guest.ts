@@ -92,15 +92,17 @@ async function explainSubject(
   const { storages, incidents } = clusterFacts
   const renderContext = createRenderContext(services.strings, services.access, caller)
 
+  // Turns the error line of a failed Proxmox task into our own explanation of it, if we have one.
   const explainError = (error: string) => findErrorText(renderContext.strings.errors, services.explainLine(error)?.code)
   const facts = await readWhyFacts(proxmox, clusterFacts, subject, { signal, explainError })
-  const { status, isInBackup } = judgeStatus(facts)
+  const { status, isInBackup } = getReportedStatus(facts)
 
   const guestFacts = { guest: subject.guest, status, isInBackup, storages, incidents }
   const fault = await explainFault(proxmox, guestFacts, renderContext, { signal })
   // Prefer a failed start to the fault. It may be newer than the incident, and its explanation includes the fix.
   if (fault && !facts.hasFailedStart) return fault
 
+  // Build the general reply. For a guest that is gone, unknown or stopped, there is little to add to it.
   const fullFacts = await withQuorumFacts(context, facts, subject.vmid)
   const card = await describeWithJob(context, clusterFacts, subject, fullFacts)
   if (!subject.guest || status === 'unknown') return card
@@ -121,7 +123,7 @@ async function explainSubject(
 }
 
 /** Returns the status that the guest's node reports, which is `unknown` if the guest is gone or the node is silent. */
-function judgeStatus({ guest }: WhyFacts): { status: Guest['status']; isInBackup: boolean } {
+function getReportedStatus({ guest }: WhyFacts): { status: Guest['status']; isInBackup: boolean } {
   if (!guest) return { status: 'unknown', isInBackup: false }
 
   const isInBackup = judgeGuest(guest) === 'in-backup'
@@ -177,6 +179,7 @@ async function describeWithJob(
   const renderContext = createRenderContext(services.strings, services.access, caller)
   const { sid, guest } = facts
   const offlineNodes = listAbsentNodes(clusterFacts.nodes)
+  // The tasks are used to find the job that stopped the guest, so they only matter if it is off.
   const tasks = guest && isSwitchedOff(guest) ? facts.tasks : []
   const relatedJobs = await readOwnActs(context, {
     offlineNodes,
@@ -185,6 +188,7 @@ async function describeWithJob(
     tasks,
   })
 
+  // Prefer a job on the guest itself, such as `vm reboot`, to one that took its node down.
   const nodeJob = guest && offlineNodes.includes(guest.node) ? relatedJobs.byNode.get(guest.node) : undefined
   const job = relatedJobs.bySid.get(sid) ?? nodeJob
   // Ignore the job during a backup, because `describeGuest` explains backups itself.

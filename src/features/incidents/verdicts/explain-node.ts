@@ -141,6 +141,7 @@ export function explainNode(facts: NodeFacts, context: RenderContext): Answer {
   if (!job) return card
 
   const jobText = describeAct(job, context.language)
+  // For an offline node, the job replaces the cause that we inferred from the other nodes' logs.
   if (history.state === 'down') {
     const { cause } = texts[context.language]
     card.fields = (card.fields ?? []).map((field) => (field.name === cause ? { ...field, value: jobText } : field))
@@ -157,6 +158,7 @@ function describeNode(
   context: RenderContext,
 ): Answer {
   const strings = texts[context.language]
+  // Work out what is broken, what will happen next and what to do. All of the cases below start from this "outlook".
   const node = outlookNode(snapshot, name)
   const guests = outlookGuestsOfNode(snapshot, node, incidents)
   const { manualPowerNodes } = snapshot
@@ -188,6 +190,7 @@ function describeNode(
     }))
   const current = { node: name, outlook, guestsText: sentences.join(' '), incidentFields }
 
+  // Choose the reply, going through the five cases at the top of this file.
   if (node.isCutOff) {
     const cause = { name: strings.cause, value: strings.cutOffCause }
     const fields = [...outlookFields(outlook, context.strings), cause, ...incidentFields]
@@ -263,6 +266,7 @@ function listOutlookFields(outlook: Outlook, advice: string | undefined, { strin
   const fields = outlookFields(outlook, strings)
   if (advice === undefined) return fields
 
+  // The last field is always "What to do".
   const action = fields.at(-1)!
   action.value = outlook.action === strings.ha.outlook.nothingToDo ? advice : `${action.value}\n${advice}`
   return fields

@@ -16,24 +16,30 @@ import type { RenderContext } from '../cards/incident-lines.ts'
 
 /** Reasons that describe a normal state rather than a problem. */
 export const normalReasons: readonly ReasonCode[] = [
+  // HA keeps the guest running. The last three say which HA rule chose its node.
   'runs-as-wanted',
   'on-favourite',
   'not-avoided',
   'follows',
+  // HA was asked to keep it off.
   'off-as-wanted',
   'off-disabled',
+  // It runs without HA. The variants add a detail: there is only one node, it has no replica, it is tied to its node's
+  // hardware, we can't tell if it could move, or Quorum itself runs in it.
   'runs-unmanaged',
   'runs-alone',
   'runs-unreplicated',
   'runs-tied',
   'runs-unjudged',
   'runs-quorum',
+  // It is off for an ordinary reason, or a user or a Quorum job (`own-act`) has acted on it.
   'off-unmanaged',
   'stopped-by',
   'own-act',
   'last-cancelled',
   'never-started',
   'is-template',
+  // It is being backed up.
   'backup-runs',
   'backup-stopped',
   'backup-paused',
@@ -45,13 +51,16 @@ export const normalReasons: readonly ReasonCode[] = [
 const hiddenFaults: readonly ReasonCode[] = [
   'stale-lock',
   'stale-container-lock',
+  // The guest has no network.
   'unplugged',
   'bridge-missing',
+  // HA can't move it to another node as the user would expect, or we can't tell.
   'pinned',
   'no-failover',
   'cannot-leave',
   'placement-unknown',
   'rule-ignored',
+  // Some other node lacks something that the guest needs to start there.
   'storage-lacking',
   'replica-lacking',
   'snippet-lacking',

@@ -55,7 +55,6 @@ interface Options extends Recipients {
   now(): number
 }
 
-/** Sends pages and tracks their delivery. Used by both the bot and the worker processes. */
 export class PageService implements Pages {
   readonly #options: Options
 
@@ -115,6 +114,7 @@ export class PageService implements Pages {
 
       const { person, services } = page.request
       const pendingServices = services.filter((service) => !page.notifications.some(({ how }) => how === service))
+      // The page's ID is the deduplication key, so queueing the same push every second sends it only once.
       for (const service of pendingServices) await pushes.add({ cause: { kind: 'page', id }, person, service }, id)
 
       await this.#followDirectMessage(page)
@@ -144,6 +144,7 @@ export class PageService implements Pages {
   async #followDirectMessage(page: PageState): Promise<void> {
     const { store, cards, now } = this.#options
     const { id, accounts, personName, atMs } = page.request
+    // `how` is `person` for a direct message in chat, and the service's name for a push notification.
     const isDelivered = page.notifications.some(({ how, result }) => how === 'person' && result === 'delivered')
     if (isDelivered || accounts.length === 0) return
 
@@ -199,6 +200,7 @@ export class PageService implements Pages {
     if (page.outcome === 'accepted') await putNotice(`handover.${id}.accepted`)
   }
 
+  /** Queues the direct message to one account, or an edit of it if the outbox already has its key. */
   async #putDirectMessage(page: PageState, account: Identity): Promise<void> {
     const { outbox, renderContextOf } = this.#options
     const context = await renderContextOf(page.request.person, account)

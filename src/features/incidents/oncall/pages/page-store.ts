@@ -76,6 +76,7 @@ export class PageStore {
     const keys = [
       this.#key(`facts:${id}`),
       this.#key('recent'),
+      // `recordCrypto.name` returns a keyed hash, so the keys don't reveal the recipient or the text.
       this.#key(`times:${recordCrypto.name(person)}`),
       this.#key(`same:${recordCrypto.name(content)}`),
     ]
@@ -113,6 +114,7 @@ export class PageStore {
     return { request, notifications, ack, outcome }
   }
 
+  /** Stores a delivery result under its `once` key, such as `person.delivered`, unless that key already has one. */
   async addNotification(id: string, notification: Notification): Promise<void> {
     const { redis, recordCrypto } = this.#options
     await redis.hsetnx(

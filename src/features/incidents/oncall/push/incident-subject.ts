@@ -53,6 +53,7 @@ export async function readIncidentSubject(
     write: async (person) => writeAlert(incident, await renderContextOf(person)),
     record: (notification) => incidents.recordNotification(id, notification),
     acknowledge(person) {
+      // `once` is a deduplication key, so that handling this receipt again after a crash records nothing new.
       const once = `receipt.${alerts}.${person}`
       if (mayAcknowledge(person, incident.cluster)) {
         return incidents.act(id, { kind: 'ack', by: identityOf(person), once }, { target: receiptTarget })

@@ -78,6 +78,7 @@ export class PushQueue {
 
     while (push && push.state !== 'finished') {
       const waitMs = push.notBeforeMs - now()
+      // `postpone` throws, which ends this run. BullMQ runs the job again after the delay.
       if (waitMs > 0) await postpone(job, token, Math.ceil(waitMs / speed))
 
       // Save a delay before the request, so that if we crash during it, the next worker doesn't retry too soon.

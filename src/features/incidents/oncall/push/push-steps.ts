@@ -50,7 +50,6 @@ export interface PushSubject {
   isWaiting: boolean
   /** Builds the message for the person. */
   write(person: string): Promise<Omit<PushMessage, 'id'>>
-  /** Stores a delivery result. */
   record(notification: Notification): Promise<unknown>
   acknowledge(person: string): Promise<unknown>
 }

@@ -58,6 +58,7 @@ export class Pushover {
     if (priority === emergencyPriority) {
       form.set('retry', String(ringIntervalSeconds))
       form.set('expire', String(ringForSeconds))
+      // Tag the message with its ID, so that `stopRinging` can cancel it.
       form.set('tags', id)
     }
 

@@ -20,6 +20,7 @@ export function mayAcknowledgeByReceipt(
   const accounts = access.accountsOf(person)
   if (accounts.length === 0) return true
 
+  // A direct message is a channel too, identified by the recipient's account.
   const operators = [...accounts, ...channels].flatMap((channel) => access.whoMay('operator', { cluster, channel }))
   return operators.some((who) => accounts.some((account) => mayIncludeAccount(who, account, access)))
 }
