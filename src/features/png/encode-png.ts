@@ -19,6 +19,7 @@ export async function encodePng({ width, height, pixels }: Screen): Promise<Buff
   const rows = Buffer.alloc((1 + rowBytes) * height)
 
   for (let y = 0; y < height; y++) {
+    // Yield regularly, so that a large image doesn't block the event loop.
     if (y % rowsPerTurn === 0) await setImmediate()
     filterRow(pixels.subarray(y * rowBytes, (y + 1) * rowBytes), rows.subarray(y * (1 + rowBytes)))
   }

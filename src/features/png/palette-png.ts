@@ -61,6 +61,7 @@ async function toIndexedRows({ width, height, pixels }: Bitmap, palette: Rgb[]):
   return rows
 }
 
+/** Returns the index of the nearest palette color if it is close enough or the palette is full. Otherwise adds one. */
 function findOrAddColor(palette: Rgb[], color: Rgb): number {
   const distances = palette.map((known) => Math.hypot(known[0] - color[0], known[1] - color[1], known[2] - color[2]))
   const nearest = Math.min(...distances)

@@ -79,6 +79,7 @@ export function openDevices(
     return lookup.kind === 'own' ? lookup.entry.value : undefined
   }
 
+  /** Returns what powers the node on. `wake` is Wake-on-LAN, for an entry that only has a MAC address. */
   const chooseRestoreMethod = (source: Source | undefined): PowerControl['restore'] => {
     if (!source) return isLab ? 'lab' : 'person'
     if (source.redfish) return 'redfish'
@@ -89,12 +90,14 @@ export function openDevices(
   const openDevice = (node: string): PowerDevice => {
     const { redfish, webhook } = findSource(node) ?? {}
     if (redfish?.password) return new RedfishDevice({ ...redfish, password: redfish.password })
+    // In the lab, the simulator acts as the webhook of every node that has no device of its own.
     return openPowerWebhook(webhook?.reveal() ?? `${labControl}/api/lab/nodes/${node}`)
   }
 
   return {
     powerControl(node) {
       const lookup = findEntry('power', entries, node, scope)
+      // The entry names no cluster, and another cluster may have a node with this name. Act as if there were no entry.
       if (lookup.kind === 'ambiguous') {
         const ambiguity = { ...lookup.ambiguity, restore: chooseRestoreMethod(lookup.entry.value) }
         return { canCutPower: false, canCutNetwork: false, canCutStorage: false, restore: 'person', ambiguity }

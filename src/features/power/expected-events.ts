@@ -65,6 +65,7 @@ const outageKinds: readonly EventKind[] = [
 
 /** Call this before a shutdown changes anything. A node that fails while the guests stop is still an incident. */
 export function expectGuestsToStop(job: ExpectingJob): Promise<void> {
+  // With `stays-down`, the events remain expected after the job has ended, until the cluster is started again.
   return job.expectChanges([{ kinds: [...commonKinds, ...stoppingKinds], wholeCluster: 'stays-down' }], limit)
 }
 

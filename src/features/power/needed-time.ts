@@ -53,10 +53,12 @@ export async function findNeededTime(sources: ShutdownSources): Promise<NeededTi
   const measuredSeconds = Math.ceil((measured?.durationMs ?? 0) / 1000) + nodeReserveSeconds
   if (!rule) return measured && { seconds: measuredSeconds, basis: 'measured' }
 
+  // While the cluster is off, use the guests that were running when it was shut down.
   const guests = record?.phase === 'down' ? record.guests : await readRunningGuests(sources)
   const estimatedSeconds = estimateSeconds(guests ?? [], rule)
   if (!measured) return { seconds: estimatedSeconds, basis: guests ? 'estimated' : 'guests-unknown' }
 
+  // If guests were added since the measurement, it may be too short, so use the estimate if that is longer.
   const addedCount = (guests?.length ?? 0) - measured.guestCount
   if (addedCount <= 0) return { seconds: measuredSeconds, basis: 'measured' }
   return { seconds: Math.max(estimatedSeconds, measuredSeconds + addedCount * secondsPerGuest), basis: 'estimated' }

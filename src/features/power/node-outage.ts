@@ -22,12 +22,17 @@ const silentTimeoutMs = 120_000
 
 /** The stored result of the `predict` step of `node-power`. */
 export interface OutagePrediction {
+  /** The cluster events that the outage will cause, which shouldn't raise an alert. */
   changes: ExpectedChange[]
   /** Whether we lose all access to the cluster while this node is down. */
   isOnlyWayIn: boolean
+  /** Whether to check that Ceph can do without the node before taking it down. */
   needsCephCheck: boolean
+  /** Whether Ceph loses copies of data with this node. A reboot then sets `noout`, so that Ceph doesn't rebalance. */
   stopsOsds: boolean
+  /** The guests that HA should restart elsewhere. Empty for a reboot, or if we won't be able to see the cluster. */
   recovering: RecoveringGuest[]
+  /** How long to wait for those guests: their longest predicted downtime, plus some slack. */
   recoveryMs: number
 }
 
@@ -97,10 +102,10 @@ export async function waitForRecovery(
     pending = recovering.flatMap((guest) => {
       if (!guests.isKnown) return [{ ...guest, unread: guests.reason }]
 
-      const reading = guests.value.get(vmidOfSid(guest.sid))
-      if (!reading || reading.node === node) return [guest]
-      if (reading.condition === 'unknown') return [{ ...guest, unread: unobserved('no-answer').reason }]
-      return reading.condition === 'works' ? [] : [guest]
+      const current = guests.value.get(vmidOfSid(guest.sid))
+      if (!current || current.node === node) return [guest]
+      if (current.condition === 'unknown') return [{ ...guest, unread: unobserved('no-answer').reason }]
+      return current.condition === 'works' ? [] : [guest]
     })
     return pending.length === 0 ? 'recovered' : undefined
   }

@@ -70,6 +70,7 @@ export class OutageFollower {
     const [expectation, view] = await Promise.all([expectations.findWholeCluster(cluster), events.view()])
     if (!view) return
 
+    // Gap 1: once the deadline (`overBy`) of a `cluster start` has passed, check its guests a single time.
     const isStartOver = expectation && findWholeClusterChange(expectation) === 'comes-up' && now() >= expectation.overBy
     if (isStartOver && !expectation.areGuestsChecked) {
       // Skip this unless the watcher sees a cluster with quorum. Otherwise there is already an incident, which is more
@@ -78,6 +79,7 @@ export class OutageFollower {
       await expectations.amendWholeCluster(expectation, { ...expectation, areGuestsChecked: true })
     }
 
+    // Gap 2: the watcher's view is `fresh` while the cluster has quorum, and `view.since` is when that began.
     const stableSinceMs = Math.max(Date.parse(view.since), this.#createdAtMs, expectation?.jobEndsAt ?? 0)
     if (view.state === 'fresh' && now() - stableSinceMs >= backAfterMs) await this.#noteReturn(expectation)
   }
@@ -106,6 +108,8 @@ export class OutageFollower {
   async #noteReturn(expectation: Expectation | undefined): Promise<void> {
     const { cluster, power, expectations, now } = this.#options
     if (expectation && expectation.until > now()) {
+      // New problems are no longer expected after `until`. Those already seen become incidents if they outlast
+      // `overBy`.
       const released = { ...expectation, until: now(), overBy: now() + restoreTimeoutMs }
       await expectations.amendWholeCluster(expectation, released)
     }

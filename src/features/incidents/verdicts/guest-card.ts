@@ -129,6 +129,7 @@ export function describeGuest(
   context: RenderContext,
 ): Answer {
   const reasons = formatReasons(clusterFacts, facts, vmid, context)
+  // The guest no longer exists, but HA still has an entry for it.
   if (!listed || !facts.guest) {
     const fields = listAlsoFields(reasons.slice(1), context)
     return { title, state: 'failed', text: describeMainReason(reasons, vmid, context), fields }
@@ -151,7 +152,6 @@ export function describeGuest(
   return describeByReasons(report, outage, context)
 }
 
-/** Finds the reasons for the guest's state and puts them into words, with the main one first. */
 function formatReasons(
   { groups }: ClusterSituation,
   facts: WhyFacts,
@@ -162,7 +162,9 @@ function formatReasons(
   const groupReasons: Partial<Record<ReasonCode, string>> = groups ? groupReasonTexts[language] : {}
   return leadWithFault(findReasons(facts), facts).map(({ code, values, prediction, raw, repair }) => {
     const statement = interpolateUnchecked(groupReasons[code] ?? strings.ha.reasons[code], { ...values, vmid }).trim()
+    // `describePrediction` returns what would happen to the guest and why. We only need the why.
     const sentence = prediction ? `${statement} ${describePrediction(prediction, strings)[1]}` : statement
+    // `raw` is Proxmox's original error message.
     return { code, repair, text: raw ? `${sentence}\n${raw}` : sentence }
   })
 }
@@ -181,6 +183,7 @@ function listJobFields({ reasons }: GuestReport, context: RenderContext): Field[
 
 /** Updates the guest from the cluster-wide list with what its own node reports. */
 function withReportedState(listed: Guest, { status, isSilent, lock, backup }: WhyGuest): Guest {
+  // If the node responds, but not about a guest that should be running, the guest's process may be hanging.
   const mayHang = isSilent && isWorking(listed)
   const isUnclear = status === 'no-answer' || mayHang
   const guest: Guest = { ...listed, backup, status: isUnclear ? 'unknown' : (status as Guest['status']) }
@@ -278,6 +281,7 @@ function describeByReasons(
   const title = interpolate(guestTexts[titleKey], values)
   const remarks = listRemarks(report, outlook, cephWarning, context)
 
+  // Leave out the advice if the main reason includes it, or if it would be "Nothing to do" despite a Ceph warning.
   const hasAdvice = outlook.action !== context.strings.ha.outlook.nothingToDo
   const reasonHasNextStep = mainCode !== undefined && reasonsWithNextStep.includes(mainCode)
   const cephHasNextStep = cephWarning !== undefined && !hasAdvice
@@ -297,6 +301,7 @@ function describeCause({ vmid, node, reasons, values }: GuestReport, context: Re
   if (!node.isCutOff) return text
 
   const cutOff = interpolate(context.strings.ha.outlook.cutOff, values)
+  // "Its node is offline" would be wrong for a node that is only cut off, so replace that reason.
   return reasons[0]?.code === 'node-offline' ? cutOff : `${cutOff} ${text}`
 }
 

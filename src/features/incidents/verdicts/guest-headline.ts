@@ -9,7 +9,10 @@ import type { State } from '../../../core/message.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { normalReasons } from './guest-advice.ts'
 
-/** Reasons that count as a failure even if Proxmox lists the guest as running. */
+/**
+ * Reasons that count as a failure even if Proxmox lists the guest as running. The last three come from HA: the guest is
+ * in its `error` state, HA gave up starting it, or it was moved behind HA's back.
+ */
 export const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
 
 type TitleKey =
@@ -61,6 +64,7 @@ export function rateGuestCard(
   { isDown, needsAttention }: { isDown: boolean; needsAttention: boolean },
 ): State {
   if (reason === undefined && isDown) return 'failed'
+  // Nothing is wrong with the guest itself, so only warn if it isn't down and there is still something to look at.
   if (reason === undefined || normalReasons.includes(reason)) return needsAttention && !isDown ? 'warning' : 'info'
   if (reason === 'paused' || reason === 'paused-by') return 'warning'
   return isDown || severeReasons.includes(reason) ? 'failed' : 'warning'

@@ -55,6 +55,7 @@ function findAbsence(incident: Incident, node: string, sinceSeconds: number): Ab
   const unexplainedProblems = problems.filter(({ over }) => toSeconds(over!) > explainedUntilSeconds)
   if (unexplainedProblems.length === 0) return undefined
 
+  // Merge the unexplained problems into one absence, from the start of the first to the end of the last.
   return {
     of: unexplainedProblems.every(isOutageProblem) ? 'cluster' : 'node',
     lostAtSeconds: Math.min(...unexplainedProblems.map((problem) => findBeginSeconds(incident, problem))),
@@ -90,6 +91,7 @@ export function addVerdict(
   // If the cluster kept its quorum and only we couldn't reach it, it's no surprise that the nodes kept running.
   const hasLostQuorum = incident.problems.some(({ key }) => key === 'quorum')
   const isObvious = verdict.cause === 'kept-running' && !hasLostQuorum && verdict.evidence.length === 0
+  // A node that is cut off again with the same network interface (`nic`) needs no second timeline entry.
   const isRepeated = verdict.cause === 'cut-off' && previous?.cause === 'cut-off' && previous.nic === verdict.nic
   if (isObvious || isRepeated) return stored
 

@@ -47,16 +47,16 @@ export async function readNodeHistory(
   const sources = { proxmox, members, trail: services.trail, options: { signal, wait: 'routine' } } as const
   if (hasLeftCluster({ status })) return readDeparture(sources, node)
 
-  const [reading, incidents = []] = await Promise.all([
+  const [logResult, incidents = []] = await Promise.all([
     readVerdict(sources, node),
     bestEffort(
       services.incidents.list({ cluster: proxmox.cluster, limit: maxIncidents }),
       'The verdict on the last boot stays true.',
     ),
   ])
-  if (reading.outcome === 'no-answer') return { state: 'silent', isLate: reading.isLate }
+  if (logResult.outcome === 'no-answer') return { state: 'silent', isLate: logResult.isLate }
 
-  const { bootedAtSeconds, nowSeconds } = reading.boot
+  const { bootedAtSeconds, nowSeconds } = logResult.boot
   const uptimeSeconds = nowSeconds - bootedAtSeconds
   const recentSince = nowSeconds - recentSeconds
 
@@ -70,7 +70,7 @@ export async function readNodeHistory(
   if (wasCutOffLast) return { state: 'back', verdict: storedVerdict, uptimeSeconds, isRecent: true }
 
   // A new node has no log from before its first boot, so don't treat that alone as a recent failure.
-  const { verdict } = reading
+  const { verdict } = logResult
   const wasLost = incidents.some(
     (incident) => incident.node === node && Date.parse(incident.lastAt) / 1000 > recentSince,
   )

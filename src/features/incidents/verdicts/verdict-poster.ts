@@ -59,6 +59,7 @@ export class VerdictPoster {
   readonly #waiting = new Map<string, RetryState>()
   /** The sequence number up to which we have read the log of changed incidents. */
   #changeSeq = 0
+  /** Nodes that came back before this time get no verdict. Read once, in the first round. */
   #sinceSeconds: number | undefined
   #loop: RunningLoop | undefined
 
@@ -68,6 +69,7 @@ export class VerdictPoster {
 
   start(loops: Loops): this {
     const { cluster } = this.#options.proxmox
+    // `holdsBackMs` tells the loop's health check that a round without errors may just have skipped a pending retry.
     this.#loop ??= loops.start({ name: 'verdicts', cluster, intervalMs, holdsBackMs: maxRetryDelayMs }, () =>
       this.postDue(),
     )
@@ -179,6 +181,7 @@ export class VerdictPoster {
 
       const nowSeconds = await this.#readEventClockSeconds()
       const reading = await readVerdict(sources, unexplained.node, { ...unexplained.absence, nowSeconds })
+      // Try again later if the node didn't respond or its log couldn't be read.
       if (reading.outcome === 'no-answer' || reading.verdict.cause === 'unread') continue
 
       await this.#post(id, reading.verdict, unexplained)
