@@ -93,6 +93,8 @@ export default defineCommand({
       '(estado del ups|batería del ups|autonomía del ups|estado del sai)',
     ],
   },
+  // During a shutdown countdown, a message such as "abort, the generator is on" runs this command, and `lead` adds the
+  // deadline and an Abort button to its reply.
   shortcut: suggestAbortShortcut,
   lead: leadWithCountdown,
   examples: [{ input: 'ups', answers: true }],
@@ -121,6 +123,8 @@ export default defineCommand({
     const status = reading.state === 'read' ? reading : undefined
     const risks = await findUpsRisks({ status, rule, record, proxmox })
 
+    // Collect the warnings. If the UPS can't be read, the rule goes by the last reading: it carries on only if that was
+    // on battery, isn't outdated, and the shutdown hasn't been aborted or failed.
     const wasOnBattery = outage?.status.source === 'battery'
     const hasGivenUp = outage?.stage === 'aborted' || outage?.stage === 'shutdown-failed'
     const shutsDownWithoutReading = wasOnBattery && !outage.isStatusOutdated && !hasGivenUp
@@ -152,6 +156,7 @@ export default defineCommand({
     const isClusterDown = record?.phase === 'down'
     const actions = isOnBattery && !isClusterDown ? [commandButton('cluster shutdown', translate('shutDown'))] : []
 
+    // The UPS didn't respond. If it was on battery before that, show its last reading.
     if (reading.state === 'unknown') {
       const fault = describeUpsFault(reading.fault, language)
       if (!wasOnBattery)

@@ -83,6 +83,7 @@ export default defineCommand({
       ['por qué se (cayó|reinició|apagó) {node}', 'guest:{node}'],
     ],
   },
+  // Mention a power cut at the top of the reply, if there is one.
   lead: leadWithPowerCut,
   examples: [
     { input: 'why web1', answers: true },
@@ -117,6 +118,8 @@ export default defineCommand({
     // A spare is a node that is off on purpose, so there is no failure to explain.
     if (spares.includes(node.name)) return answer(spareNodeCard(node.name, strings))
 
+    // Gather what could explain the node's state. `outage` is a storage outage, and `acts` are Quorum's own jobs that
+    // are responsible for the node being off.
     const [history, outage, qdevice, acts, cutOffNodes] = await Promise.all([
       readNodeHistory(proxmox, node, { services, signal }),
       readStorageOutage(proxmox, { ...snapshot, nodes: [node] }, caller.language, { signal }),

@@ -108,6 +108,7 @@ export default defineCommand({
   aliases: { es: ['otorgar'] },
   role: 'admin',
   risk: 'endangers',
+  // Wait for earlier commands that change this user's permissions, a realm or a guest.
   subjects: { changes: ['access:{who}'], uses: ['realm:*', 'guest:*'] },
   approval: 'access',
   permissions: [
@@ -186,6 +187,8 @@ export default defineCommand({
     refuseUnconfirmed(facts, change, { own: quorumTokens.all, ours, everything, line })
     if (isApplied(facts.acl, change)) return answer({ title: translate('so', values), state: 'ok' })
 
+    // Compare the permissions before and after the grant, and warn about its side effects. `effect.shadowed` lists the
+    // inherited roles that the new entry replaces.
     const effect = computeAccessDifference(facts, change)
     const fields = changeFields(change, effect, facts.groups, language)
     if (choice)
@@ -213,6 +216,7 @@ export default defineCommand({
         warnings.push(translate('elsewhere', { access: activity, privileges, path: otherPath, line: otherLine }))
       }
     }
+    // A token's ID starts with its user, as in `quorum@pve!read`.
     if (type === 'token') warnings.push(translate('token', { user: who.split('!')[0]! }))
     warnings.push(...tokenWarnings(quorumTokens.access, language))
 

@@ -71,6 +71,7 @@ export default defineCommand({
   aliases: { es: ['revocar'] },
   role: 'admin',
   risk: 'endangers',
+  // Wait for earlier commands that change this user's permissions, a realm or a guest.
   subjects: { changes: ['access:{who}'], uses: ['realm:*', 'guest:*'] },
   approval: 'access',
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],

@@ -88,6 +88,7 @@ function toCells(record: AuditRecord): string[] {
   const { seq, at, kind, who, target, cluster, line, action, plan, effect, approvals = [], job, upids = [] } = record
 
   const describePerson = (actor: typeof who) => (actor ? [actor.person, actor.identity].filter(Boolean).join(' ') : '')
+  // `effect` is a request that a job sent to Proxmox, and `target` is the chat channel.
   const effectText = effect && [effect.step, effect.types.join('|'), effect.id, effect.node].filter(Boolean).join(' ')
 
   return [

@@ -16,6 +16,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'reads',
   cluster: false,
+  // The trail covers the whole installation, so a role that is limited to some clusters or channels can't verify it.
   everything: true,
   args: z.object({ head: arg.text().optional() }),
   positionals: ['head'],

@@ -179,6 +179,7 @@ async function readGuestOverview(
 
 function keepNewestOfEachVmid(newestFirst: readonly Backup[]): Backup[] {
   const newestByVmid = new Map<number, Backup>()
+  // Go from oldest to newest, so that each newer backup replaces the one before it.
   for (const backup of newestFirst.toReversed()) newestByVmid.set(backup.vmid, backup)
   return [...newestByVmid.values()].sort((a, b) => b.madeAt - a.madeAt)
 }
@@ -207,6 +208,8 @@ function buildReply(context: Context, overview: Overview, { isIncomplete }: { is
   ]
   if (list.unread.length > 0) {
     const value = interpolate(strings.guests.backupsUnread, { storages: list.unread.join(', ') })
+    // If the list isn't incomplete, the unread storages are on spare nodes, so label the note that way instead of as a
+    // warning.
     fields.push({ name: isIncomplete ? strings.common.warning : strings.hosts.spare.label, value })
   }
 

@@ -128,6 +128,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: newGuest,
+  // For the help text: `overwrite:true` needs an approval. `planOverwrite` enforces that by raising the risk.
   somePlansNeed: ['approval'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: Args,
@@ -199,6 +200,7 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
     risk: warnings.length > 0 ? 'endangers' : 'changes',
     explain: { shell: [restoreLine(payload, args.vmid, { unique: !keepsMacs })], clicks: [translate('copyClick')] },
   }
+  // Ask for a confirmation if another guest already has this name.
   return planJob(backupRestore.job(payload), warnOfNamesakes(details, { name, guests }, strings))
 }
 
@@ -237,6 +239,7 @@ async function planOverwrite(context: Context, plan: RestorePlan, method: Restor
  */
 function listReplacedDisks({ archived }: RestorePlan, { guest, config }: GuestFacts): VolumeDrive[] {
   const { disks, unusedDisks } = parseConfig(config)
+  // A volume's name usually includes its owner, as in `vm-100-disk-0`. If it doesn't, assume that it is this guest's.
   const ownDisks = [...disks, ...unusedDisks].filter(({ volid }) => (ownerInName(volid) ?? guest.vmid) === guest.vmid)
   if (guest.kind === 'lxc') return ownDisks
 
@@ -254,6 +257,7 @@ function refuseOtherGuest({ args, userError }: Context, plan: RestorePlan, { gue
   const changesNode = args.node !== undefined && plan.node !== node
   if (changesNameOrVmid || changesNode || kind !== backup.kind) throw userError('not-the-original', { vmid, id })
 
+  // `plan.original` is unset if the backed-up guest has been deleted, so this one has merely reused its VMID.
   if (!plan.original) throw new UserError('overwrite-with-other-guest', { vmid, guest: guestTitle(guest), id })
   if (node !== plan.node) throw new UserError('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })
 }
@@ -271,6 +275,7 @@ function usesOriginalStorages({ placement, archived }: RestorePlan): boolean {
 function refuseTooSmallStorage({ config, guest, storages }: GuestFacts, storage: string): void {
   const movedDisks = parseConfig(config).disks.filter((disk) => disk.storage !== storage)
   const bytes = movedDisks.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0)
+  // We only call this for its checks, since the storage is already chosen.
   chooseStorage(storages, guest.node, { kind: guest.kind, storage, disk: { bytes } })
 }
 

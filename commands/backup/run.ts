@@ -32,6 +32,7 @@ import guestBulk from '../../workers/guests/guest-bulk.ts'
 
 export default defineCommand({
   ...bulkCommandDefaults,
+  // Override the default, which would also offer this command as `ct run`.
   also: [],
   aliases: { es: ['crear', 'ejecutar'] },
   subjects: { uses: ['storage:{storage}'] },

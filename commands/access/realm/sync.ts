@@ -77,6 +77,7 @@ export default defineCommand({
   async plan({ translate, userError, ...context }) {
     const { args, cluster, services, caller } = context
     const { remove, enable, seen } = args
+    // `planSync` finds the realm and builds the parts of the plan that a sync has in common with a test.
     const [{ realm, ...plan }, quorumTokens] = await Promise.all([
       planSync(context, { dry: false }),
       services.ownTokens(cluster),
