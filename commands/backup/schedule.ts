@@ -115,6 +115,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['backup-jobs'], uses: ['storage:{storage}'] },
+  // Without `at`, the command only lists the jobs, so it doesn't wait for other work.
   readsWithout: 'at',
   somePlansNeed: ['approval'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
@@ -190,6 +191,7 @@ export default defineCommand({
     const plan: PlanDetails = {
       title: translate('title', { storage, at }),
       node,
+      // Planning this again would add a second backup job, so a failed job can't be retried.
       isCumulative: true,
       fields: [
         { name: strings.labels.guests, value: guestsText },
@@ -203,6 +205,7 @@ export default defineCommand({
       explain: { shell: [`pvesh create /cluster/backup ${shellOptions(params)}`], clicks: [translate('click')] },
     }
 
+    // With `keep:`, each run deletes older backups, so the plan needs an approval.
     if (keep !== undefined) {
       await refuseHiddenPool(context, resources.guests, pool)
       const isCovered = (guest: Guest) => coversAll || namedGuests.includes(guest) || (pool && guest.pool === pool)

@@ -11,6 +11,7 @@ export default defineCommand({
   aliases: { es: ['desprogramar'] },
   role: 'operator',
   risk: 'endangers',
+  // In a pasted block of commands, a job that is already gone counts as removed.
   absentErrors: ['unknown-backup-job'],
   subjects: { changes: ['backup-jobs'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],

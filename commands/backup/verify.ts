@@ -98,6 +98,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, translate, strings } = context
+    // Choose the backup (the newest, or the newest of `day:`), and the node and storages for the copy.
     const plan = await planRestore(context, ChosenDay.read(context))
     const { title, fields, rootOnlyKeys } = plan
 

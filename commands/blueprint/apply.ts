@@ -31,6 +31,7 @@ export default defineCommand({
   risk: 'endangers',
   subjects: { changes: [everything] },
   somePlansNeed: ['approval', 'admin'],
+  // The blueprint file may only exist on the bot's machine, so the worker doesn't plan the job again before it starts.
   isPlannedOnce: true,
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text(), until: arg.choice(sections).optional() }),
@@ -76,6 +77,8 @@ export default defineCommand({
   ],
   async plan({ translate, userError, ...context }) {
     const { cluster, services } = context
+    // `current` is the cluster's present state. `todo` and `impossible` are the `steps` that are still to do or can't
+    // be done.
     const { file, strings, blueprint, current, steps, todo, impossible } = await planBlueprint(context)
     refuseWithoutQuorum(current.ha, cluster)
 
@@ -137,6 +140,7 @@ function listHaChanges(jobs: readonly Job[]): HaChange[] {
  * Returns whether the equivalent chat command is for admins only, so that a blueprint can't bypass that restriction.
  */
 function needsAdmin(job: Job, { catalogue }: Services): boolean {
+  // The first two words of the command line, such as `storage add`.
   const commandPath = job.command.split(' ', 2).join(' ')
   return catalogue.get(commandPath)?.command.role === 'admin'
 }

@@ -30,6 +30,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'endangers',
   subjects: { changes: ['guests-on:*'], uses: [everything] },
+  // The blueprint file may only exist on the bot's machine, so the worker doesn't plan the job again before it starts.
   isPlannedOnce: true,
   approval: 'drill',
   // A command's workers are usually inferred from its examples, but none of the examples below produces a job.
@@ -141,6 +142,7 @@ export default defineCommand({
         return { sid: guest ? sidOf(guest) : `vm:${vmid}`, name: guest?.name ?? vmid, to }
       })
 
+      // `accept` is empty, so the drill may not take down any guest that HA doesn't manage.
       const order = { node, kind, accept: [], expectsNothing: expect.length === 0 }
       const plan = planDrill(facts, order)
       const failedChecks = describeChecks(plan.checks, 'fail', order, strings)

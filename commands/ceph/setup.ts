@@ -110,6 +110,7 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, caller, strings, services, translate, signal }) {
     const texts = strings.cephSetup
     const request = { ...readLayoutArgs(args), storage: args.name, release: args.release, mayWipe: args.wipe }
+    // Inspect the nodes' disks, networks and Ceph services. `layout` then lists what has to be created, and where.
     const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
     const layout = planLayout(survey, request)
     const { storage, network, disks, installNodes } = layout
@@ -124,6 +125,7 @@ export default defineCommand({
       services.hasRootWorker(cluster),
       chooseRelease(proxmox, survey, request.release, { signal }),
     ])
+    // If the job will log in as root, check now that the login works on the nodes that need it.
     if (hasRoot) await requireRootAccess(services, cluster, listRootNodes(layout), signal)
     const installOptions = await chooseInstallOptions(proxmox, installNodes, release, { signal })
 

@@ -194,6 +194,7 @@ export default defineCommand({
     const areAllOsdsUp = status.upOsdCount === status.osdCount
     const areAllUp = areAllOsdsUp && status.monitors.every(({ isInQuorum }) => isInQuorum)
 
+    // While copies are missing, Ceph overstates a storage's size and usage, so we don't show them.
     const lacksCopies = ['degraded', 'unavailable'].includes(judgeRedundancy(status))
     const storageFields = storages.map(({ storage, usedBytes, totalBytes, forecast }): Field => {
       const name = translate('storage', { storage })
@@ -222,6 +223,7 @@ export default defineCommand({
     }
     if (jobSentences.length === 0) return answer(card)
 
+    // A job is working on Ceph, so add the chat version. It doesn't suggest replacing an OSD that a job has taken down.
     const chatText = status.poolCount === 0 && cephJobs.setup ? translate('noPoolYet') : text
     const osdsWithoutJob = downOsds.filter((osd) => !findOsdJob(osd, cephJobs, facts))
     card.abridged = {

@@ -8,6 +8,7 @@ import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 
 export default defineCommand({
   aliases: { es: ['conversación'] },
+  // Teachers aren't a role, so `requireTeacher` checks the caller instead.
   role: 'anyone',
   risk: 'reads',
   cluster: false,

@@ -82,6 +82,7 @@ export default defineCommand({
       const skip = skipByVmid.get(vmid)
       if (tests.length === 0 && !skip) return []
 
+      // Saving a test clears `skip`, so a skip is always more recent than the last test.
       const result = skip ? skipCell(skip.code, caller.language) : datedResultCell(tests[0], caller)
       return [[`${name} (${vmid})`, result, describeLastProof(tests, caller)]]
     })

@@ -41,6 +41,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'endangers',
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  // No example leads to the worker that performs the runs, so list it here to have its privileges checked.
   workers: [restoreTestRun],
   args: z.object({
     guests: arg.tags(),
@@ -143,6 +144,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, caller, translate, userError, signal }) {
     const { guests, pool, tag, tz = caller.tz } = args
+    // Add the default time if the schedule is only valid with it, so that `every sunday` becomes `every sunday 03:00`.
     const atDefaultTime = `${args.when} ${defaultTime}`
     const when = parseSchedule(args.when) === undefined && parseSchedule(atDefaultTime) ? atDefaultTime : args.when
     if (!isTimeZone(tz)) throw userError('no-zone', { given: tz, guests, when })
