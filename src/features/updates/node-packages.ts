@@ -41,6 +41,7 @@ const downloadSeconds = 600
 
 /**
  * Refreshes the node's package lists and returns what needs to be done, as a stored job step.
+ * @param iteration the node's 1-based position in the update, which keeps each node's stored result apart
  * @throws UserError if a repository can't be read or would upgrade Proxmox to another major version
  */
 export async function findWork(context: UpdateContext, node: string, iteration: number): Promise<NodeWork> {
@@ -89,11 +90,13 @@ export async function upgradeAsRoot(context: UpdateContext, work: NodeWork): Pro
 export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Promise<void> {
   const { proxmox } = context
   const { node, packages } = work
+  // There is nothing to wait for, unless an earlier update may have left apt running or a package unconfigured.
   if (packages.length === 0 && !work.wasDrained && (await areInstalled(proxmox, work))) return
 
   const since = await context.runStep('time', () => proxmox.nodeTime(node))
   let installedAtSeconds: number | undefined
-  // `changedAfter` is the time of the last poll before the pending list shrank. Only later refreshes count.
+  // Track the pending updates from poll to poll, with times in seconds on the node's clock. `changedAfter` is the time
+  // of the last poll before their number dropped. A refresh from before then can't mark the end of apt's run.
   const progress = { pendingCount: packages.length, polledAt: since, changedAfter: since }
 
   async function isDone(): Promise<boolean> {
@@ -128,7 +131,8 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
     if (installed.some(({ state }) => state !== 'Installed')) return false
     if ((await findRootRefresh(proxmox, node, progress.changedAfter)) !== undefined) return true
 
-    // Without a refresh task, the upgrade was started in some other way.
+    // Without a refresh task, the upgrade was started in some other way. Accept it if the API lists every package as
+    // installed, once dpkg's triggers have had time to finish.
     const installedNames = installed.map(({ name }) => name)
     if (packages.length === 0 || !packages.every((name) => installedNames.includes(name))) return false
     installedAtSeconds ??= nowSeconds
@@ -163,6 +167,7 @@ export async function listPending(proxmox: Proxmox, { node, packages }: NodeWork
   return packages.filter((name) => listed.has(name)).sort()
 }
 
+/** Returns whether dpkg has finished with every package that the API lists, so that none is left half installed. */
 async function areConfigured(proxmox: Proxmox, node: string): Promise<boolean> {
   return (await proxmox.installedPackages(node)).every(({ state }) => state === 'Installed')
 }

@@ -29,8 +29,10 @@ export const resumeUpdateClicks =
 
     return {
       line,
+      // `take` is safe to run again if this click is handled a second time.
       isRepeatable: true,
       async take() {
+        // Refuse a stale button, for example if someone has already retried the update.
         if (job.state !== 'failed') throw new UserError('decide-again', { line })
         const plan = await planOrder(order, services)
         await followPlan({ order, plan }, services)

@@ -26,6 +26,7 @@ export const updateTexts = defineTexts({
       nodesDone: '{done} of {count} nodes updated',
       upToDate: 'Up to date',
       notStarted: 'Not started. Updates: {count}',
+      // The state of a single node, shown next to its name. The keys of the phases match those in `update-node.ts`.
       check: 'Checking the cluster',
       drain: 'Migrating its guests to other nodes',
       install: 'Installing',
@@ -46,6 +47,7 @@ export const updateTexts = defineTexts({
       unknown: 'unknown',
       moreGuests: '{count} more',
       notLonger: 'not longer',
+      // What a failed update leaves behind, and how to deal with it.
       leftOffline: 'Node {node} is offline.',
       leftDrained: 'Node {node} is still drained. To only migrate its guests back: `node undrain {node}`',
       leftStopped: '{name} is not running. Once its node is online: `vm start {vmid}`',

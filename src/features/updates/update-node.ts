@@ -63,6 +63,7 @@ interface StateAfterInstall {
   newKernel: string | undefined
   /** The guests that are still running on the node. */
   staying: GuestLabel[]
+  /** The updates that apt didn't install, for example because their packages are on hold. */
   keptBack?: string[]
   /** The node whose clock we use during the reboot. It is another node if one is online. */
   clockNode?: string
@@ -98,6 +99,7 @@ export class NodeUpdate {
     const { proxmox, payload, translate, strings } = this.#context
     const node = this.#node
 
+    // Check the cluster, note the state to compare with afterwards, and migrate the guests away.
     const before = await this.#runPhase('check', (context) =>
       context.runStep('check', async () => {
         await this.#requireHealthy()
@@ -114,12 +116,14 @@ export class NodeUpdate {
       this.#workers.drain.job({ node, moves: before.moves, failbacks: before.failbacks }),
     )
 
+    // Install, and reboot if there is a new kernel. Any guests that are still on the node go down with it.
     const installed = await this.#runPhase('install', (context) => this.#install(context, before.moves, drain))
     const { newKernel, staying, keptBack = [], clockNode = node, atSeconds } = installed
     const isRebooted = newKernel !== undefined && payload.mayReboot
     const shutDownGuests = isRebooted ? staying : []
     if (isRebooted) await this.#reboot({ node: clockNode, at: atSeconds })
 
+    // Wait for the cluster to recover, and bring the guests back.
     const returnPlan = await this.#runPhase('recover', async (context) => {
       await context.runStep('healthy', () =>
         waitToPass(context, healthyTimeoutMs, async () => {
@@ -135,6 +139,7 @@ export class NodeUpdate {
       this.#workers.undrain.job({ node, moves: returnPlan.moves, failbacks: returnPlan.failbacks }),
     )
 
+    // Verify the result, and collect the warnings for the final message.
     return this.#runPhase('verify', (context) =>
       context.runStep('verify', async () => {
         await waitUntilBack(context, node, [...returnPlan.returning, ...shutDownGuests])
@@ -194,6 +199,7 @@ export class NodeUpdate {
     return runStep('kernel', async () => {
       const polling = { intervalMs: 3000, timeoutMs: serviceRestartTimeoutMs }
       await waitToPass(context, serviceRestartTimeoutMs, () => this.#requireHealthy())
+      // `pollUntil` only serves to retry failed requests here. It throws if the last one fails, so there is a result.
       return (await context.pollUntil(() => this.#readInstalled(), polling))!
     })
   }
@@ -230,6 +236,7 @@ export class NodeUpdate {
       await proxmox.hostPower(...call)
     }
 
+    // Run the ordinary reboot job, but with our `ordered` time and the guarded `hostPower`.
     const run: Worker['run'] = (part) =>
       reboot.worker.run({ ...part, job: { ...part.job, ordered }, proxmox: { ...proxmox, hostPower } })
     await this.#runJob('reboot', { ...reboot, worker: { ...reboot.worker, run } })

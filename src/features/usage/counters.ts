@@ -92,6 +92,7 @@ export function withCounterReadings<P extends Pick<Proxmox, 'resources'>>(
   const resources: Proxmox['resources'] = async (options) => {
     const listed = await proxmox.resources(options)
     const ageMs = last ? now() - last.atMs : Number.POSITIVE_INFINITY
+    // A negative age means that the clock was set back, in which case we take a new reading.
     if (ageMs >= 0 && ageMs < readIntervalMs) return listed
 
     // Don't save a previous reading that is too old. Another worker may have been watching in the meantime.

@@ -41,7 +41,10 @@ export function formatAmount(resource: Resource, amount: number, { texts }: Usag
   return resource === 'memory' ? formatSize(amount) : formatRate(amount)
 }
 
-/** Returns a title for a finding, such as "Node pve1 is short of CPU". */
+/**
+ * Returns a title for a finding, such as "Node pve1 is short of CPU" for
+ * `{ of: 'node', resource: 'cpu', sign: 'full' }`.
+ */
 export function titleFinding({ of, resource, sign }: UsageFinding, subject: string, { texts }: UsageContext): string {
   const { titles } = texts
   const values = { subject, object: texts.objects[resource] }
@@ -82,6 +85,7 @@ export function describeNodeFinding(
 export const describeMissingStatistics = ({ node, statistics }: NodeUsage, { texts }: UsageContext): string =>
   interpolate(statistics === 'offline' ? texts.offline : texts.noStatistics, { node: node.name })
 
+/** Returns the tasks that the user may see: all of them, or only those of the guests in the user's pools. */
 export function keepVisibleTasks(tasks: readonly Task[], { sees, guests }: UsageContext): Task[] {
   if (sees === 'everything') return [...tasks]
   const vmids = new Set(guests.map(({ vmid }) => String(vmid)))
@@ -129,6 +133,7 @@ export function pressureFields(sample: UsageSample | NodeUsageSample | undefined
     )
 }
 
+/** Builds a footnote, such as how a figure was measured. */
 export const noteField = (name: string, value: string): Field => asDetail({ name, value })
 
 export const topButton = ({ vmid, name }: Guest, { texts }: UsageContext): Action =>

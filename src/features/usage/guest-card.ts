@@ -138,6 +138,7 @@ export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, 
 export function describeGuestUsage(facts: GuestUsageFacts, context: UsageContext): Answer {
   const { texts } = context
   const { guest, history } = facts
+  // Find what is short now. If nothing is, look for the worst minute of the last hour instead.
   const visibleNode = context.sees === 'everything' ? facts.node : undefined
   const findings = findGuestBottlenecks(facts, history, visibleNode)
   const hasShortage = findings.some((finding) => isShortage(finding, guest.kind))
@@ -147,6 +148,7 @@ export function describeGuestUsage(facts: GuestUsageFacts, context: UsageContext
   const latestTime = findLatest(history)?.time ?? findLatest(facts.node.history)?.time ?? Number.MAX_SAFE_INTEGER
   const currentPeriod = { from: latestTime - sampleSeconds, to: Number.POSITIVE_INFINITY }
 
+  // Write a paragraph for each finding, and then one about the tasks that were copying data at that time.
   const parts = findings.map((finding) => explainFinding(finding, facts, context))
   if (worstMinute) {
     const name = worstMinute.of === 'node' ? guest.node : guest.name
@@ -202,6 +204,7 @@ function explainFinding(finding: UsageFinding, facts: GuestUsageFacts, context: 
       ? describeNodeFinding(finding, node, context)
       : describeUsageFinding(finding, guest.name, texts.now, context)
 
+  // A busy node or time spent waiting may be caused by other guests. Any other finding is about the guest's own usage.
   const isShared = of === 'node' || sign === 'pressure'
   if (isShared) {
     const { sentences, buttons } = describeNeighbours(finding, facts, context)
@@ -323,6 +326,7 @@ function listNotes({ guest, history, periodSeconds }: GuestUsageFacts, { texts, 
 export function buildChart(facts: GuestUsageFacts, { texts, strings, sees }: UsageContext): UsageChart {
   const { history, node } = facts
   const tasks = findTasks(facts, { from: history[0]?.time ?? 0, to: Number.POSITIVE_INFINITY })
+  // Add the node's samples and the copying tasks to the chart, so that they can be compared with the guest's usage.
   const lastHour = {
     nodeSamples: sees === 'everything' ? node.history : [],
     tasks,

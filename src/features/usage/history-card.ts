@@ -36,6 +36,7 @@ export function describeHistory(
 
   const samples = keepPeriod(history, period)
   const measured = samples.filter(({ cpu }) => cpu !== undefined)
+  // The last two samples tell us the interval that Proxmox has averaged over.
   const [previous, last] = samples.slice(-2)
   if (measured.length === 0 || !previous || !last) return { title, text: texts.none, actions }
 
@@ -47,12 +48,15 @@ export function describeHistory(
     ]
   }
   const listValues = (measure: 'cpu' | 'mem'): number[] => measured.flatMap((sample) => sample[measure] ?? [])
-  const steps = { step: formatDuration(last.time - previous.time), time: timestampMarkup(last.time * 1000, context) }
+  const intervalValues = {
+    step: formatDuration(last.time - previous.time),
+    time: timestampMarkup(last.time * 1000, context),
+  }
 
   const fields = [
     ...summarize(resources.cpu, listValues('cpu'), (share) => `${percentOf(share, 1)} %`),
     ...summarize(resources.memory, listValues('mem'), (bytes) => formatSize(Math.round(bytes))),
-    noteField(labels.measured, interpolate(texts.steps, steps)),
+    noteField(labels.measured, interpolate(texts.steps, intervalValues)),
   ]
   // Tolerate one empty sample, since the newest one may not have been filled in yet.
   const hasGap = measured.length < samples.length - 1

@@ -85,6 +85,7 @@ function buildCard(scope: Scope, usage: Usage, context: UsageContext): Answer {
   const { title, state } = highlights[0]!
   const tasks = describeRunningTasks(usage, context)
   const parts = [...highlights, tasks, gaps]
+  // Drop any button that would show this same reply, since the last button already does that.
   const buttons = parts.flatMap((part) => part.buttons).filter(({ line }) => line !== scope.line)
 
   const card: Answer = { title, state, text: parts.flatMap(({ lines }) => lines).join('\n') }
@@ -112,29 +113,29 @@ function highlightNodes({ nodes, guests }: Usage, context: UsageContext): Highli
   if (!first) return []
 
   const subject = interpolate(texts.titles.node, { node: first.usage.node.name })
-  const verdict: Highlight = {
+  const highlight: Highlight = {
     title: titleFinding(first.findings[0]!, subject, context),
     state: 'warning',
     lines: [],
     buttons: [],
   }
-  if (overloaded.length > 1) verdict.title = interpolate(texts.titles.manyNodes, { count: overloaded.length })
+  if (overloaded.length > 1) highlight.title = interpolate(texts.titles.manyNodes, { count: overloaded.length })
 
   for (const { usage, findings } of overloaded.slice(0, maxDescribedNodes)) {
     const guestsOnNode = guests.filter(({ guest }) => guest.node === usage.node.name)
     for (const finding of findings) {
       const busiest = findBusiest(guestsOnNode, finding.resource)
-      verdict.lines.push(
+      highlight.lines.push(
         `${describeNodeFinding(finding, usage, context)} ${describeBusiest(busiest, finding, context)}`,
       )
-      if (typeof busiest === 'object') verdict.buttons.push(topButton(busiest.guest, context))
+      if (typeof busiest === 'object') highlight.buttons.push(topButton(busiest.guest, context))
     }
-    verdict.buttons.push(nodeButton(usage.node.name, context))
+    highlight.buttons.push(nodeButton(usage.node.name, context))
   }
 
   const otherNames = overloaded.slice(maxDescribedNodes).map(({ usage }) => usage.node.name)
-  if (otherNames.length > 0) verdict.lines.push(interpolate(texts.moreNodes, { names: otherNames.join(', ') }))
-  return [verdict]
+  if (otherNames.length > 0) highlight.lines.push(interpolate(texts.moreNodes, { names: otherNames.join(', ') }))
+  return [highlight]
 }
 
 function describeBusiest(
@@ -202,6 +203,7 @@ function describeCalm(
   const isNothingKnown = gaps.length > 0 && usage.nodes.every(({ statistics }) => statistics !== 'current')
   if (isNothingKnown) return { title: interpolate(texts.titles.unknown, values), state: 'stale', lines: [], buttons }
 
+  // Disk and network rates need an earlier reading of the guests' counters, which may not exist yet.
   const lacksRates = busiest !== undefined && usage.guests.every(({ periodSeconds }) => periodSeconds === undefined)
   const title = interpolate(gaps.length > 0 || lacksRates ? texts.titles.partlyKnown : texts.titles.calm, values)
   if (gaps.length > 0) return { title, state: 'info', lines: [], buttons }
@@ -249,6 +251,7 @@ function describeGaps({ nodes, unmeasuredCount }: Usage, context: UsageContext):
   const offline = unknown.find(({ statistics }) => statistics === 'offline')?.node.name
   if (offline !== undefined) gaps.buttons.push(whyButton(offline, offline, context))
 
+  // In a large cluster we only fetch the history of the busiest nodes. Mention that, and any node that has none.
   const askedNodes = nodes.filter(({ isSkipped }) => !isSkipped)
   if (askedNodes.length < nodes.length) gaps.lines.push(interpolate(texts.onlyBusiest, { count: maxHistories }))
 
