@@ -22,6 +22,7 @@ const noExplanation = { shell: [], clicks: [] }
 
 export default defineCommand({
   aliases: { es: ['examen'] },
+  // Teachers aren't a role, so `requireTeacher` checks the caller instead.
   role: 'anyone',
   risk: 'changes',
   cluster: false,
@@ -139,6 +140,7 @@ export default defineCommand({
         title: translate('openButton'),
         fields: [],
         explain: noExplanation,
+        // `once` is an idempotency key, which makes it safe to call `act` again after a crash.
         async act(once) {
           await exam.open({ teacher, once })
           return { state: 'ok', title: translate('open'), text: translate('whileOpen') }

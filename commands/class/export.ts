@@ -118,6 +118,7 @@ export default defineCommand({
 
     if (what === 'moodle' || what === 'canvas') {
       const { system, write } = importers[what]
+      // The teacher has a student record too if they have tried out a lesson.
       const records = teaching.students().filter(({ identity }) => identity !== teacherIdentity)
       const { text, keyHeading, included } = write(records, lessons, language)
       if (included.length === 0) throw userError('no-identifiers', { system })

@@ -57,6 +57,7 @@ export default defineCommand({
       title: translate('will', { name }),
       fields: [{ name: translate('account'), value: identity }],
       warnings,
+      // The confirmation is only valid as long as the typed name refers to this account.
       state: identity,
       explain: { shell: [], clicks: [] },
       async act() {

@@ -42,6 +42,7 @@ export default defineCommand({
       title: translate('will'),
       fields: [],
       explain: { shell: [], clicks: [] },
+      // `once` is an idempotency key, so that the message isn't sent twice if `act` is called again after a crash.
       async act(once) {
         const count = await teaching.announce(text, { teacher: caller.identity, once })
         if (count === 0) return { title: translate('nobody'), state: 'warning' }

@@ -34,6 +34,7 @@ export default defineCommand({
     en: ['(abort|stop) the countdown'],
     es: ['(abortar|detener) la cuenta regresiva'],
   },
+  // During a power cut, a short message such as "abort" runs this command directly.
   shortcut: abortShortcut,
   examples: [{ input: 'cluster abort', refuses: 'no-countdown' }],
   async plan({ cluster, channel, caller, translate, services, userError }) {

@@ -132,6 +132,7 @@ export default defineCommand({
     services.refuseAmbiguousHost?.(first, 'member')
 
     const addresses = await proxmox.addresses(first, { signal })
+    // Check that the links are addresses of this host. If only `link1` was given, link 0 gets the host's own address.
     refuseForeignLinks({ name: first, addresses }, { link0, link1 })
 
     const links = completeLinks(args, { name: first, ip: localNode?.ip })

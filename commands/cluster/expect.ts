@@ -25,6 +25,7 @@ export default defineCommand({
   aliases: { es: ['votos'] },
   role: 'admin',
   risk: 'endangers',
+  // A user has to run the shell command, so this can't be scheduled with `at:`.
   needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterExpect],

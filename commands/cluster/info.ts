@@ -124,6 +124,7 @@ export default defineCommand({
       rows.push(['QDevice', '', state, String(qdevice.votes), describeQdevice(qdevice, caller.language)?.summary ?? ''])
     }
 
+    // The member that Proxmox suggests a new host should log in to.
     const preferredMember = join.members.find(({ name }) => name === join.preferred)
     const card: Answer = {
       title: translate(cluster.quorate ? 'title' : 'noQuorum', { name: cluster.name }),

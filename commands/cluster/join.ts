@@ -401,6 +401,7 @@ function planAddresses(
   // Leave those for the job to check.
   const isIpv4 = (address: string | undefined): boolean => address === undefined || /^[\d.]+$/.test(address)
   const isComparable = typedLinks.every(isIpv4) && target.links.every(({ address }) => isIpv4(address))
+  // `typedLinks` is indexed by link number, which can differ from a link's position if the cluster skips a number.
   if (!facts?.interfaces || !isComparable) return target.links.map(({ number }, index) => typedLinks[number ?? index])
 
   const addresses = facts.interfaces.flatMap(({ cidr }) => (cidr ? [{ address: cidr.replace(/\/.*/, ''), cidr }] : []))

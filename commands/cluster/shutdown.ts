@@ -48,6 +48,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'destroys',
   subjects: { changes: ['power'] },
+  // A shutdown may be urgent, so it doesn't wait for these commands to finish.
   overtakes: ['cluster start', 'cluster shutdown', 'blueprint apply', 'drill run'],
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({}),
@@ -98,8 +99,8 @@ export default defineCommand({
 
     if (!isPowerEnding(ups)) refuseWithoutQuorum({ entries }, cluster)
     const lacksQuorum = entries.some(({ quorate }) => quorate === false)
-    // Work out how the shutdown has to handle HA, and reject the command if HA was disarmed in a way that would harm
-    // guests or nodes.
+    // Work out how the shutdown has to handle HA (`ha` is a case such as `unused` or `armed`), and reject the command
+    // if HA was disarmed in a way that would harm guests or nodes.
     const ha = classifyHaForShutdown(entries, options.shutdownPolicy)
 
     // HA can't be changed without quorum, so in that case there is nothing to check or show.
@@ -123,6 +124,7 @@ export default defineCommand({
     const runningGuests = resources.guests.filter(
       ({ node, status, template }) => online.includes(node) && status !== 'stopped' && !template,
     )
+    // The HA IDs, such as `vm:100`, of the guests that HA is meant to keep running.
     const startedSids = entries.filter(({ requestState }) => requestState === 'started').flatMap(({ sid }) => sid ?? [])
     const lockedGuests = runningGuests.filter(({ lock }) => lock !== undefined)
     const hasCeph = ceph.state !== 'absent'
@@ -130,6 +132,7 @@ export default defineCommand({
     const canPowerOn = online.some((node) =>
       ['lab', 'redfish', 'webhook'].includes(powerDevices.powerControl(node).restore),
     )
+    // Build the plan's fields and warnings.
     const duration = describeDuration(record?.lastMeasured, ups, translate)
 
     const forcedStopSentences = [translate('asksFirst')]
@@ -191,6 +194,7 @@ function describeDuration(
   if (runtimeSeconds !== undefined) {
     const runtime = formatDuration(runtimeSeconds)
     sentences.push(translate('runtime', { time: runtime }))
+    // Add a reserve for the nodes to power off, which the measurement may not include.
     if (measured && measured.durationMs / 1000 + nodeReserveSeconds > runtimeSeconds)
       warnings.push(translate('batteryTooShort', { runtime, time }))
   } else if (ups?.state !== 'not-configured') {
@@ -206,6 +210,7 @@ function explainByHand(
 ): Explanation {
   const shell: string[] = []
   const clicks: string[] = []
+  // With `stops-guests`, HA has to stay armed, so we only tell it to ignore the guests.
   if (ha === 'armed' || ha === 'stops-guests') {
     shell.push(...startedSids.slice(0, maxExplainedResources).map((sid) => `ha-manager set ${sid} --state ignored`))
     if (startedSids.length > maxExplainedResources) shell.push('# …')

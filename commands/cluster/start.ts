@@ -136,6 +136,7 @@ export default defineCommand({
   async plan(context) {
     const { cluster, services, translate, isForLater } = context
     const job = clusterStart.job({ orderedBy: 'person' })
+    // With `noNode`, the job is timestamped with Quorum's clock, because every node may be off.
     const plan = { title: translate('title', { cluster }), running: translate('running', { cluster }), node: noNode }
 
     const record = await services.power.readShutdown(cluster)

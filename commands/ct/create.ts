@@ -27,7 +27,9 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: newGuest,
+  // For the help text: a privileged container needs the admin role, which `plan` enforces.
   somePlansNeed: ['admin'],
+  // A user whose role is limited to pools must put the container in one of them with `pool:`.
   pools: ['pool'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
@@ -132,6 +134,7 @@ export default defineCommand({
       features: privileged ? undefined : 'nesting=1',
       net0: printOptions({ name: 'eth0', bridge, tag: planned.vlan, ...addressOptions(args) }),
     }
+    // `order` is the job's payload, apart from the Proxmox parameters.
     const { order, fields, warnings } = planProvisioning(args, planned, { ...template, user: 'root' }, strings)
     fields.push({ name: translate('unprivileged'), value: privileged ? strings.common.no : strings.common.yes })
     if (privileged) warnings.push(translate('privileged'))
