@@ -39,11 +39,14 @@ const minutesByWindow = { none: 0, '30m': 30, '1h': 60, '2h': 120, '4h': 240 }
  * before every run anyway.
  */
 const transientChecks: readonly CheckCode[] = [
+  // The cluster keeps quorum without the node, with a vote to spare.
   'quorum',
   'margin',
+  // No Proxmox task (such as a backup), Quorum job or open incident is in the way.
   'busy',
   'jobs',
   'incidents',
+  // The node's HA service (its local resource manager, or LRM) is working, no guest is stuck in HA, and HA is armed.
   'lrm',
   'lrm-unknown',
   'in-error',
@@ -124,6 +127,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'endangers',
   subjects: { changes: ['drill-schedules'], uses: ['guest:*', 'ha'] },
+  // Without `when`, the command only lists the schedules, so it doesn't wait for other work.
   readsWithout: 'when',
   approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
@@ -168,6 +172,7 @@ export default defineCommand({
     const { args, translate, strings, services, caller, userError } = context
     const { when, notice, window, tz = caller.tz } = args
 
+    // Without a node and time, list the schedules.
     if (args.node === undefined || when === undefined) {
       const nameOf = (identity: string) => services.access.nameOf(identity)
       const schedules = await services.drills.schedules(context.cluster)
@@ -177,6 +182,7 @@ export default defineCommand({
       return answer(card)
     }
 
+    // `otherNode` is a node that the drill leaves running, whose clock timestamps the job.
     const { order, plan, otherNode, storages } = await planTypedDrill({ ...args, node: args.node }, context)
     const { node } = order
     const noticeMs = minutesByNotice[notice] * minuteMs

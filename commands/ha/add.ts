@@ -176,6 +176,7 @@ export default defineCommand({
     const hasSeveralGuests = guests.length > 1
     const joins = group && hasSeveralGuests ? planJoins(snapshot, guests, groups, group) : []
     const newGuests = guests.filter(({ sid }) => joins.every((join) => join.sid !== sid))
+    // The arguments that don't match the guests' current HA settings, for `ha-already` in a pasted block of commands.
     const differsIn = guests.flatMap(({ sid }) => listDifferingArguments(snapshot, sid, args, groups))
     for (const facts of newGuests) refuseIfManaged(snapshot, facts, { state: args.state, group, differsIn }, userError)
 
@@ -191,6 +192,7 @@ export default defineCommand({
     ]
     if (rule !== undefined) requestedChanges.push(...joinNodeAffinity(snapshot, drafts, sids, rule))
     const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, requestedChanges, []))
+    // `withMetGoal` makes this count as success in a pasted block of commands.
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title }).withMetGoal()
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 

@@ -120,6 +120,7 @@ export default defineCommand({
   subjects: { changes: ['guest:*'], uses: ['node:*', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [haFailback],
+  // If it is typed without arguments in an incident's thread, it applies to that incident.
   takesIncidentOfThread: true,
   args: z.object({ incident: arg.incident().optional(), node: arg.node().optional() }),
   positionals: ['incident', 'node'],
@@ -174,6 +175,7 @@ export default defineCommand({
     const facts = await readMigrationFacts(proxmox, (guest) => sids.has(sidOf(guest)), signal)
     refuseWithoutQuorum(facts.snapshot.ha, cluster)
 
+    // `left` lists the guests that we won't move, each with the reason.
     const { moves, left } = planFailback(facts, awayGuests, drainedNodes)
     const skippedFields = left.map((guest) => describeSkippedGuest(context, guest, facts.snapshot.ha))
     if (moves.length === 0) {
@@ -229,6 +231,7 @@ const reasonsWithoutStay: readonly FailbackReason[] = ['deleted', 'replaced', 'b
 /** Builds the field that explains why a guest isn't moved back. */
 function describeSkippedGuest({ translate, strings }: Context, guest: LeftGuest, ha: HaSnapshot): Field {
   const { sid, name, home } = guest
+  // `stay` is a general obstacle to migrating the guest, such as a passed-through device. It has its own texts.
   if ('stay' in guest) return describeStay(guest.stay, home, strings)
 
   const values = { node: home, guest: vmidOfSid(sid) }

@@ -27,6 +27,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['ha'] },
+  // Without `to`, the command only shows the policy, so it doesn't wait for other work.
   readsWithout: 'to',
   permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ to: arg.choice(policies).optional() }),

@@ -123,6 +123,7 @@ export default defineCommand({
     const typedName = parseRuleName(args.name)
     const typedNodes = parseNodes(args.order)
     const snapshot = await readHa(proxmox, signal)
+    // The upgrade to Proxmox VE 9 turns a group `web` into a rule `ha-group-web`, so accept either name.
     const rule = findStoredName(snapshot, typedName)
     if (!typedNodes)
       throw new UserError('ha-bad-nodes', { given: args.order, rule, order: suggestRanking(snapshot.nodes) })
@@ -150,6 +151,7 @@ export default defineCommand({
     )
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule }).withMetGoal()
 
+    // A rule without guests becomes a draft. Groups, before Proxmox VE 9, may be empty anyway.
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)
     const mayBeEmpty = isDraft || !snapshot.rules
     refuseConflicts(snapshot, changes, rule, mayBeEmpty)

@@ -30,6 +30,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { uses: ['ha'] },
+  // Don't wait for a running `node reboot`. If its node doesn't come back, users need to take its guests out of HA.
   overtakes: ['node reboot'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest(), guests: arg.text().optional() }),
@@ -105,6 +106,7 @@ export default defineCommand({
     const savedDrafts = draftsAfter(groups, changes)
 
     const isDisarmed = disarmedState(snapshot) !== undefined
+    // The job waits until HA no longer lists the guests (`gone`), unless HA is disarmed and so wouldn't release them.
     const payload: HaConfigPayload = { changes, savedDrafts, ...awaitGuests(isDisarmed ? [] : guests, 'gone') }
 
     const warnings = [translate(guests.length > 1 ? 'allStay' : 'stays')]
