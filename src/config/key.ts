@@ -24,6 +24,7 @@ export const keyFault: Fault = createExternalFault(
 export function parseKeyBytes(text: string): Buffer | undefined {
   const trimmed = text.trim()
   if (/^[\da-f]{64}$/i.test(trimmed)) return Buffer.from(trimmed, 'hex')
+  // 32 bytes take 43 characters in base64, plus one for padding.
   if (!/^[\w+/-]{43}=?$/.test(trimmed)) return undefined
 
   const bytes = Buffer.from(trimmed, 'base64')
@@ -54,7 +55,10 @@ export function loadKey({ env, dataDir }: { env: Env; dataDir: string }): Buffer
   }
 }
 
-/** Returns where the key comes from, without reading or creating it. `mode` is the file's permissions in octal. */
+/**
+ * Returns where the key comes from, without reading or creating it: `given` if `QUORUM_KEY` is set, `file` if the key
+ * file exists, or `none`. `mode` is the file's permissions in octal.
+ */
 export function locateKey({ env, dataDir }: { env: Env; dataDir: string }) {
   if (env.QUORUM_KEY) return { kind: 'given' as const }
 

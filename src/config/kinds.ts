@@ -15,9 +15,10 @@ import { withoutInvisible } from '../syntax/pasted.ts'
 const dayMs = 86_400_000
 
 /**
- * The extra data on our custom zod issues, whose `message` is the error text. For issues that zod raises itself,
- * `message` holds the hint instead, or a map's allowed keys. No message contains the invalid value; issues.ts appends
- * it if it isn't a secret.
+ * The extra data that `leaf` attaches to its zod issues, for issues.ts to build an error from.
+ *
+ * Issues that zod raises itself, for a map or a list, have no such data. For those we store the hint in `message`. No
+ * message contains the invalid value, because it may be a secret.
  */
 export interface IssueParams {
   hint: string
@@ -34,7 +35,9 @@ class InvalidValueError extends Error {
   }
 }
 
-/** Rejects a value with a specific error text. Call this from the `parse` function of a `leaf`. */
+/**
+ * Rejects a value from inside the `parse` function of a `leaf`. `says` follows the setting's name, as in "is empty".
+ */
 export function rejectValue(says: string, hint?: string): never {
   throw new InvalidValueError(says, hint)
 }

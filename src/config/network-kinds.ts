@@ -19,6 +19,7 @@ export const listenAddress = leaf(
 
 export const tcpAddress = leaf('an address and a port', 'Write ADDRESS:PORT, for example 10.0.0.50:3389.', (text) => {
   const address = hostAndPort(text)
+  // Port 0 means "any free port" when listening, but we can't connect to it.
   return address?.port === 0 ? undefined : address
 })
 

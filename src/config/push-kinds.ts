@@ -37,6 +37,7 @@ export const pushoverKey = tokenSecret
 /** The base URL of Pushover's API, normalized to end in `/1`. The message and receipt paths are appended to it. */
 export const pushoverUrl = leaf('a URL', 'Write https://NAME/1, or leave it out.', (text) => {
   const { origin, pathname } = parseSafeUrl(text)
+  // Strip any trailing `/1` or `/1/messages.json`, so that a URL pasted from Pushover's documentation works too.
   const path = pathname.replace(/(?:\/1(?:\/messages\.json)?)?\/*$/, '')
   return `${origin}${path}/1`
 })

@@ -38,6 +38,7 @@ const formsHint =
  */
 export function parseRedisUrl(url: string): RedisAddress {
   const result = redisAddress(url)
+  // Only an error has a `says` property.
   if ('says' in result) throw new ConfigFaults([result])
   return result
 }

@@ -51,13 +51,14 @@ export const listSettings = (): Setting[] => listSettingsBelow(fileSchema('bot',
  * Walks the zod schema and returns its scalar settings. In paths, `0` stands for any list item and `NAME` for any key.
  */
 function listSettingsBelow(schema: z.core.$ZodType, path: Path, presence: string): Setting[] {
-  const leaf = expectations.get(schema)
-  if (leaf) return [{ path, expects: leaf.expects, presence }]
+  const expectation = expectations.get(schema)
+  if (expectation) return [{ path, expects: expectation.expects, presence }]
   if (path.join('.') === 'oncall.severity') {
     return [{ path, expects: `a severity for any of these events: ${eventKinds.join(', ')}`, presence: 'optional' }]
   }
 
   if (schema instanceof z.ZodOptional) return listSettingsBelow(schema.unwrap(), path, 'optional')
+  // A "prefault" is a default value that is written as it would be in the file, such as `"2s"`.
   if (schema instanceof z.ZodPrefault)
     return listSettingsBelow(schema.unwrap(), path, `\`${JSON.stringify(schema.def.defaultValue)}\``)
   if (schema instanceof z.ZodPipe) return listSettingsBelow(schema.in, path, presence)

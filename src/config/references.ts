@@ -41,8 +41,8 @@ export function fillReferences(data: unknown, options: Options): { data: unknown
 
 function fillValue(value: unknown, path: Path, options: Options, findings: PathFault[]): unknown {
   const use = findSecretUse(options.role, path)
-  // Under `power`, keep the key of an unused secret (a webhook) without its value, so that the bot plans with the same
-  // device that the workers will use.
+  // Drop a secret that this process doesn't use. Under `power`, keep its key with an undefined value: the bot can't
+  // read a node's webhook URL, but has to know that there is one when it plans how to power the node on.
   if (use === 'never') return path[0] === 'power' ? undefined : dropped
 
   const findingsBelow: PathFault[] = []
@@ -52,6 +52,7 @@ function fillValue(value: unknown, path: Path, options: Options, findings: PathF
 
   // Docker Compose passes an unset variable as an empty one. Treat an empty chat secret as "this platform is off".
   const isEmptyReference = filled === '' && value !== ''
+  // `open` means that the value isn't a secret.
   const isChatSecret = path[0] === 'chat' && use !== 'open'
   if (isEmptyReference && isChatSecret) return dropped
 

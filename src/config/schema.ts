@@ -118,6 +118,7 @@ const chat = map({
   }).optional(),
 })
 
+/** Chat channels (`post`) that receive alerts, optionally for one cluster only. */
 const channel = map({
   cluster: clusterName.optional(),
   post: list(target, '["slack:C0123"]'),
@@ -141,6 +142,10 @@ const person = map({
 })
 
 const approverCount = wholeNumber(0, 10)
+/**
+ * How many other people must approve a request, for each kind of risk: a failure drill, destroying something,
+ * endangering availability, or changing who has access.
+ */
 const approvals = map({
   drill: approverCount.prefault(1),
   destroys: approverCount.prefault(1),
@@ -178,7 +183,7 @@ export const classSizes = { usual: 30, largest: 60 }
  * against `folder`.
  */
 export function fileSchema(role: ProcessRole, folder: string) {
-  // Make a secret optional unless this process needs it.
+  // Make a secret optional unless this process needs it. `path` is the secret's entry in secret-places.ts.
   const secretFor = <T extends z.ZodType>(schema: T, ...path: string[]) =>
     findSecretUse(role, path) === 'needs' ? schema : schema.optional()
 
@@ -261,14 +266,17 @@ export function fileSchema(role: ProcessRole, folder: string) {
     oncall: map({ ...oncall.shape, pushover: pushoverApplication.optional() }).prefault({}),
     heartbeat: heartbeat.optional(),
     http: http.prefault({}),
+    // How to power on each node, and how to test each guest's service.
     power: named(power, '{ pve1: { mac: … } }').prefault({}),
     probes: named(probe, '{ "vm:100": { tcp: 10.0.0.50:3389 } }').prefault({}),
+    // How to notice guests that are running but no longer respond: through their guest agents, their probes, or both.
     watch: map({
       agents: oneOf('on', 'off').prefault('on'),
       probes: oneOf('on', 'off').prefault('on'),
       except: list(guestKey, '["vm:100", "test/ct:101"]', 0).prefault([]),
     }).prefault({}),
     drills: map({
+      // A guest is overdue for a failure drill if it hasn't passed one within this time.
       provenWithin: days(1, 3650).prefault('90d'),
       remind: oneOf('weekly', 'off').prefault('off'),
     }).prefault({}),

@@ -56,7 +56,10 @@ const isAtOrBelow = (parts: readonly string[], path: Path): boolean =>
 export const secretPlace = (path: Path): string | undefined =>
   secretPaths.find(({ parts }) => isAtOrBelow(parts, path))?.name
 
-/** Returns how `role` uses the secret at exactly `path`, or `open` if the table has no such secret. */
+/**
+ * Returns how `role` uses the secret at exactly `path`: `never` if it doesn't read that secret, or `open` if `path`
+ * isn't a secret at all.
+ */
 export function findSecretUse(role: ProcessRole, path: Path): SecretUse | 'never' | 'open' {
   const place = secretPaths.find(({ parts }) => parts.length === path.length && isAtOrBelow(parts, path))
   return place ? (usesByPlace[place.name]?.[role] ?? 'never') : 'open'

@@ -59,6 +59,7 @@ export function readSource(text: string): { source?: Source; faults: SourceFault
   const tabFaults = syntaxFaults.filter(({ cause }) => cause === 'TAB_AS_INDENT')
   if (syntaxFaults.length > 0) return { faults: firstOfEachLine(tabFaults.length > 1 ? tabFaults : syntaxFaults) }
 
+  // Convert the document to plain values. The reader records the offset of each key and value, by path.
   const reader = new YamlReader(doc)
   const data = reader.read(doc.contents, [])
   if (reader.exceededLimit) return { faults: [faultAt(0, reader.exceededLimit)] }

@@ -18,7 +18,7 @@ import { parseEnvText } from './env-syntax.ts'
 import type { Path } from './faults.ts'
 import type { Env } from './references.ts'
 
-/** The env file that each variable belongs in, by variable name. */
+/** The env file that each variable belongs in, such as `RACK_2` → `root.env`. */
 export type VariableFiles = ReadonlyMap<string, EnvFileName>
 
 export interface UnneededSecret {

@@ -28,7 +28,8 @@ export function findExceededLimit(text: string): ExceededLimit | undefined {
   let tokenCount = 0
   let aliasCount = 0
   let bracketDepth = 0
-  // Counts nesting within a single line, as in `- - - value`.
+  // Counts nesting within a single line, as in `- - - value`. In YAML, `-` starts a list item, `?` a key and `:` a
+  // value.
   let lineDepth = 0
   for (const token of new Lexer().lex(text)) {
     if (token === '[' || token === '{') bracketDepth++
