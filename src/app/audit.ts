@@ -57,6 +57,7 @@ export function openAudit(options: {
     redis,
     prefix,
     now: Date.now,
+    // Sign each new entry together with the current head, which adds it to the chain.
     link: (entry, at, head) => chain.link(entry, at, head, findPersonName),
   })
 
@@ -97,6 +98,7 @@ export function openAuditedJobEnds(runtime: Runtime, dataDir: string, intervalMs
   return new AuditedJobEnds({
     trail: audit.trail,
     log: audit.log,
+    // Save what we learn in the `told-ends` folder, apart from this host's own record of finished jobs.
     ended: new EndedJobs(dataDir, Date.now, 'told-ends'),
     acted: actedJobs,
     now: Date.now,
@@ -136,6 +138,7 @@ export function startAuditUpkeep({ audit, config, outbox, loops, labTime }: Runt
   startSavingHeads({
     head: () => audit.log.head(),
     save,
+    // Only the first process to claim a day posts that day's head.
     claim: (day) => audit.log.claimOnce(day),
     now: Date.now,
     loops,

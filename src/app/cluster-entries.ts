@@ -63,12 +63,13 @@ export function limitHostsTo(cluster: string, settings: Settings): Pick<Services
  * This queries the other clusters for their guests.
  */
 export async function readScopeOfGuests(clients: Clusters, cluster: string): Promise<ClusterScope> {
-  const sidsByCluster = new Map<string, string[]>()
-  const readSids = async (other: string): Promise<void> => {
+  const guestIdsByCluster = new Map<string, string[]>()
+  const readGuestIds = async (other: string): Promise<void> => {
     const resources = await observe(clients.get(other).resources({ wait: 'probe' }))
-    if (resources.isKnown) sidsByCluster.set(other, resources.value.guests.map(sidOf))
+    // Collect IDs such as `vm:100`. A cluster that doesn't respond gets no entry, and so counts as `unknown` below.
+    if (resources.isKnown) guestIdsByCluster.set(other, resources.value.guests.map(sidOf))
   }
 
-  await Promise.all(clients.names.filter((name) => name !== cluster).map(readSids))
-  return createScope(cluster, clients.names, (other) => sidsByCluster.get(other) ?? 'unknown')
+  await Promise.all(clients.names.filter((name) => name !== cluster).map(readGuestIds))
+  return createScope(cluster, clients.names, (other) => guestIdsByCluster.get(other) ?? 'unknown')
 }

@@ -67,6 +67,7 @@ const crowdIntervalMs = 2000
 export const openQuorumCheckedReaders = (settings: Settings) =>
   openClients(settings, 'read', (options) => {
     const proxmox = withMemberTracking(createProxmox(options), options.nodes)
+    // Let concurrent commands share one request for the resource list, the task list or the HA status.
     return withSharedResources(withQuorumCheck(proxmox, steadyNow), () => delay(crowdIntervalMs))
   })
 
@@ -75,6 +76,7 @@ export const openQuorumCheckedReaders = (settings: Settings) =>
  * has joined or left. Otherwise we couldn't fail over to a new node until the next run of `keepNodesKnown`.
  */
 function withMemberTracking(proxmox: Proxmox, knownNodes: KnownNodes | undefined): Proxmox {
+  // The member list that we last handled, such as `pve1,pve2`. The first status sets it without any rediscovery.
   let trackedNames: string | undefined
   let isLearning = false
 
@@ -198,6 +200,7 @@ export function keepNodesKnown(
       await afterLearning?.(cluster)
     }
 
+    // Announce the changes that this process notices, and follow those that the others announce.
     known.onChange = () => runInBackground(queueRedis.publish(channel, joinNames(known.members)))
     runInBackground(subscriber.subscribe(channel))
     subscriber.on('message', (from: string, names: string) => {

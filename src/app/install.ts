@@ -123,7 +123,8 @@ class AnswerFileService {
 
   /**
    * Handles an installer's request for its answer file. `token` identifies the host, and `from` is the requester's
-   * address. Returns the file or the reason for refusing it.
+   * address. Returns the file or the reason for refusing it, where `misfit` means that we can't build a file that this
+   * installer supports.
    */
   readonly ask = async (token: string, machine: Machine, from: string) => {
     const host = this.#findHost(token)
@@ -236,6 +237,10 @@ class AnswerFileService {
     )
   }
 
+  /**
+   * Posts to the channel in which the window was opened. A window has one message per `cardName`, which later calls
+   * edit unless their `order` is lower.
+   */
   async #post(
     { name }: InstallableHost,
     { window }: WindowState,

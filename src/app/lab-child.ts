@@ -49,7 +49,9 @@ export interface ReadyMessage {
   chatUrl?: string | undefined
 }
 
-/** Asks the bot to discard what it knows about the cluster. The bot replies with a `ReadyMessage`. */
+/**
+ * Asks the bot to discard what it knows about the cluster, after a lab reset. The bot replies with a `ReadyMessage`.
+ */
 export const forgetMessage = 'forget'
 
 const restartAfterMs = 300

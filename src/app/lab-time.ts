@@ -24,6 +24,7 @@ export class LabTime {
     this.#realTime = realTime
   }
 
+  /** Replaces the snapshot, such as after the simulator's speed has changed. */
   follow(sample: ClockSample): void {
     this.#sample = sample
   }

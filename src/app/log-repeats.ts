@@ -11,6 +11,7 @@ const intervalMs = 60_000
 
 interface Repeats {
   count: number
+  /** Logs the most recent occurrence, with the number of repeats. */
   writeNewest(count: number): void
 }
 
@@ -48,6 +49,7 @@ export class RepeatedErrors {
 
 /** Returns a key that is the same for repeats of an error, or `undefined` if the log entry has no error. */
 function identifyError(fields: object, text: string | undefined): string | undefined {
+  // Callers pass the error as either `err` or `error`.
   const { err, error = err, ...others } = fields as Record<string, unknown>
   if (error === undefined) return undefined
 

@@ -34,6 +34,7 @@ export function openLog(environment: Environment, name: string): Logger {
   return fstatSync(stdoutFd).isFile() ? pino(options, logFile) : pino(options)
 }
 
+/** The destination for when stdout is redirected to a file. It ignores write errors. */
 const logFile: DestinationStream = {
   write(json: string): void {
     try {

@@ -37,6 +37,7 @@ async function writeAudit(lost: LostRecord[], { audit }: Runtime): Promise<void>
 async function postNotice(lost: LostRecord[], runtime: Runtime): Promise<void> {
   const kinds: RecordKind[] = []
   for (const kind of new Set(lost.map((record) => record.kind))) {
+    // `claimOnce` succeeds for only one process per interval, so each kind is announced once.
     if (await runtime.audit.log.claimOnce(`lost-${kind}`, noticeIntervalSeconds)) kinds.push(kind)
   }
   if (kinds.length === 0) return

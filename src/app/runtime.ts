@@ -110,13 +110,16 @@ export interface Runtime {
   access: Access
   team: Team
   cards: CardStore
+  /** Encrypted pictures that only one user may see, such as a VM's screen. */
   pictures: PrivatePictures
   /** Queues cards for delivery to the chats. */
   outbox: BullOutbox
   /** The stored jobs and their progress. */
   runs: Runs
   locks: Locks
+  /** The problems that running jobs cause on purpose, such as a rebooting node, which must not trigger alerts. */
   expectations: Expectations
+  /** Answers queries about Quorum's own jobs, such as which are unfinished. */
   work: OwnWork
   /** The latest HA status of each cluster. It is only filled in the worker that polls that cluster. */
   polledHa: PolledHaStatus
@@ -202,6 +205,7 @@ export async function loadStore(runtime: Runtime, { labTime, key, environment }:
   // A data loss gets the timestamp of the first `readLossTime` call after it, so call that on every reconnect.
   queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
   await readLossTime(queueRedis, prefix).catch(onError)
+  // Let other processes see that this one is using the data.
   showPresence(subscriber, prefix)
 }
 
@@ -240,6 +244,7 @@ export function createRuntime(
   const outbox = new BullOutbox(queueRedis, prefix, recordCrypto)
 
   const explain = createErrorExplainer(config)
+  // Lets the background loops tell an outage of Proxmox or Redis from a bug.
   const isOutsideFault = (error: unknown): boolean =>
     explain(error) !== undefined || (error instanceof Error && error.name === 'TimeoutError')
 

@@ -80,7 +80,8 @@ declare module '../core/services.ts' {
      */
     volumes(cluster: string): Pick<Proxmox, 'storageContents' | 'backupConfig' | 'permissions'>
 
-    // Quorum's own stored data about a cluster.
+    // Quorum's own stored data about a cluster: the HA groups that Proxmox VE 9 can't store ("drafts"), the nodes that
+    // have been drained of guests, and the time windows for unattended installations.
     drafts: Drafts
     drains: Drains
     installs: Installs

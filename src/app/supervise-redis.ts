@@ -43,6 +43,7 @@ export async function superviseRedis(
   }
 
   await start().catch(async (error: unknown) => {
+    // Give up unless the disk is full and no other Quorum process owns this server.
     if (!(await isDiskFull(dataDir)) || (await isPrivateRedisClaimed(dataDir))) throw error
     report(`The disk of ${dataDir} is full. Quorum starts when there is space.`)
   })

@@ -59,6 +59,7 @@ export class YamlReader {
 
     if (isScalar(node)) return this.#readScalar(node, path, offset)
     if (isSeq(node)) return node.items.map((item, i) => this.read(item, [...path, i], aliasOffset))
+    // A pasted URL that ends in a colon is parsed as a map, so check for that first.
     if (isMap(node)) return findBrowserAddress(node.items) ?? this.#readMap(node.items, path, aliasOffset)
     return undefined
   }
@@ -114,6 +115,7 @@ export class YamlReader {
       const name = readKeyName(key as Scalar)
       this.keys.set(JSON.stringify([...path, name]), offset)
       const plainValue = this.read(value, [...path, name], aliasOffset)
+      // Treat a key without a value as missing.
       if (plainValue !== null && plainValue !== undefined) map[name] = plainValue
     }
     return map
