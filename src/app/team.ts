@@ -27,6 +27,7 @@ export function openTeamStore({
   prefix: string
   recordCrypto: RecordCrypto
 }): TeamStore {
+  // The whole team is a single signed record, stored in the field `team` of a Redis hash.
   const hash = new SealedHash<TeamRecord>({ redis, recordCrypto, key: `${prefix}:team`, kind: 'team', purpose: 'team' })
   return { read: () => hash.get('team'), update: (change) => hash.update('team', change) }
 }

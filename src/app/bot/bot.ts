@@ -135,6 +135,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   const slackClients = await openSlackClients(config, runtime)
   if (slackClients) membership.add(slackClients.membership)
 
+  // Create the services that commands use. `readers` has one read-only Proxmox client per cluster.
   const readers = wrapReaders(runtime, openQuorumCheckedReaders(runtime))
   const jobs = openJobService(runtime, readers)
   const preferences = new RedisPreferences(queueRedis, prefix, access)
@@ -187,6 +188,8 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   })
   services.clickLater = inbox.clickLater.bind(inbox)
   const context = { runtime, environment, lab, services }
+  // Let the features add their bot-only services to `services`. They return their own senders, and a wrapper for all
+  // senders.
   const extensions = extendBot(context)
 
   const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
@@ -196,6 +199,8 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   const { registry } = router
   closers.push(router.close)
 
+  // Start processing the inbox. `arrivals` lists the commands that any bot is still planning, so that a later, related
+  // command can't overtake one of them.
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
   const inputHandler = runtime.labLanguage?.observe(router, services) ?? router
   const arrivals = openArrivals(queueRedis, prefix, recordCrypto)
@@ -237,12 +242,14 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
       })
       return runtime.pictures.insertInto(linked)
     }
+    // If there is a class, also copy the students' messages for their teachers to read.
     const wrapped = extensions.wrapSender(registry?.chats.follow(sender) ?? sender)
     const worker = startDelivery({ ...queues, cards, outbox, loops, sender: wrapped, present, tempo, log })
     closers.push(() => worker.close(true))
   }
 
   for (const sender of extensions.senders) deliver(sender)
+  // Connect the chats.
   const web = await openWeb({
     config,
     environment,
@@ -260,6 +267,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   if (web) closers.push(web.close)
 
   const cachedReaders = withCompletionCache(readers)
+  // Dialogs bypass the inbox, so they need their own routing between real clusters and students' labs.
   const note = routeNoteForm(services, router)
   const forms = routeForms(new Forms(services, (cluster) => cachedReaders.get(cluster)!), services, router)
   const chat = { services, config, inbox, runtime, deliver, forms, note, lab, router }
@@ -269,6 +277,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, account: discordAccess }))
   if (discord) closers.push(() => discord.close())
 
+  // Start the features and the HTTP listeners.
   const features = startFeaturesInBot(context)
   closers.push(features.close)
   const http = await openHttpServer({ runtime, jobs, alarm, slack, discord, features: features.running })
@@ -296,9 +305,11 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
 /** Adapts a card's message to a chat platform and to its readers' language. */
 function presentCard({ message, language, target }: StoredCard, platform: string, services: DispatchServices): Message {
   const readersLanguage = language ?? services.channels.languageOf(target) ?? 'en'
+  // Give a readable label to each button that only shows its command line.
   const labeled = withWordedButtons(message, readersLanguage, services.catalogue)
 
-  // Abridge the message, except for the web chat. Scripts read its API, so there the page does the abridging.
+  // Abridge the message, except for the web chat, whose page does that itself. Scripts read the web chat's API, so
+  // there we add the old labels of renamed fields instead.
   const shown = platform === 'web' ? withFormerLabels(labeled) : forPeople(labeled)
 
   // Don't translate commands for Discord, which shows them in its own English slash command syntax.

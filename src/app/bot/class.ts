@@ -53,6 +53,7 @@ export async function startClass({
 function deriveKeys(key: Buffer): ClassKeys {
   const derive = (purpose: string): Buffer => createHmac('sha256', key).update(purpose).digest()
   return {
+    // A number from 100000 to 999999.
     pin: String(100_000 + (derive('class pin').readUInt32BE() % 900_000)),
     teacherKey: derive('class teacher').toString('hex', 0, 16),
   }

@@ -79,6 +79,7 @@ export class ClusterOverviews {
     if (cached && now() < cached.expiresAtMs) return cached.snapshot
 
     const snapshot = bestEffort(
+      // Put all of the snapshot's requests under one timeout. If they fail, `bestEffort` returns `undefined`.
       clusters.get(name).pace.within('usual', () => readSnapshot(clusters.get(name), this.#options.oncall)),
       'the panel says that the cluster does not answer',
     )

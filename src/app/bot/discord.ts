@@ -90,6 +90,7 @@ export async function openDiscord(
         discord = await connect(parts)
         if (closing.signal.aborted) return discord.close()
 
+        // Start delivering our messages through this connection.
         parts.deliver(withUndeliveredReports(discord.sender(createCardStyleGetter(config, lab)), runtime))
         // Let startup continue before registering the commands. Discord can reject or delay a registration for hours,
         // and offers the previous commands in the meantime, so startup, replies and alerts don't wait for it.
@@ -136,6 +137,7 @@ async function connect(parts: Dependencies): Promise<DiscordConnection> {
     inbox,
     catalogue,
     clusters,
+    // The subset of slash commands to offer, or `undefined` for all of them.
     shortPicker: getShortPicker(parts.config),
     argumentHelp: routeArgumentHelp(help, parts.router),
     card: (key) => cards.get(key),

@@ -11,7 +11,10 @@ import { scanKeys } from '../../engine/store/scan.ts'
 import type { ProcessContext } from '../features/types.ts'
 import { type Runtime, strings } from '../runtime.ts'
 
-/** The keys that survive a reset because they aren't about the cluster, by their first word after the prefix. */
+/**
+ * The keys that survive a reset because they aren't about the cluster, by their first word after the prefix. For
+ * example, `card` keeps `PREFIX:card:…`. The grouping is only for readability.
+ */
 const keptKeys = {
   chat: ['chan', 'channel', 'card', 'picture', 'lane', 'lanes', 'deliver', 'inbox'],
   people: ['team', 'languages', 'membership', 'web', 'classroom'],
@@ -49,6 +52,7 @@ async function deleteRecords({ queueRedis, prefix, recordCrypto }: Runtime): Pro
 
   const deletedKeys = keys.filter((key) => !isKept(key))
   if (deletedKeys.length > 0) await queueRedis.unlink(deletedKeys)
+  // Stop monitoring the deleted records, or they would be reported as lost.
   recordCrypto.monitor.clear()
 }
 

@@ -74,6 +74,7 @@ export async function openSlack(parts: {
     log,
   })
 
+  // `tempo` is 1 except in tests, where it speeds up the clock to shorten rate limit waits.
   const pace = new RateLimiter(() => steadyNow() * tempo)
   const sender = new SlackSender({
     clients,

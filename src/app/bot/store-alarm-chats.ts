@@ -53,6 +53,7 @@ export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDelive
           const poster = posters.get(platform) ?? openPoster(platform, runtime)
           posters.set(platform, poster)
 
+          // Make the sender search for an existing message first, since another bot may have posted it.
           const mayBePosted = true
           return (await poster).post({ key, target, message, language }, mayBePosted, undefined)
         },

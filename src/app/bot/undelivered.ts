@@ -63,6 +63,7 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
   log.error({ target: card.target, reason }, 'an alert was not delivered')
 
   const values = { target: access.nameOf(card.target), title: card.message.title }
+  // Choose the text that explains the fix: one for a user's direct messages, or one for the platform's channels.
   const remedy = access.person(card.target) ? 'person' : (platformOf(card.target) as 'slack' | 'discord')
   // Warnings with the same `cause` and `target` get the same key, so they share one chat message.
   const warn = async (
@@ -93,6 +94,7 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
   }
 
   const today = new Date().toISOString().slice(0, 10)
+  // `taken` returns all configured channels.
   for (const channel of (taken() ?? []).filter(isOther)) {
     await warn(channel, languageOf(channel) ?? 'en', 'title', `${card.target} ${today}`)
   }

@@ -215,6 +215,7 @@ function createCompleter({
       cluster,
       lists: isRoleAtLeast(role, 'viewer') ? services : undefined,
       proxmox: proxmox && (pools.length > 0 ? limitToPools(proxmox, pools) : proxmox),
+      // A role that is limited to pools only counts for commands that support pools.
       may: ({ command }) => isRoleAtLeast(command.pools === undefined ? role : poolRole, roleToRequest(command)),
       limit: maxCompletions,
     })

@@ -21,5 +21,6 @@ export async function askStorages(
     ...unknown(kind, node, detail),
     check: 'storage',
   }))
+  // `neverRead` is an empty section, so this one has no findings and only lists the nodes that we couldn't query.
   return { resources: { ...listed, storages }, reading: { ...neverRead, unknowns } }
 }

@@ -49,6 +49,7 @@ function describeGuest(guest: Guest, language: Language): CheckFinding {
     condition: describeCondition(guest, chatTexts[language]),
     vmid: guest.vmid,
   }
+  // A guest may be paused on purpose, and `unfamiliar` is a status that we don't recognize, so those are only warnings.
   const isCertainFault = !['paused', 'unfamiliar'].includes(judgeGuest(guest))
   return {
     kind: 'guest-not-working',

@@ -62,6 +62,7 @@ export async function surveyCluster(client: Proxmox, onProgress: (share: number)
   }
   const proxmox = withSharedConfigs(corrected, (readCount) => onProgress(readCount / resources.guests.length))
 
+  // Run the health checks without any limit on the number of guests, and add the storage section to their report.
   const subject = { proxmox, services: { volumes: () => proxmox }, cluster, resources }
   const budget = { maxGuests: Infinity, agents: { maxCount: Infinity, signal }, gate, signal }
   const report = await readReport(subject, budget, Date.now())
@@ -101,6 +102,7 @@ async function readLosses(proxmox: Proxmox, nodes: string[], signal: AbortSignal
   )
   const facts: PredictedLoss['facts'] = {
     placement: snapshot,
+    // `own` is where Quorum and its Redis run in the cluster. `quorum check` has no installation, so they run nowhere.
     own: { kind: 'not-found', redisNodes: [] },
     isHaDisarmed: disarmedState(snapshot.ha) !== undefined,
   }
