@@ -79,6 +79,7 @@ export async function readUsage(
   const ratesByVmid = computeRates(earlier, listed.guests)
   const busiestNodes = rankNodes(listed, ratesByVmid).slice(0, maxHistories)
 
+  // All history requests share one short timeout (3 s, or more on a slow cluster).
   const signal = proxmox.pace.signal('probe')
   const readNode = async (node: Node): Promise<NodeUsage> => {
     if (hasLeftCluster(node)) return { node, statistics: 'offline', history: [] }
@@ -86,6 +87,7 @@ export async function readUsage(
       return { node, statistics: hasStatistics(node) ? 'current' : 'missing', history: [], isSkipped: true }
     }
 
+    // If the request fails, use an empty history. The string only documents why that is acceptable.
     const history = await bestEffort(
       proxmox.nodeUsage(node.name, 'hour', { signal }),
       'the card names a missing history',
@@ -146,6 +148,7 @@ function measureGuests(
 
   const guests = measured.map((guest): GuestUsage => {
     const rates = ratesByVmid.get(guest.vmid)
+    // Proxmox reports a share of the guest's own cores, so 0.5 of 4 cores is 2 cores.
     const cpu = guest.cpu === undefined ? undefined : guest.cpu * guest.cpus
     // Every running guest uses some memory, so 0 means that it wasn't measured.
     const memory = guest.hostMemory ?? (guest.memory || undefined)

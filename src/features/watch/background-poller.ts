@@ -82,6 +82,7 @@ export class BackgroundPoller {
     const node = answeredBy(snapshot)
     if (node !== undefined) options.prefer = node
 
+    // `watchedMs` is the total time for which the cluster has been watched. Unlike the wall clock, it never jumps.
     for (const request of this.#takeDue(snapshot.watchedMs)) void this.#send(request, { options, snapshot, state })
     // Storages and Ceph have their own schedules outside the slots. The Ceph poll never rejects.
     if (state) this.#storages.startDueRounds(fullSnapshot, state)
@@ -100,6 +101,7 @@ export class BackgroundPoller {
    */
   #takeDue(watchedMs: number): ScheduledRequest[] {
     this.#lastSlotAt ??= watchedMs - slotMs
+    // Count the slots that have passed since we last had a turn. For example, polls 4 s apart get two each.
     const slots = Math.floor((watchedMs - this.#lastSlotAt + toleranceMs) / slotMs)
     if (slots < 1) return []
     this.#lastSlotAt = watchedMs

@@ -43,6 +43,7 @@ function needsLog(task: Task, { startedAt, tasks }: WatchState): boolean {
 
   // A successful job's log only matters if it may clear an earlier backup failure.
   const isBackupJob = id === ''
+  // `tasks.failing` has the failures that no success has cleared yet, keyed like `vm:100 vzdump`.
   return isBackupJob && Object.entries(tasks.failing).some(([name, { at }]) => name.endsWith(' vzdump') && at < endtime)
 }
 

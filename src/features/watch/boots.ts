@@ -26,7 +26,10 @@ export const isBootAwaited = (node: WatchedNode | undefined): boolean =>
 export const listAwaitedBoots = ({ nodes = {} }: Partial<WatchState>): string[] =>
   Object.keys(nodes).filter((name) => isBootAwaited(nodes[name]))
 
-/** Returns how long a state has lasted since `since`, not counting any time before the node finished booting. */
+/**
+ * Returns how long a state has lasted since `since`, not counting any time before the node finished booting. That is 0
+ * while the node has rejoined the cluster (`votedSince` is set) but is still booting.
+ */
 export function measureSinceBoot(since: number, node: WatchedNode | undefined, watchedMs: number): number {
   if (isBootAwaited(node) && node?.boot?.votedSince !== undefined) return 0
   return watchedMs - Math.max(since, node?.bootedSince ?? since)
@@ -40,6 +43,7 @@ export const expectBoot = ({ boot }: WatchedNode, missedAtMs: number): FollowedB
   missedAtMs: boot?.missedAtMs ?? missedAtMs,
 })
 
+/** Starts, advances or ends the boot record of each node in `nodes`, and reports stalled boots. */
 export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>, collector: EventCollector): void {
   const previousPollAtMs = collector.now - Math.max(snapshot.gapMs, snapshot.simulatedGapMs ?? 0)
 
@@ -47,6 +51,7 @@ export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode
     const old = nodes.get(member.name)!
     const node = { ...old }
     // Expect a boot if the node went offline, including in the middle of a boot, or if nobody was watching.
+    // `votedSince` is when the node rejoined the cluster.
     const hasLeft = !isUp(member) && node.wasOnline && (!node.boot || node.boot.votedSince !== undefined)
     const wasUnwatched = snapshot.followsUnwatchedTime && !node.boot
     if (hasLeft || wasUnwatched) node.boot = expectBoot(node, previousPollAtMs)
@@ -78,6 +83,7 @@ function followBoot(
   }
   if (!tasks) return
 
+  // Hide the `startall` tasks of earlier boots, which would make this boot look finished.
   const bulkStart = findNewBulkStart(name, node, snapshot)
   const tasksOfThisBoot = tasks.filter((task) => task.type !== 'startall' || task === bulkStart)
   const progress = judgeBoot({
@@ -86,8 +92,8 @@ function followBoot(
   })
 
   // If the uptime hasn't confirmed a boot, a healthy node may simply have had no `startall` to run.
-  const isUnprovedStall = progress.verdict === 'stalled' && progress.awaits === 'guests' && !boot.isConfirmed
-  if (isUnprovedStall && !bulkStart && !boot.isStallReported) {
+  const isUnconfirmedStall = progress.verdict === 'stalled' && progress.awaits === 'guests' && !boot.isConfirmed
+  if (isUnconfirmedStall && !bulkStart && !boot.isStallReported) {
     delete node.boot
     return
   }
@@ -116,6 +122,7 @@ function hasKeptRunning(name: string, boot: FollowedBoot, { resources, ha }: Clu
   const uptime = resources?.nodes?.find((row) => row.name === name)?.uptime
   if (!uptime || boot.isConfirmed) return false
 
+  // The node has rebooted if its uptime fits into the time since we lost it: for example, 40 s after 90 s away.
   if (uptime * 1000 <= nowMs - boot.missedAtMs + lossNoticedWithinMs) {
     boot.isConfirmed = true
     return false

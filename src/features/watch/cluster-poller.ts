@@ -64,6 +64,7 @@ export class ClusterPoller {
 
   async #addPart(snapshot: ClusterSnapshot, part: Part, options: CallOptions): Promise<PartOutcome> {
     const { proxmox, onError } = this.#options
+    // `routine` names a timeout: 5 s, or more on a slow cluster.
     const callOptions: CallOptions = { wait: 'routine', ...options }
     try {
       if (part === 'manager') snapshot.manager = await proxmox.managerStatus(callOptions)

@@ -76,6 +76,7 @@ export function compareSnapshot(
   const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }
   const collector = new EventCollector(cluster, next, snapshot)
 
+  // Record any period in which no watcher ran, and check whether a node with quorum has responded.
   next.unwatched = noteUnwatched(before.unwatched, rawSnapshot, collector.now)
   next.freshness = compareFreshness(before, snapshot, collector)
   // A node without quorum returns stale data, so only look for other changes if the data is fresh.
@@ -122,6 +123,7 @@ function compareCluster(
   const snapshot = { ...fullSnapshot }
   if (manager === 'outdated') delete snapshot.manager
 
+  // `unseenMs` is how long a change may have gone unnoticed, which is usually the time since the last poll.
   const unseenMs = measureUnseenMs(before.freshness, snapshot)
   const services = compareNodesAndHaGuests(next, ha, { snapshot, manager, unseenMs, collector })
 

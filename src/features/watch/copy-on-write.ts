@@ -156,6 +156,7 @@ export class TableDraft<T extends Row> {
     this.#pages = pages
   }
 
+  /** Returns the page for this row, first copying it and the list of pages if the original still shares them. */
   #ensurePageCopy(name: string): Record<string, T> {
     if (this.#pages === this.#original.pages) this.#replacePages([...this.#pages])
     const pages = this.#pages as Record<string, T>[]

@@ -207,6 +207,7 @@ export class EventLog<S extends object = object> {
     const { redis, recordCrypto } = this.#options
     let afterId = `${after}-0`
     for (;;) {
+      // The `(` makes the range exclusive, so that it starts after `afterId`.
       const rows = await redis.xrange(this.#keys.stream, `(${afterId}`, '+', 'COUNT', limit)
       const events = rows.flatMap(([id, fields]) => {
         const cursor = Number(id.split('-')[0])
