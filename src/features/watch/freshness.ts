@@ -50,6 +50,7 @@ const flapResetAfterMs = 10 * 60_000
 export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, collector: EventCollector): Freshness {
   const state = classifySnapshot(snapshot)
   const next = { ...before.freshness }
+  // The helpers below update `next` in place.
   if (state !== next.state) enterState(next, state, snapshot, collector)
 
   if (state === 'unseen') reportUnseen(next, snapshot, collector)
@@ -58,6 +59,7 @@ export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, 
   if (state === 'stale') reportLostQuorum(next, before.freshness, snapshot, collector)
   if (state === 'fresh') reportQuorumBack(next, collector)
 
+  // `flaps` counts the recent `cluster.unseen` reports. Each one doubles the silence needed for the next.
   const wasSeen = before.freshness.state !== 'unseen'
   const areFlapsOld = snapshot.watchedMs - next.flapSince > flapResetAfterMs
   if (wasSeen && areFlapsOld) next.flaps = 0
@@ -110,6 +112,7 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
   if (!next.hasBeenFresh) return reportInitialQuorumLoss(next, snapshot, collector)
 
   const hasSecondWitness = (snapshot.witnesses ?? []).length > 1
+  // If only one node says so, wait until the next poll agrees.
   if (!hasSecondWitness && before.state !== 'stale') return
 
   next.isLossReported = true

@@ -107,6 +107,7 @@ export function compareGuestFaults(
   if (resources) compareGuestList(resources.guests, context)
 
   let { longTasks } = faults
+  // A new task list can add pending stops (for failed and recent starts), and explain existing ones.
   if (tasks) {
     longTasks = rememberLongTasks(longTasks ?? {}, tasks, collector.now)
     noteFailedStarts(findFailedStarts(tasks), snapshot.startErrors, context)
@@ -193,12 +194,14 @@ function storeGuest(sid: string, watched: WatchedGuest, { guests }: Context): vo
 
 /** Reports any change in the guest's condition, and returns its new record. */
 function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, context: Context): WatchedGuest {
+  // Some statuses are only a fault if they persist. `heldSince` is when we first saw the guest in such a status.
   const { reported, heldSince = context.watchedMs } = watched
   const reportAfter = (delayMs: number): WatchedGuest => {
     if (context.watchedMs - heldSince < delayMs) return { reported, heldSince }
     return reportHalt(sid, row, watched, context)
   }
 
+  // Tell `judgeListedGuest` if the guest had died, so that it can recognize a backup of a stopped VM.
   const facts = reported === 'died' ? { ...row, wasStopped: true } : row
   switch (judgeListedGuest(facts, context.before, context.collector.now)) {
     case 'unknown':
@@ -288,6 +291,7 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   const isConfirmed = stop.isCovered && isNodeLossJudged && !isListStale && watchedMs - stop.since >= diedAfterMs
   if (!isConfirmed) return { reported: watched.reported, stop: { ...stop, nodeUptimes, nodeDownAtMs } }
 
+  // Nothing explains the stop, so report it.
   const details = { ...describeGuest(sid, row), ...stop.failedStart, cause: stop.failedStart && 'failed-start' }
   // Only log entries since this process started are relevant, so that an earlier crash isn't taken for the cause.
   const notBeforeMs = Math.max(stop.notBeforeMs - staleListMs, stop.startedAtMs - uptimeLagMs)
@@ -394,6 +398,8 @@ const isStopExpected = (row: ListedGuest, stop: PendingStop): boolean =>
  * milliseconds on Proxmox's clock.
  */
 function findNodeDownTime(stop: PendingStop, { before, faults, uptimes, collector }: Context): number | undefined {
+  // There are two signs of an outage: we saw the node return shortly before the stop was listed, or its uptime shows
+  // that it booted after the earliest time at which the guest can have stopped.
   const { lostAt, onlineAt, since } = before.nodes[stop.node]!
   const wasNodeDown = lostAt !== undefined || onlineAt !== undefined
   const hasNodeReturned = wasNodeDown && stop.since - since < nodeReturnMs
@@ -423,6 +429,7 @@ function judgeStops(reasons: StopReasons, context: Context): void {
     if (!stop) continue
 
     if (stop.failedStart) {
+      // Forget a failed start once a newer task has been run for the guest.
       if (reasons.isSuperseded(sid)) storeGuest(sid, { reported: watched.reported }, context)
       continue
     }

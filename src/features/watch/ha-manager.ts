@@ -94,7 +94,10 @@ function compareArming(ha: ManagerState, snapshot: ClusterSnapshot, collector: E
   else collector.report('ha.armed', '', {}, collector.managerTime)
 }
 
-/** Reports `master.dead` if no master has worked for too long. Without one, HA can't recover any guests. */
+/**
+ * Reports `master.dead` if no master has worked for too long. Without one, HA can't recover any guests. Updates
+ * `ha.deadSince` and `ha.isDeadReported` in place.
+ */
 function checkMasterAlive(
   ha: ManagerState,
   { nodes }: WatchState,

@@ -40,6 +40,7 @@ export function updateInventory(
     listedCount += 1
     if (previous && isUnchanged(previous, row, sid)) continue
 
+    // Keep what we know if the guest's node is offline or no longer reports it.
     const isOutdated = row.status === 'unknown' || nodes[row.node]?.isOnline === false
     if (previous && isOutdated) continue
 
@@ -49,6 +50,7 @@ export function updateInventory(
 
     const { name = sid, node, haState } = row
     const guest: KnownGuest = { name, node, haState, isRunning: !isSwitchedOff(row) }
+    // If the guest has just started, work out when from its uptime. `at + clockSkewMs` is now on Proxmox's clock.
     const wasListedStopped = previous?.isRunning === false || previous?.stoppedSince !== undefined
     const hasStarted = guest.isRunning && wasListedStopped
     guest.startedAtMs = hasStarted ? at + clockSkewMs - row.uptime * 1000 : previous?.startedAtMs

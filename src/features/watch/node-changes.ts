@@ -56,6 +56,7 @@ export function explainNodeChange(change: ServiceChange): NodeChangeReason | und
   const { old, now: current, snapshot, before } = change
   if (current.state === 'error' || old.state === 'error') return undefined
 
+  // Leaving `fence` or `recovery` means that HA has recovered the guest, unless it is to stay off.
   const hasFencingEnded = isFenced(old.state) && !isFenced(current.state)
   if (hasFencingEnded) {
     const staysDown = current.state === 'stopped' || current.state === 'freeze'
@@ -67,6 +68,7 @@ export function explainNodeChange(change: ServiceChange): NodeChangeReason | und
   // While HA is disarmed, users may migrate guests themselves. HA only notices once it is armed again.
   if (before.ha.isDisarmed || snapshot.manager?.disarm) return undefined
 
+  // The guest is on another node, and we saw no fencing. Decide by the state of the node that it came from.
   if (wasSourceOffline(change)) return 'recovered'
   if (snapshot.gapMs > maxExplainableGapMs) return 'unwatched'
   if (isMigrating(old.state)) return isSourceFenced(change) ? 'recovered' : 'moved'
@@ -82,6 +84,7 @@ function hasMigrationFailed({ sid, old, now: current, before, snapshot }: Servic
   // HA abandons a move that it began only because another task had locked the guest. That isn't a failure.
   if (before.tasks.busy?.includes(vmid)) return false
 
+  // `request_start_balance` only picks the node for a start, so staying on the same node is a normal result.
   const wasMigrating = isMigrating(old.state) && old.state !== 'request_start_balance'
   const isTooSoonForRoundTrip = Math.max(snapshot.gapMs, snapshot.simulatedGapMs ?? 0) <= roundTripMs
   return wasMigrating && settledStates.has(current.state) && isTooSoonForRoundTrip

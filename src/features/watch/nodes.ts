@@ -216,6 +216,7 @@ export function inferFencing(name: string, nodes: Draft<WatchedNode>, collector:
   if (!node || node.isFencingReported) return
   nodes.set(name, { ...node, isFencingReported: true })
 
+  // `inferred` marks these events as deduced rather than observed.
   const details = { node: name, ...plannedFlag(node), values: { inferred: 1 } }
   collector.report('node.fencing', name, details, collector.managerTime)
   collector.report('node.fenced', name, details, collector.managerTime)

@@ -50,6 +50,7 @@ export function judgeListedGuest(
   { openStarts, faults }: WatchState,
   nowMs: number,
 ): GuestCondition {
+  // If the guest is locked, first check the long-running tasks to see whether a backup holds that lock.
   const condition = judgeGuest(row.lock ? markBackups([row], Object.values(faults?.longTasks ?? {}))[0]! : row)
   if (condition !== 'works' || !openStarts?.length) return condition
 

@@ -48,6 +48,8 @@ export function compareQdevice(
     return
   }
 
+  // `view` is `connected`, `disconnected` or `ended` (the node's service isn't running). Ignore clusters in which we
+  // have never seen a sign of a QDevice.
   const view = toView(sample)
   if (sample.state !== undefined || sample.setup === 'configured') next.qdevice ??= sample.state ?? view
   if (next.qdevice === undefined) return
@@ -63,6 +65,7 @@ export function compareQdevice(
     if (node === unnamedNode || Object.keys(faults).length === 0) endFaults(next, collector)
     return
   }
+  // The node lacks the vote. That is normal while it boots or shuts down, and otherwise starts the 30 s wait.
   if (isStartingOrStopping(node, state)) return
 
   if (faults[node]?.view !== view) faults[node] = { view, since: watchedMs }

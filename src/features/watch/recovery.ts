@@ -47,6 +47,7 @@ export function reportRecoveredGuests(
   collector: EventCollector,
 ): void {
   let rowsBySid: Map<string, ListedGuest> | undefined
+  // `unsettled` has the IDs of the HA guests that need attention, which includes those with a `recovery` record.
   for (const sid of unsettled) {
     const service = services.get(sid)
     if (!service?.recovery) continue
@@ -72,6 +73,7 @@ export function reportRecoveredGuests(
       continue
     }
 
+    // HA or a task says that the guest runs. Wait a little for its start task, which has the exact time.
     const { runningSince = snapshot.watchedMs, runningAt = collector.now } = recovery
     const hasWaitedForTask = snapshot.watchedMs - runningSince >= taskWaitMs
     const isConfirmed = startTask !== undefined || (hasWaitedForTask && isSeenWorking)
@@ -80,6 +82,7 @@ export function reportRecoveredGuests(
       continue
     }
 
+    // The guest is back, so drop the record and report its downtime.
     services.set(sid, withoutRecovery)
     const downtimeStart = findDowntimeStart(recovery, guests.get(sid))
     const downtimeEnd = findDowntimeEnd(startTask, runningAt)
