@@ -70,6 +70,7 @@ function startClone(ctx: Context): Json {
   checkSource(ctx, guest, request)
 
   return ctx.task('qmclone', ctx.vmid, (task) => {
+    // Hold both VMs' file locks. The source's is shared, so several clones of it can run at once.
     const lockNewVmid = () =>
       withGuestLock(ctx, request.newid, task, () => runClone(ctx, task, request, pool), { waitSeconds: 1 })
     return withGuestLock(ctx, ctx.vmid, task, lockNewVmid, { shared: true })
@@ -137,6 +138,7 @@ const isSharedWith = (ctx: Context, keys: ConfigKeys, target: string) =>
     return isShared(entry) && isStorageOnNode(entry, target)
   })
 
+/** Throws only if a VM on this node has the VMID. `runClone` detects any other guest that has it. */
 function checkVmidFree(ctx: Context, newid: number) {
   const existing = ctx.config.guests.get(newid)
   if (existing?.node === ctx.node.name && existing.type === 'qemu')
@@ -156,6 +158,7 @@ async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, p
   if (ctx.config.guests.has(newid)) throw fail(`close (rename) atomic file '${file}' failed: File exists`)
 
   const cloneKeys = buildCloneKeys(ctx, source, keys)
+  // Reserve the VMID with a locked placeholder, and then add the drives to it one by one.
   addGuest(ctx, newid, { description: ' qmclone temporary file' }, 'clone')
 
   const createdVolids: string[] = []

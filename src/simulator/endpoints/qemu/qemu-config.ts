@@ -70,6 +70,7 @@ function checkState(ctx: Context, { keys, remove }: ConfigChange) {
   if (!ctx.flag('skiplock') && !remove.includes('lock')) checkLock(guest)
   for (const key of remove.filter(isUnusedKey)) checkProtection(guest, `can't remove unused disk '${guest.keys[key]}'`)
 
+  // Validate the result: each device in a new boot order must exist, and the balloon must fit into the memory (MiB).
   const keysAfterChange: ConfigKeys = { ...withPending(guest), ...keys }
   if (keys.boot !== undefined) {
     const missing = bootOrder({ ...guest, pending: keys }).find(
@@ -104,6 +105,7 @@ async function updateNow(ctx: Context, change: ConfigChange) {
 
 function updateInTask(ctx: Context): Json {
   const change = readChange(ctx)
+  // Check now, so that a problem fails the request. The task checks again once it holds the file lock.
   checkState(ctx, change)
   return ctx.task('qmconfig', ctx.vmid, (task) =>
     withGuestLock(ctx, ctx.vmid, task, async () => {

@@ -61,6 +61,7 @@ function sendKey(ctx: Context): void {
   // drop the whole text.
   if (!key.split('-').every((name) => KEY_NAMES.has(name))) throw new PveFault(400, 'Bad Request', { bare: true })
 
+  // A VM that is paused, or whose QEMU hangs on opening a disk, ignores the key.
   if (process.qmpstatus === 'running' && !process.isOpeningDisk) pressKey(process, key, ctx.now)
 }
 
@@ -80,6 +81,7 @@ function issueConsoleTicket({ auth, node, now, sim }: Context) {
 
 const getDisplayType = ({ vga }: ConfigKeys): string => parseProperties(String(vga ?? 'std'), 'type').type ?? 'std'
 
+/** Returns the credentials for a VNC connection, and starts a task that waits for the client and serves the screen. */
 function openVncConsole(ctx: Context): Json {
   const node = findVmNode(ctx)
   const isSerial = getDisplayType(findGuest({ node }, ctx.vmid).keys).startsWith('serial')
@@ -91,6 +93,7 @@ function openVncConsole(ctx: Context): Json {
   const ticket = isPve9(ctx.sim) ? `${password}:${access.ticket}` : access.ticket
 
   const upid = ctx.task('vncproxy', ctx.vmid, async (task) => {
+    // Without `websocket`, no client can connect, so just wait out the timeout.
     const socket = ctx.flag('websocket') ? await waitForClient(task, ticket) : await task.sleep(10)
     if (!socket) throw fail('connection timed out')
 

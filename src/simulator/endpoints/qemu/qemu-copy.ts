@@ -27,6 +27,7 @@ interface DiskCopy {
   storage: string | undefined
   /** The target format, or `undefined` for the source disk's format. */
   format: string | undefined
+  /** Whether the source disk is in use by a running VM, so that a full copy has to be mirrored. */
   running: boolean
 }
 
@@ -129,8 +130,8 @@ async function mirror(
   }
 
   task.log(`all 'mirror' jobs are ready`)
-  const isOwnDisk = source.volume.vmid === copy.vmid
-  if (isOwnDisk) return logMirrorEnd(task, key)
+  const isMove = source.volume.vmid === copy.vmid
+  if (isMove) return logMirrorEnd(task, key)
 
   const sourceProcess = context.node.processes.get(Number(source.volume.vmid))
   const freezesFilesystems = hasAgent(sourceProcess?.keys ?? {})
@@ -146,6 +147,7 @@ export function logMirrorEnd(task: TaskHandle, key: string) {
   task.log(`drive-${key}: mirror-job finished`)
 }
 
+/** Creates a new cloud-init volume for the copy's owner. Its contents are generated, so there is nothing to copy. */
 async function copyCloudinit(
   context: NodeContext,
   task: TaskHandle,

@@ -95,8 +95,10 @@ async function createDisks(ctx: Context, task: TaskHandle, keys: ConfigKeys) {
   }
 }
 
+/** Returns the requested keys plus Proxmox's defaults for a new VM, such as its UUID and boot order. */
 function addGeneratedKeys(ctx: Context, requestedKeys: ConfigKeys): ConfigKeys {
   const keys: ConfigKeys = { ...identityKeys(ctx.sim), ...requestedKeys }
+  // `vmgenid=0` asks for a VM without a generation ID.
   if (keys.vmgenid === '0') delete keys.vmgenid
   pinWindowsMachine(ctx, keys)
   return { ...keys, boot: keys.boot ?? defaultBoot(keys) }

@@ -41,6 +41,7 @@ function requireDrive(guest: GuestConfig, key: string): Drive {
   return parseDrive(String(value))
 }
 
+/** Sets the drive in the configuration and in the running VM, if any, so that the change isn't left pending. */
 function setDrive(ctx: Context, key: string, value: string) {
   editGuest(ctx, ctx.vmid, (guest) => {
     guest.keys[key] = value
@@ -131,6 +132,7 @@ async function moveDisk(ctx: Context, task: TaskHandle, key: string, storage: st
     const running = ctx.node.processes.has(ctx.vmid) && !isUnusedKey(key)
     const copy = { disk: { key, drive }, full: true, vmid: ctx.vmid, storage, format: ctx.optStr('format'), running }
     const value = await cloneDisk(ctx, task, copy, createdVolids)
+    // An `unusedN` key holds only the volume ID, without options such as `size`.
     setDrive(ctx, key, isUnusedKey(key) ? parseDrive(value).file : value)
   } catch (error) {
     if (canCleanUp(task)) discardVolumes(ctx, createdVolids, task.log)

@@ -67,6 +67,7 @@ function showVm(ctx: Context, guest: GuestConfig, pressure: Record<string, numbe
   }
 }
 
+/** Returns the minimum memory in bytes and the auto-ballooning weight (`shares`), if the VM has a `balloon` setting. */
 function balloonFigures({ keys }: GuestConfig) {
   const balloon = Number(keys.balloon ?? 0)
   return balloon > 0 ? { balloon_min: balloon * MIB, shares: Number(keys.shares ?? 1000) } : {}
@@ -94,6 +95,7 @@ async function currentStatus(ctx: Context): Promise<Json> {
   }
 }
 
+/** Returns the `ha` field. Its state is the HA manager's, or the requested one until the manager knows the guest. */
 export function haStatus({ config }: Context, guest: GuestConfig): Json {
   const sid = formatSid(guest)
   if (!isHaManaged(config, sid)) return { managed: 0 }

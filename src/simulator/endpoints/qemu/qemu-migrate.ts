@@ -32,7 +32,7 @@ export const routes: Routes = {
 function showPreconditions(ctx: Context): Json {
   const guest = findGuest(ctx, ctx.vmid)
   const isRunning = ctx.node.processes.has(guest.vmid)
-  const { dependent, blockingOn } = readHaConstraints(ctx, 'qemu')
+  const { dependent: dependentHaResources, blockingOn } = readHaConstraints(ctx, 'qemu')
   const response: Record<string, Json | undefined> = {
     running: bit(isRunning),
     local_disks: localDisks(ctx, guest),
@@ -40,6 +40,7 @@ function showPreconditions(ctx: Context): Json {
   }
 
   const isPve7 = ctx.sim.pve.version === '7.2'
+  // Work out which nodes could take the VM. Proxmox VE 7.2 only reports this for a stopped VM.
   if (!isPve7 || !isRunning) {
     const allowedNodes: string[] = []
     const obstaclesByNode: Record<string, Json> = {}
@@ -62,7 +63,7 @@ function showPreconditions(ctx: Context): Json {
     response['mapped-resource-info'] = {}
   }
   response['has-dbus-vmstate'] = isPve9(ctx.sim) ? 1 : undefined
-  response['dependent-ha-resources'] = dependent
+  response['dependent-ha-resources'] = dependentHaResources
   return response
 }
 

@@ -162,6 +162,8 @@ function findLocalDisks(migration: Migration, guest: GuestConfig): LocalDisk[] {
     if (isShared(findStorage(place.node.config, splitVolid(volid)[0]))) continue
 
     const disk = { key, volid }
+    // A disk that is replicated to the target needs no copy. If a running VM uses it, `with-local-disks` is still
+    // required.
     const canUseReplica = replicated.includes(volid) && (migration.withLocalDisks || !isMirrored(migration, disk))
     if (canUseReplica) {
       log(`found local, replicated disk '${volid}' (attached)`)
@@ -235,6 +237,7 @@ async function copyMemory(migration: Migration) {
   // QEMU flushes all pending writes before it switches to the target, so wait while the storage is blocked.
   while (isVmBlockedByStorage(migration)) await migration.sleep(1)
 
+  // The downtime is made up. Deriving it from the VMID keeps it repeatable.
   log(`average migration speed: ${renderBytes(total / seconds)}/s - downtime ${5 + (vmid % 60)} ms`)
   log(`migration completed, transferred ${renderBytes(total)} VM-state`)
   log('migration status: completed')
@@ -249,17 +252,19 @@ function isVmBlockedByStorage({ place, vmid }: Migration): boolean {
 async function moveConfig(migration: Migration, disks: LocalDisk[]) {
   const { place, vmid, target, running } = migration
   await migration.sleep(running ? 0.2 : 1.2)
-  const source = place.node.processes.get(vmid)
-  const paused = source?.qmpstatus === 'paused'
-  const bootedAt = source && bootTimeOf(source)
+  const sourceProcess = place.node.processes.get(vmid)
+  const paused = sourceProcess?.qmpstatus === 'paused'
+  const bootedAt = sourceProcess && bootTimeOf(sourceProcess)
 
   useCopies(migration, disks)
   editGuest(place, vmid, (guest) => {
     saveReportedFigures(place, guest)
     moveGuest(place.sim, place.node.config, guest, target.name)
     if (!running) return
+    // Recreate the process on the target. The guest doesn't reboot, so it keeps its boot time and any crash
+    // (`trouble`).
     place.node.processes.delete(vmid)
-    launch({ sim: place.sim, node: target }, guest, { paused, bootedAt, trouble: source?.trouble })
+    launch({ sim: place.sim, node: target }, guest, { paused, bootedAt, trouble: sourceProcess?.trouble })
   })
 }
 

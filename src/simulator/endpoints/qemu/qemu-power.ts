@@ -119,6 +119,7 @@ function stop(ctx: Context): Json {
   const overrules = ctx.flag('overrule-shutdown')
   const sid = haSid(ctx)
   if (overrules && sid !== undefined) throw fail('cannot overrule shutdown tasks of HA-managed guests')
+  // A timeout of 0 tells HA to kill the VM without a clean shutdown.
   if (sid !== undefined) return haStop(ctx, sid, 0)
 
   const run = stopWorker(ctx, ctx.vmid, { skipLock: ctx.flag('skiplock') })
@@ -164,6 +165,7 @@ function shutdown(ctx: Context): Json {
   if (sid !== undefined) return haStop(ctx, sid, timeoutSeconds ?? SHUTDOWN_TIMEOUT_SECONDS)
 
   const skipLock = ctx.flag('skiplock')
+  // A paused VM can't react to a shutdown request, so `forceStop` kills it right away.
   const run = isPaused
     ? stopWorker(ctx, vmid, { skipLock })
     : shutdownWorker(ctx, vmid, { timeoutSeconds, force, skipLock })
@@ -234,6 +236,7 @@ function suspend(ctx: Context): Json {
 
 function resume(ctx: Context): Json {
   checkRootOnly(ctx, 'skiplock', 'nocheck')
+  // The lock `suspended` marks a hibernated VM. It has no process, so resuming it means starting it.
   if (requireGuest(ctx, ctx.vmid).lock === 'suspended') {
     return ctx.task('qmresume', ctx.vmid, startWorker(ctx, ctx.vmid))
   }

@@ -113,6 +113,7 @@ const HUNG_START_SECONDS = 36
 /** How long the Ceph client searches for a monitor before it gives up. */
 const MONITOR_SEARCH_SECONDS = 300
 
+/** Returns the state, such as `writable` or `no-quorum`, of each Ceph pool that the guest uses. */
 function listPoolConditions({ sim, node }: NodeContext, { keys }: GuestConfig): PoolCondition[] {
   return listUsedStorages(keys).flatMap((storage) => {
     const entry = getVisibleConfig(node).storages.get(storage)
@@ -155,6 +156,7 @@ export async function launchWithoutMonitors(context: NodeContext, guest: GuestCo
   const process = requireRunning(context, vmid)
   const hasWaited = (seconds: number): boolean => sim.clock.now() >= process.startedAt + seconds
 
+  // Retry every second, independently of the task, which gives up long before QEMU does.
   function openDisk(): void {
     if (node.processes.get(vmid) !== process) return
 
@@ -269,6 +271,7 @@ export async function powerDown(context: NodeContext, vmid: number, worker: Work
   const process = context.node.processes.get(vmid)
   if (!process) return
 
+  // Only a working operating system reacts. The `0` means that we allow no time for it to boot.
   const isSystemUp = getSystemState(process, context.sim.clock.now(), 0) === 'up'
   const reacts = isSystemUp && process.qmpstatus === 'running' && !isBlockedByStorage(context, process)
   const neededSeconds = reacts ? process.shutdownSeconds : undefined
