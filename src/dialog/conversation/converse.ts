@@ -60,7 +60,7 @@ export async function converse(
   // Ignore the question if the user has since moved on to something else.
   const question = latestQuestion?.isLeftBehind ? undefined : latestQuestion
   const { sentence: text, isExplained } = splitOptions(typed.text)
-  const isReply = readReply(text) !== undefined
+  const isYesOrNo = readReply(text) !== undefined
 
   const exactCommand = tryReadLine(typed.text, services.catalogue)?.entry
   const understood = await understand(
@@ -70,24 +70,26 @@ export async function converse(
   const { scene, completed, interpretation } = understood
 
   // A message such as "no" or "web2" has no recognizable language, so keep the language of the conversation.
-  const isFollowUp = completed.source !== 'typed' || question !== undefined || isReply
+  const isFollowUp = completed.source !== 'typed' || question !== undefined || isYesOrNo
   const { words } = scene.reader.read(text)
-  const hasVerb = !isReply && words.some(({ form, term }) => form || term === 'run')
+  // A word's `term` is its meaning. Only verbs that can request a change have a grammatical `form`.
+  const hasVerb = !isYesOrNo && words.some(({ form, term }) => form || term === 'run')
   const keepsLanguage = isFollowUp && !hasVerb && languageOfLine(text, services.catalogue) === undefined
   const language = (keepsLanguage && history.find((turn) => turn.language)?.language) || typedLocale.language
   const locale = { ...typedLocale, language }
   const texts = resolverTexts[language]
 
   // A valid yes has already been handled as a click, so this reply is unclear. Ask for a clear yes or a choice.
-  if (question && completed.source !== 'amendment' && (isReply || mayAgree(text, question, scene.reader, services))) {
+  if (question && completed.source !== 'amendment' && (isYesOrNo || mayAgree(text, question, scene.reader, services))) {
     await remember(typed, { isAside: true }, services)
     const says = findAgreeButton(question) ? texts.needsYes : texts.needsChoice
     return { kind: 'unresolved', locale, says, remark: formatReminder(question, language) }
   }
-  if (isReply && interpretation.verdict !== 'sure') {
+  if (isYesOrNo && interpretation.verdict !== 'sure') {
     return { kind: 'unresolved', locale, says: latestQuestion ? texts.leftBehind : texts.nothingAsked }
   }
 
+  // Cancel the pending question if the message corrects or declines it. Stop there if it asks for nothing else.
   const isWithdrawn = question !== undefined && cancelsQuestion(completed, interpretation, scene.reader)
   if (isWithdrawn) await withdraw(question, typed, language, services)
   if (isWithdrawn && onlyExplainsNo(understood)) {
@@ -97,10 +99,12 @@ export async function converse(
     return { kind: 'card', locale, message }
   }
 
+  // Record the message. An "aside", such as "is it running?", still lets a later "yes" answer the question.
   const isAside = question !== undefined && !isWithdrawn && keepsQuestionOpen(question, text, understood)
   await remember(typed, { ...describeTurn(understood), language, isAside }, services)
   if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, language) }
 
+  // Let the resolver reply. The exact command only counts if the history added nothing to the message.
   const typedCommand = completed.sentence === text && !completed.request ? exactCommand : undefined
   const saysAck = words.some(({ term, isCorrected }) => term === 'ack' && !isCorrected)
   const isAcknowledgement = scene.isUnderAlert && !question && saysAck

@@ -57,10 +57,13 @@ export function findByPlace(
 
   // Not every ordinal is a position in a list. Rule out phrases such as "the last backup of db" and "start web first".
   const [next] = /^[?!.,]/.test(after) ? [] : reader.read(after).words
+  // Without a noun, the ordinal must end its phrase, as in "stop the second" or "give the second 8G".
   const endsHere = !next || (!/^(?:of|del?)$/i.test(next.text) && (isGrammar(next.term) || next.thing?.kind === 'size'))
   const standsAlone = reader.read(`${before} ${after}`).words.every(({ term }) => isGrammar(term))
   const isPlace =
     noun === undefined ? endsHere && (article !== undefined || standsAlone) : article !== undefined || noun === ' one'
+  // Also rule out "as the second node", an ordinal after the name of a host that has yet to join, and "the last vm"
+  // when we have shown no list.
   if (
     !isPlace ||
     /\b(?:as (?:the )?|a )(?:second|third)/i.test(text) ||
@@ -69,6 +72,7 @@ export function findByPlace(
   )
     return undefined
 
+  // Pick the entry. "The other one" only works if exactly one entry remains.
   const others = list.filter((entry) => !current.includes(entry))
   let entry = list[ordinals.findIndex((spellings) => isAmong(spellings, ordinal))]
   if (isAmong(lastSpellings, ordinal)) entry = list.at(-1)
@@ -96,6 +100,7 @@ const maxCompletedWords = 12
  */
 export function completeName(text: string, reader: Resolver): FullSentence | undefined {
   const understood = readComplete(text, reader)
+  // Collect the values that the sentence already gives to other arguments, such as a new snapshot's name.
   const { guest: _guest, node: _node, ...otherValues } = understood?.values ?? {}
 
   for (const word of reader.read(text).words.slice(0, maxCompletedWords)) {

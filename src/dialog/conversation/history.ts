@@ -72,6 +72,7 @@ export async function rememberClick(clicked: Click, { language }: Locale, servic
   const card = await services.outbox.find(clicked.card)
   const button = card?.message.actions?.find(({ id }) => id === clicked.action)
   const line = button?.line
+  // Of a proposal's command buttons, only the `primary` one runs the proposed command. The others are alternatives.
   const isOnlyOffer = card?.message.error?.code === offerCode && (line === undefined || button?.style === 'primary')
   if (!card || (line === undefined && !isOnlyOffer)) return
 
@@ -117,6 +118,7 @@ async function listEarlierTurns(identity: string, typed: TypedLine, services: Di
 async function belongsTo(thread: string | undefined, turn: Turn, services: DispatchServices): Promise<boolean> {
   if (thread === undefined) return turn.thread === undefined || turn.isClick === true
 
+  // A thread is identified by the key of its first card, or by the chat platform's own ID for it (`threadBelow`).
   const first = turn.thread ?? turn.card
   return thread === first || thread === (await services.threadBelow?.(first))
 }

@@ -38,7 +38,10 @@ export function mergeArgument(
   return items.length === 0 ? undefined : [...new Set(items.map(formatItem))].join()
 }
 
-/** Keeps, edits, extends or replaces the earlier items. */
+/**
+ * Keeps, edits, extends or replaces the earlier items. For example, `web1` followed by "and db" gives `web1,db`, and
+ * `pve1,pve2` followed by "drop pve2" gives `pve1` while the request is still open.
+ */
 function mergeItems(name: string, earlier: Item[], given: Item[], rules: MergeRules): Item[] {
   const kept = earlier.filter(({ value }) => value.toLowerCase() !== rules.denied)
   if (given.length === 0) return kept
@@ -49,7 +52,8 @@ function mergeItems(name: string, earlier: Item[], given: Item[], rules: MergeRu
   const isDifference = name === 'nodes' && given[0]!.sign !== ''
   if (rules.isOpen && isCompleteList && isDifference) return applyDifference(kept, given)
 
-  // Inherit the previous value's sign, so that "25G" after "add 10G" is also an increment.
+  // Inherit the previous value's sign, so that "25G" after "add 10G" is also an increment. Several nodes keep their own
+  // signs, since "pve1 and pve2" without signs is a complete list.
   const keepsOwnSigns = rules.setsNodes && given.length > 1
   const signed = keepsOwnSigns ? given : given.map(({ sign, value }) => ({ sign: sign || earlierSign, value }))
 

@@ -35,6 +35,7 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
     clicked.action === 'cancel' ? { id: clicked.action, label: '' } : actions.find(({ id }) => id === clicked.action)
   if (!button) return undefined
 
+  // Confirm and Cancel have no command line of their own, so use the offered command, which is on the first button.
   const buttonLine = button.line ?? actions[0]?.line ?? title
   const line = withClusterOf(card, buttonLine, services)
   const { access, catalogue } = services
@@ -46,8 +47,11 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
   return {
     line,
     language,
+    // Handling the click twice is safe, because `closeOffer` claims the offer first.
     isRepeatable: true,
     async take() {
+      // Anyone may press a button that has its own command line, since it runs with their own rights. Only the
+      // requester may confirm or cancel.
       if (!button.line && !isRequester) throw new UserError('not-yours', { who: access.nameOf(card.onlyTo!), line })
 
       // A typed "no" gets its own reply, which replaces the offer. The Cancel button only updates the offer.

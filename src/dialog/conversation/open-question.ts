@@ -78,6 +78,7 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
   const text = unwrapLine(typed.text)
   const reply = readReply(text)
   const opening = splitOpeningYes(text)
+  // With `isSoloByName`, a user who has no possible approver confirms by typing the target's name.
   const mayBeName = services.isSoloByName === true && /^\S+$/.test(text)
   if (!reply && !opening && !mayBeName) return undefined
 
@@ -92,6 +93,7 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
   if (reply === 'no' && !mayMeanJob) return { question, click: toCancelClick(question, typed) }
   if (question.isLeftBehind) return undefined
 
+  // A message that only starts with a yes counts if the rest repeats the request, as in "yes, reboot it".
   const agreement: YesOrNo | undefined =
     reply ?? (opening && repeats(opening.rest, question, services) ? opening.reply : undefined)
   const button = findAgreeButton(question)

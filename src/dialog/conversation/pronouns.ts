@@ -86,7 +86,8 @@ export function fillSubject(text: string, subject: Subject, reader: Resolver): F
   if (!gap || hasNoSubject || !mayHaveSubject(sentence, gap, standalone, reader)) return undefined
 
   const fill = (names: readonly string[]): string => gap.sentence.replaceAll(blank, () => names.join(' and '))
-  // Names fit if the sentence then means a command on them, and is understood about as well as it is without them.
+  // Names fit if the sentence then means a command on them, and is understood about as well as it is without them. They
+  // must not turn a perfectly matched change into a mere question.
   const fits = (names: readonly string[]): boolean => {
     const candidate = names[0] === undefined ? undefined : readWithName(fill(names), names[0], reader)
     if (!candidate || !standalone) return candidate !== undefined
@@ -97,6 +98,7 @@ export function fillSubject(text: string, subject: Subject, reader: Resolver): F
     )
   }
 
+  // Choose between the subject's guests and its nodes by trying the first name of each, preferring a complete command.
   const fitting = listCandidates(subject, sentence, gap).filter((group) => fits(group.slice(0, 1)))
   const names = fitting.find((group) => readComplete(fill(group.slice(0, 1)), reader)) ?? fitting[0]
   if (!names) {
@@ -109,6 +111,7 @@ export function fillSubject(text: string, subject: Subject, reader: Resolver): F
     return needsSubject ? { sentence: gap.sentence, asks } : undefined
   }
 
+  // Insert a single name, or all of them for a plural such as "them". Otherwise ask which one is meant.
   const isUnambiguous = names.length === 1 && !(subject.hasOtherObject && mayDeleteOtherObject(sentence, gap))
   const meansAll = gap.isPlural && names.length > 1 && names.length <= maxNamesAtOnce && fits(names)
   if (isUnambiguous || meansAll) return { sentence: fill(names) }
@@ -118,7 +121,7 @@ export function fillSubject(text: string, subject: Subject, reader: Resolver): F
 /** Returns the guests and the nodes that may be meant as two lists, the more likely one first. */
 function listCandidates(subject: Subject, { words }: Sentence, gap: Gap): string[][] {
   // After an `ha group` command, don't assume that a request without a pronoun, such as "run a drill", is about its
-  // node.
+  // node. `said` has the format `<last sentence>. <last command line>`.
   if (subject.isGone || (!gap.isPointedAt && subject.said.includes('. ha group'))) return []
 
   const isAboutOtherGuests = words.some(
@@ -182,8 +185,8 @@ function findGap({ text, words }: Sentence, reader: Resolver): Gap | undefined {
   const pronouns = matches.some(({ groups }) => groups!.plural)
     ? matches.filter(({ groups }) => groups!.plural)
     : matches
-  const withEnding = words.find((word) => findEnding(word, reader) !== undefined)
-  const position = pronouns[0]?.index ?? withEnding?.endIndex
+  const verbWithPronoun = words.find((word) => findEnding(word, reader) !== undefined)
+  const position = pronouns[0]?.index ?? verbWithPronoun?.endIndex
 
   // In "pve2 is slow, reboot it", the pronoun refers to a name in the same message.
   const isOwnSubject = (word: Word, index: number): boolean =>
@@ -191,6 +194,7 @@ function findGap({ text, words }: Sentence, reader: Resolver): Gap | undefined {
     word.endIndex <= position &&
     (isName(word) || looksLikeName(word) || (isUnknown(word) && words[index + 1]?.term === 'be'))
   const namesGuest = words.some(({ thing }) => thing?.guest)
+  // "There" refers to a node, so it still needs filling in when the message names a guest, as in "move db there".
   const isPlace = placePattern.test(pronouns[0]?.[0] ?? '') || pronouns[0]?.groups?.node !== undefined
   const namesPlace = words[0]?.term === 'if' && words.some(({ thing }) => thing?.kind === 'node')
   if (isPlace ? namesPlace : namesGuest || words.some(isOwnSubject)) return undefined
@@ -206,9 +210,9 @@ function findGap({ text, words }: Sentence, reader: Resolver): Gap | undefined {
     return { sentence, kind: isPlace ? 'node' : kind, isPlural: plural !== undefined, isPointedAt: true }
   }
 
-  if (withEnding) {
-    const sentence = replaceWords(text, [withEnding], `${withEnding.text} ${blank}`)
-    return { sentence, kind: 'any', isPlural: findEnding(withEnding, reader)!.endsWith('s'), isPointedAt: true }
+  if (verbWithPronoun) {
+    const sentence = replaceWords(text, [verbWithPronoun], `${verbWithPronoun.text} ${blank}`)
+    return { sentence, kind: 'any', isPlural: findEnding(verbWithPronoun, reader)!.endsWith('s'), isPointedAt: true }
   }
 
   // If the message has a name that we don't recognize, don't substitute the subject for it.

@@ -51,6 +51,7 @@ export async function openScene(
   alerts: readonly AlertSubject[],
   services: DispatchServices,
 ): Promise<Scene> {
+  // Choose the cluster. After a new alert in a direct message, the earlier conversation no longer decides it.
   const explicitCluster = splitOptions(typed.text).cluster
   const clusterWithoutHistory = await bestEffort(
     chooseCluster(explicitCluster, typed, services),
@@ -73,9 +74,11 @@ export async function openScene(
     readerWithoutNames.read(text).words.some(({ term, thing }) => hints.includes(thing?.kind ?? term))
   const mayNameIso =
     mentions(typed.text, isoHints) || /^vm (?:create|clone)|content:iso/.test(line) || mentions(sentence, ['iso'])
+  // A message about a guest's hardware doesn't need the HA groups, unless it also mentions HA or a group.
   const mayNameGroup =
     !mentions(typed.text, ['size', 'memory', 'disk', 'cores']) || mentions(typed.text, ['group', 'ha'])
   const inventory = await readInventory(inexactLine, { mayNameIso, mayNameGroup })
+  // Find the subject among the turns that are about this cluster, or about no particular cluster.
   const turns = history.filter((turn) => (turn.cluster ?? cluster) === cluster)
   const subject =
     inventory && cluster !== undefined
@@ -108,6 +111,7 @@ export async function withImpliedGuest(order: Order, typed: TypedLine, services:
     alerts,
     services,
   )
+  // Use the subject's only guest or, failing that, its only node.
   const [only, second] = subject?.guests.length === 1 ? subject.guests : [...(subject?.nodes ?? [])]
   if (!subject || subject.isGone || cluster !== order.cluster || only === undefined || second !== undefined)
     return order

@@ -97,9 +97,11 @@ export async function findSubject(
     hosts: guests.length === 1 ? [guests[0]!.guest!.node] : [],
     guests: guests.map((thing) => nameOf(thing, inventory)),
     nodes: things.filter(({ kind }) => kind === 'node' || kind === 'host').map(({ value }) => value),
+    // For example, "reboot web1 please. vm reboot web1". Skip amendments, whose sentence is just their command line.
     said: `${turns.find(({ sentence, line, request }) => !request || sentence !== line)?.sentence ?? ''}. ${turns[0]?.line ?? ''}`,
     list: listed?.list ?? [],
     isGone: newest?.isGone ?? false,
+    // Also true if the latest turn named no guest or node, since it was then about something else.
     hasOtherObject: newest !== mentions[0] || partsPattern.test(newest?.path ?? ''),
     async isReplaced(vmids) {
       const isAbout = (mention: Mention | undefined): boolean => vmids.some((vmid) => mention?.vmids.includes(vmid))
@@ -151,6 +153,7 @@ async function readMention(
   const card = await outbox.find(turn.card)
   const { path, guests, nodes, created } = listReferences(turn.line ?? '', catalogue)
   const rows = turn.choices?.length ? [...turn.choices] : listRows(card, path, inventory, catalogue)
+  // The rows of an `ha group` command aren't guests. Templates only count if the list has nothing else.
   const listed = findThings(path.startsWith('ha group') ? [] : (rows ?? []), inventory)
   const rowThings = listed.filter(({ kind }) => kind !== 'template' || listed.every((row) => row.kind === kind))
 
@@ -166,6 +169,7 @@ async function readMention(
   // guest.
   const isAboutRows =
     turn.choices !== undefined || named.length === 0 || (path.endsWith(' list') && !named.some(({ guest }) => guest))
+  // A host that has yet to join the cluster displaces everything else as the subject.
   const hosts = named.filter(({ kind }) => kind === 'host')
   const candidates = isAboutRows ? [...rowThings, ...named] : named
   const things = withoutRepeats(hosts.length > 0 ? hosts : candidates)
@@ -198,6 +202,7 @@ function listReferences(
       .filter(([name]) => listNames.includes(name) || describeArg(command.args.shape[name] as z.ZodType).kind === kind)
       .flatMap(([, value]) => (value === 'all' ? [] : value.split(/[,; ]+/)))
 
+  // A `vmid` argument is the VMID for a new guest, as in `vm clone`, so `name` is then that guest's name.
   const created = 'vmid' in command.args.shape ? values.name : undefined
   return { path, guests: listValues('guest', ['vmids', 'guests']), nodes: listValues('node', ['host']), created }
 }
