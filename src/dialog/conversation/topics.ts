@@ -46,6 +46,7 @@ function listTopics(said: string, reader: Resolver): string[] {
   const named = words.flatMap(({ thing }) =>
     thing && ['group', 'iso', 'template'].includes(thing.kind) ? thing.value : [],
   )
+  // If the exchange was about HA groups and the cluster has only one, that group is meant.
   if (topics.includes('group') && groups.length === 1) named.push(groups[0]!.name)
   const templates = topics.includes('template') ? listTemplates(reader.inventory) : []
   const described = findDescribed(words, topics.includes('iso') ? (listed?.iso ?? []) : templates).names
@@ -91,12 +92,12 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Reso
   const withoutTopic = fillSubject(text, subject, reader)
   if (!isRequest(text, reader)) return withoutTopic
 
-  const reading = readWithoutTopic(text, withoutTopic, reader)
-  for (const topic of selectTopics(reading, subject, reader)) {
-    const withTopic = tryTopic(topic, reading, subject, reader)
+  const plainReading = readWithoutTopic(text, withoutTopic, reader)
+  for (const topic of selectTopics(plainReading, subject, reader)) {
+    const withTopic = tryTopic(topic, plainReading, subject, reader)
     if (withTopic) return withTopic
   }
-  return askWhichGroup(reading, reader) ?? withoutTopic
+  return askWhichGroup(plainReading, reader) ?? withoutTopic
 }
 
 /** Interprets the message with only its subject filled in, and decides how clear it is. */
@@ -195,15 +196,22 @@ function overridesClearRequest(
 ): boolean {
   const { words } = reader.read(text)
   const kind = reader.read(topic).words[0]?.thing?.kind ?? topic
+  // Try an ISO image or template for a new VM. After an earlier `vm create` or `vm clone`, only do so if the user asks
+  // for "the same".
   if (entry.path === 'vm create')
     return (
       ['iso', 'template'].includes(kind) &&
       (!/\. vm (?:create|clone)/.test(said) || /\b(?:same|mism[oa]|igual)\b/.test(text))
     )
+  // "Move db" without a target node may mean moving it into the HA group that was discussed.
   if (entry.file === 'vm migrate') return kind === 'group' && values.node === undefined
+  // A host that is already a node can't join the cluster, so "add pve3" must mean something else.
   if (entry.path === 'cluster join') return reader.inventory.nodes.some(({ name }) => name === values.host)
+  // After talk of a drill, "shut down pve2" may mean simulating that.
   if (topic === 'drill') return entry.path === 'node shutdown' && /\bdrill\b/.test(said)
+  // "Turn it off" may refer to HA rather than to the guest.
   if (topic === 'ha') return /\b(?:turn|switch|take|get) (?:it|that) (?:back )?o(?:n|ff)\b/i.test(text)
+  // A size without a guest, as in "grow it by 20G", may refer to the disk.
   return (
     topic === 'disk' && words.some(({ thing }) => thing?.kind === 'size') && !words.some(({ thing }) => thing?.guest)
   )

@@ -43,6 +43,7 @@ export async function understand(talk: MessageContext, services: DispatchService
   let scene = await openScene(talk, await findAlertsAbove(talk.typed, talk.history, services), services)
   let completed = await complete(talk, scene, services)
 
+  // The message didn't rely on the conversation, so start again without the cluster that we took from it.
   if (completed.source === 'typed' && scene.isClusterFromMemory) {
     scene = await openScene({ ...talk, history: [] }, [], services)
     completed = await complete(talk, scene, services)
@@ -62,6 +63,7 @@ function interpretCompleted({ request, sentence, unused = '' }: CompletedLine, {
   return { verdict: 'partial', candidates: [], blocked: candidate, unaccounted, hasUnknownWords: true }
 }
 
+/** Fills in what the message leaves to the conversation, such as "it" or the rest of the request after "no, 8G". */
 async function complete(
   { typed, question, exact }: MessageContext,
   scene: Scene,
@@ -71,6 +73,7 @@ async function complete(
   const { sentence: text } = splitOptions(typed.text)
   const reply = readReply(text)
   const { actions = [] } = question?.card.message ?? {}
+  // If the question has no single button for "yes", collect the command lines that the user can choose from.
   const offered =
     question && !findAgreeButton(question) ? actions.flatMap(({ id, line }) => (!opensForm(id) && line) || []) : []
 
@@ -84,6 +87,7 @@ async function complete(
 
   // If a guest that we filled in has been replaced since it was discussed, ask the user instead.
   const typedNames = listMentionedNames(text, reader)
+  // Turn `vmids:100,101` into `100 101`, so that each guest is read as a word of its own.
   const withPlainNames = completed.sentence.replace(/\b(?:vmids|guests?):(\S+)/, (_, names) =>
     names.replaceAll(',', ' '),
   )
@@ -101,6 +105,7 @@ async function findPrevious(
   question: OpenQuestion | undefined,
   { outbox }: DispatchServices,
 ): Promise<Pick<TurnContext, 'previous' | 'asked'>> {
+  // Find the latest request or list of choices. Skip greetings, and side questions while a question is pending.
   const turn = turns.find(
     ({ line, choices, isAside }) => (line ?? choices) && !line?.startsWith('hello') && !(question && isAside),
   )
@@ -109,6 +114,7 @@ async function findPrevious(
   // The pending question may belong to a later turn, such as a confirmation that appeared after the user accepted this
   // one.
   const isAsked = question !== undefined && (question.turn === turn || question.turn.sentence === undefined)
+  // A request that was just rejected is open too, since the user may be about to correct it.
   const isOpen = isAsked || (turn === turns[0] && (await outbox.find(turn.card))?.message.state === 'refused')
   if (turn.choices) return isOpen ? { asked: { sentence: turn.sentence, choices: turn.choices } } : {}
 

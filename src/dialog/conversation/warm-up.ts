@@ -14,6 +14,7 @@ const context: TurnContext = {
   subject: {
     guests: [guest.name],
     nodes: [],
+    // The previous exchange. Mentioning RAM gives the conversation a topic.
     said: 'ram',
     hosts: [],
     list: [],

@@ -42,6 +42,7 @@ const verbsPerGroupInDiscord = 5
 export function firstPage(context: HelpContext, steps: readonly FirstStep[]): Answer & { text: string } {
   const { translate, language, services, role } = context
   const allowed = services.catalogue.entries.filter((entry) => mayRunCommand(entry, context))
+  // The trailing spaces restrict the match to whole words, so `vm list` doesn't match `vm listen`.
   const findAllowed = (line: string) => allowed.find(({ path }) => `${line} `.startsWith(`${path} `))
   const buttons = steps.flatMap(({ label, line, leadsTo = line }) => {
     const entry = findAllowed(leadsTo) && findAllowed(line)
@@ -115,6 +116,7 @@ function forbiddenCommandFields(context: HelpContext): Field[] {
 
 /** Returns a field about the user's pool-limited role, if they have one that exceeds their general role. */
 function poolFields(context: HelpContext): Field[] {
+  // `limited` is a pair of a role and its pools, such as `['operator', ['lab']]`.
   const limited = [...context.inPools].findLast(
     ([needed, pools]) => !isRoleAtLeast(context.role, needed) && pools.length > 0,
   )

@@ -63,6 +63,7 @@ export const referenceTexts = defineTexts({
     later: 'Takes `at:`.',
     facts: 'Role: {role}. Risk: {risk}.',
     members: { student: 'student', teacher: 'teacher' },
+    // What running a command involves (see requirements.ts). `{risk}` is the name of its risk, such as `reads`.
     effects: {
       reads: '{risk}, answers at once',
       ownCourse: '{risk}, affects only your course',
@@ -73,6 +74,7 @@ export const referenceTexts = defineTexts({
     },
     somePlansNeed: { approval: 'Some plans need approval.', admin: 'Some plans need an admin.' },
     range: '{min} to {max}',
+    // The name of each kind of argument, as shown in the Type column.
     types: {
       text: 'string',
       name: 'hostname',

@@ -28,5 +28,6 @@ export function findEffect(entry: Entry): Effect {
   if (risk === 'changes') return 'changes'
 
   if (findRequesterRole(entry) === 'student') return 'ownCourse'
+  // `language` has the risk `reads`, although it stores the user's choice.
   return entry.file === 'language' ? 'ownSettings' : 'reads'
 }

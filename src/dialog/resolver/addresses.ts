@@ -48,6 +48,7 @@ export function findRefusingArgument(
 /** Returns the label before an address ("gateway is 10.0.0.1"), or else the one after it ("10.0.0.1 as gateway"). */
 function findLabel(address: Word, words: readonly Word[]): Word | undefined {
   const isLabel = (word: Word | undefined): boolean => labeledArguments.some((name) => isWordOf(name, word))
+  // Skip the words that may separate a label from its address, as in "set the gateway of web1 to 10.0.0.1".
   const isLink = (word: Word): boolean => hasTerm(word, 'filler', 'to', 'be', 'called') || !!word.thing?.guest
   const index = words.indexOf(address)
 
@@ -55,6 +56,7 @@ function findLabel(address: Word, words: readonly Word[]): Word | undefined {
   if (isLabel(before)) return before
 
   const [next, ...rest] = words.slice(index + 1)
+  // "As" has the term `called`.
   const after = next?.term === 'called' ? rest.find(({ term }) => term !== 'filler') : undefined
   return isLabel(after) ? after : undefined
 }

@@ -99,6 +99,7 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
     return first.kind === 'planned' ? withPlan(card, first, services) : card
   }
 
+  // Otherwise, list the commands and ask which one is meant.
   const rows = offers.map(
     ({ candidate }, index) => `\`${commands[index]}\`: ${candidate.entry.command.text[language].summary}`,
   )
@@ -134,6 +135,8 @@ function withPlan(
   const texts = resolverTexts[order.language]
   const notes = optionalField(texts.next, candidate.next.join(', '))
   const fields = [...planFields(plan, strings), ...notes]
+  // Chat users get a shortened plan where there is one. They see Confirm instead of the first button, which only runs
+  // the command.
   const summary = abridgeQuestion(order, plan, services)
   const abridgedContent = summary ? { ...summary, fields: [...summary.fields, ...notes] } : { fields }
   return {

@@ -57,7 +57,10 @@ export function selectCandidates(
   return verdict === 'sure' && !dropsWords ? withoutSecrets : []
 }
 
-/** Returns which list (HA groups or ISO images) couldn't be fetched, if the sentence may refer to something on it. */
+/**
+ * Returns which list (HA groups or ISO images) couldn't be fetched, if the sentence may refer to something on it.
+ * Without the list, such a name looks like an unknown word, and we could propose the wrong change.
+ */
 export function findUnreadList(
   { inventory, interpretation }: InterpretedLine,
   first: Candidate,
@@ -73,6 +76,14 @@ export function findUnreadList(
   return inventory?.unread?.find((list) => mayName[list])
 }
 
+/**
+ * - `ask-about-words`: ask about the words that the change would ignore.
+ * - `offer-unplanned`: offer each meaning of an ambiguous name, without a dry run.
+ * - `explain`: show the plan of a change, because the message has `--explain`.
+ * - `acknowledge`: run `incident ack` immediately.
+ * - `answer-read`: run a read-only command immediately.
+ * - `offer-previews`: do a dry run of each candidate, and offer them as buttons.
+ */
 type ReplyKind = 'ask-about-words' | 'offer-unplanned' | 'explain' | 'acknowledge' | 'answer-read' | 'offer-previews'
 
 /** Returns what to do with the candidates, of which `first` is the best. */
@@ -88,6 +99,7 @@ export function chooseReply(line: InterpretedLine, first: Candidate): ReplyKind 
     if (line.isAcknowledgement && first.entry.path === 'incident ack') return 'acknowledge'
   }
 
+  // `nearest` is the closest read-only command to a question or a negation.
   const isCompleteGuess = verdict === 'nearest' && !first.isIncomplete
   const isConfident = verdict === 'sure' || isCompleteGuess
   return isConfident && !first.isChange ? 'answer-read' : 'offer-previews'

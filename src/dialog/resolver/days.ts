@@ -17,6 +17,7 @@ const withoutPossessive = (text: string): string => text.replace(/['’]s$/i, ''
  * because users say it about any change.
  */
 export function isPastDay({ text, thing, term }: Word): boolean {
+  // `regular` is the term for recurrence, such as "every" or "weekly".
   if (term === 'regular' || (thing && thing.kind !== 'time')) return false
 
   const period = findPeriodWord(text)
@@ -33,6 +34,7 @@ export function findPastDay(words: readonly Word[]): { words: Word[]; day: strin
       // A duration without "ago" isn't a past day. "In 3 days" and "for 3 days" refer to the future.
       const isBareDuration = length === 1 && run[0]!.thing?.kind === 'duration'
       const isName = run.some(({ thing }) => thing?.guest !== undefined)
+      // Skip a run that starts with "on" or "the". A shorter run finds the same day without that word.
       if (!isBareDuration && !isName && !/^(?:on|the|el) /.test(day) && parseDay(day)) return { words: run, day }
     }
   }

@@ -57,6 +57,7 @@ export function takeSource(
 ): Record<string, string> {
   const mentions = (kind: string): boolean =>
     pool.words.some(({ term, thing }) => term === kind || thing?.kind === kind)
+  // Work out what to search: templates, ISO images or both. Skip templates if the sentence names one exactly.
   const templateArgument = ['template', 'source'].find(
     (name) => name in shape && describeArg(shape[name]).kind === 'guest',
   )
@@ -71,6 +72,7 @@ export function takeSource(
   // A bare "the iso" or "the template" has no description, so it only works if the cluster has exactly one.
   const isBare = (kind: string): boolean =>
     mentions(kind) && !mentions('system') && pool.listEntities([kind]).length === 0
+  // Pick the kind of source that matches the most words, and require a single name of that kind.
   const unused = pool.listUnused(() => true)
   const [best] = sources
     .map((source) => ({ ...source, ...findDescribed(unused, source.all) }))
@@ -80,6 +82,8 @@ export function takeSource(
   if (!best || only === undefined || second !== undefined) return {}
 
   for (const word of [...best.words, ...unused.filter(({ term }) => term === best.kind)]) pool.take(word, best.kind)
+  // The source also satisfies the phrase's `{guest}` or `{system}` slot, so the match isn't penalized for leaving it
+  // empty.
   pool.emptyPlaces.delete(best.name === 'source' ? 'guest' : 'system')
   return { [best.name]: only }
 }

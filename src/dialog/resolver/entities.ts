@@ -18,6 +18,7 @@ export type EntityKind =
   | 'node'
   | 'storage'
   | 'group'
+  // The other kinds of name that the inventory lists, such as `host` and `iso`.
   | keyof NonNullable<Inventory['listed']>
   | 'url'
   | 'address'
@@ -254,6 +255,7 @@ const timeWordStart = /^(?:mon|tue|wed|thu|fri|sat|sun|noon|lun|mar|mie|jue|vie|
 /** Matches clock times such as `22:00`, `10.30`, `10 pm` and `22h`. */
 const clockPattern = /\d(?:[:.]| ?(?:[ap]\.? ?m|h))/
 
+/** Parses a number with an optional unit, or a time. For example, `4 gb` is the size `4G`, and `30m` is a duration. */
 function parseQuantity(text: string): Entity | undefined {
   if (/^\d{1,9}$/.test(text)) return { kind: 'number', value: text }
 
