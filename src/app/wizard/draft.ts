@@ -57,6 +57,7 @@ export class ConfigDraft {
       },
     })
 
+    // Pass a string as it is, so that the library updates an existing value in place and keeps its comment.
     this.#document.setIn(path, typeof value === 'string' ? value : node)
   }
 
@@ -74,6 +75,7 @@ export class ConfigDraft {
   setSecret(path: Path, variable: string, value: string): void {
     this.set(path, mask(`\${${variable}}`))
     this.variables[variable] = value
+    // With several files, the setting's path tells us which process needs the secret, and so which file gets it.
     if (this.#envFiles.length > 1) this.#filesOfSecrets.set(variable, chooseEnvFile([path]))
   }
 

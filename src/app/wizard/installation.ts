@@ -56,6 +56,7 @@ export function readInstallation(shellEnv: Env, translate: WizardTranslate): Ins
   }
 
   const configText = existsSync(configPath) ? readText(configPath) : ''
+  // The `tool` role reads `quorum.env`, `bot.env` and `worker.env`.
   const { variables, warnings } = readEnvFiles(shellEnv, ['tool'])
   const env = { ...shellEnv, ...variables }
   const config = readConfig(configText, configPath, env)

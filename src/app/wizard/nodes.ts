@@ -113,6 +113,7 @@ function askForClusterName(
 ): Promise<string> {
   const { clusters } = installation.config
   const owner = clusters.find((cluster) => cluster.endpoints.some((endpoint) => endpoints.includes(endpoint)))
+  // The user is only asked if this is undefined or is rejected below.
   const answer = flags.cluster ?? (clusters.length === 0 ? 'main' : owner?.name)
 
   const message = translate('clusterName', { names: clusters.map(({ name }) => name).join(', ') || '-' })

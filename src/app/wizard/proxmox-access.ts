@@ -151,6 +151,7 @@ export async function requireReadAccess(node: TrustedNode, auth: Auth, translate
 
   const id = 'token' in auth ? auth.token.id : (auth.root.user ?? '')
   const [user = ''] = id.split('!')
+  // A token (`user@realm!name`) can't have more privileges than its user, so grant the role to both.
   const accounts = id === user ? { users: user } : { users: user, tokens: id }
   const grantCommand = `pveum acl modify / ${shellOptions({ ...accounts, roles: 'PVEAuditor' })}`
   throw new CliError(translate('tokenCannotRead', { token: id, line: grantCommand }))

@@ -74,6 +74,7 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
   for (const warning of installation.warnings) dialog.warn(warning)
 
   const draft = new ConfigDraft(installation)
+  // Add `QUORUM_KEY`, the key that signs Quorum's stored data, if the installation still needs one.
   draftKey(draft, context)
 
   const cluster = await askForNodes(context)
@@ -84,7 +85,8 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
 
   const chat = await askForChat(context)
   if (chat !== 'keep') draftChat(draft, chat, cluster.name, context)
-  // A new configuration gets default settings. In an existing one, we only change `solo` if the flag asks for it.
+  // A new configuration gets default settings. In an existing one, we only change `solo` (how an admin confirms a risky
+  // change when nobody else can approve it) if the flag asks for it.
   if (installation.configText.trim() === '') draftFirstSettings(draft, await askForSolo(chat, context), context)
   else if (flags.solo) draft.set(['approvals', 'solo'], flags.solo)
 
@@ -137,6 +139,7 @@ async function warnOfMissingPrivileges(
     Promise.all([readNeededPrivileges(client), client.permissions()]),
   )
 
+  // `permissions` is keyed by path and then by privilege. A privilege on any path counts.
   const granted = new Set(Object.values(permissions).flatMap(Object.keys))
   const missing = needed.filter((privilege) => !granted.has(privilege)).join(', ')
   if (missing) dialog.warn(translate('privilegesMissing', { token: token.id, missing }))

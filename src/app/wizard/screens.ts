@@ -38,7 +38,7 @@ export async function askForScreens(
   return answer === 'yes'
 }
 
-interface Account {
+interface ScreenSetup {
   node: TrustedNode
   access: TokenSource
   tokens: Tokens
@@ -53,7 +53,7 @@ interface Account {
  * @throws CliError if the bot's `read` token ends up with the privilege too
  */
 export async function provideScreens(
-  { node, access, tokens: { read, act }, client, rollback }: Account,
+  { node, access, tokens: { read, act }, client, rollback }: ScreenSetup,
   { dialog, translate }: SetupContext,
 ): Promise<void> {
   if (access.method === 'login') {

@@ -100,6 +100,7 @@ function askForBotToken(context: SetupContext): Promise<SlackWorkspace> {
     const scopes = await inspectTokens(workspace).catch(refuseWith(translate, 'chatTokenFailed'))
     if (scopes.expiresInSeconds !== undefined) throw new CliError(translate('slackTokenRotation'))
 
+    // `wanted` lists the OAuth scopes that Quorum needs, and `held` those that the token has.
     const missing = scopes.wanted.filter((scope) => !scopes.held.includes(scope)).join(', ')
     if (missing !== '') refuseApp(translate('slackScopesMissing', { missing }), context)
     return workspace

@@ -28,6 +28,7 @@ export type Trust =
   | { kind: 'authority'; pem: string }
   | { kind: 'pins'; fingerprints: string[] }
 
+/** With neither a CA nor fingerprints set, certificates are verified against the system's CAs. */
 const systemAuthorities: TlsTrust = {}
 
 /**
@@ -58,6 +59,7 @@ export async function confirmCertificate(
     await dialog.confirmTrust(translate('sameFingerprint'), translate('fingerprintMissing', { fingerprint }))
   }
 
+  // Pin the certificate that we just checked, for the wizard's own requests. `chooseTrust` decides what is saved.
   return { endpoint, tls: { fingerprints: [fingerprint] } }
 }
 
@@ -92,6 +94,7 @@ export async function chooseTrust(
   dialog.warn(translate('pinned'))
 
   const fingerprints = online.map(({ certificate }) => certificate.fingerprint)
+  // We can't fetch an offline node's certificate, so keep the old pins too.
   if (hasOfflineNodes) fingerprints.push(...(configured?.tls.fingerprints ?? []))
   return { kind: 'pins', fingerprints: [...new Set(fingerprints)] }
 }

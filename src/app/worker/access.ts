@@ -20,6 +20,7 @@ export function openAccess(runtime: Pick<Runtime, 'config' | 'nodes'>): AccessTo
   }
   return {
     get: (cluster) => clients.get(cluster),
+    // Returns the IDs of all tokens that Quorum itself uses on this cluster.
     own(cluster) {
       const tokens = clusters.find(({ name }) => name === cluster)?.tokens ?? {}
       return [tokens.read, tokens.act, tokens.access].flatMap((token) => token?.id ?? [])

@@ -23,6 +23,7 @@ export function createRootChecker(root: RootAccess) {
       if (login === 'wrong-password') return { node, code: 'root-password' }
       if (login === 'second-factor') return { node, code: 'root-login-second-factor' }
 
+      // Make one real request to the node, to check that it can be reached with this login.
       await client.nodeVersion(node, { signal })
       return undefined
     } catch (error) {

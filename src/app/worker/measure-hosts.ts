@@ -21,11 +21,14 @@ import type { ProxmoxRoot, RootAccess } from '../../proxmox/port.ts'
 export function createHostMeasurer(root: RootAccess, clusters: { get(name: string): ProxmoxPort }) {
   return async (cluster: string, names: readonly string[]): Promise<HostMeasurements> => {
     const proxmox = clusters.get(cluster)
+    // One timeout covers all reads. It is short enough for the result to reach the bot before it stops waiting.
     const signal = proxmox.pace.signal('survey')
     const withPassword = names.filter((host) => root.knows({ host }))
     const clients = withPassword.map((host) => root.open({ host }))
 
     try {
+      // List the cluster's nodes while we inspect the hosts. If that fails, `resources` is undefined and we skip their
+      // clocks.
       const [resources, ...measured] = await Promise.all([
         bestEffort(proxmox.resources({ signal }), 'a node whose clock was not read gets no offset'),
         ...withPassword.map((host, i) => measure(host, clients[i]!, signal)),

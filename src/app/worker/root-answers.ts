@@ -47,8 +47,8 @@ export class RootAnswers {
   }
 
   /**
-   * Wraps `services` so that their first request calls `start`. Each queue costs a connection and regular polling, so
-   * use this instead of `start` if nothing else sends requests.
+   * Modifies `services` so that their first request calls `start`. Each queue costs a connection and regular polling,
+   * so use this instead of `start` if nothing else sends requests.
    */
   startWithFirstQuestionOf(services: DispatchServices): void {
     const { measureHosts, checkRootAccess } = services

@@ -28,6 +28,9 @@ import type { Runtime } from '../runtime.ts'
 const connectTimeoutMs = 3000
 
 /**
+ * Returns the root access for one cluster's jobs. Most of its methods take a `RootPlace`, which is `{ host }` for an
+ * entry under `hosts:`, or `{ host, cluster }` for any node that is already a member.
+ *
  * @param clients used to read a cluster's identity, and the certificate of a host that has joined it
  * @param ownCluster the job's cluster. Hosts that belong to other clusters can't be reached.
  */
@@ -95,6 +98,8 @@ export function openRoot(
     }
 
     const { endpoint, tls } = requireHost(place.host)
+    // If the host's address is also one of the cluster's endpoints, the cluster's TLS settings apply instead of its
+    // own.
     const configuredTrust = readTlsTrust(cluster?.endpoints.includes(endpoint) ? cluster : { tls })
     const trust = { ...configuredTrust, readMemberFingerprints: () => readMemberFingerprints(place) }
     return { cluster: place.host, endpoints: [endpoint], tls: trust }
@@ -118,6 +123,7 @@ export function openRoot(
       if (place.cluster === undefined) return client
       return withClusterProof(client, clients.get(ownCluster), place.host)
     },
+    // Returns whether the host currently presents the certificate with this fingerprint.
     async shows(host, fingerprint) {
       const { endpoint } = requireHost(host)
       const certificate = await inspectCertificate(endpoint, { fingerprints: [fingerprint] }, connectTimeoutMs)
