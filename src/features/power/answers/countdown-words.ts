@@ -60,6 +60,9 @@ function createMatcher(phrases: readonly string[]): Shortcut['matches'] {
   }
 }
 
+/**
+ * Runs `cluster abort`. `findLine` returns the command line to run, or `undefined` if the shortcut doesn't apply now.
+ */
 export const abortShortcut: Shortcut = {
   matches: createMatcher(abortPhrases),
   async findLine({ cluster, services }) {

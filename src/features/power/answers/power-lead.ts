@@ -39,6 +39,7 @@ export const leadWithPowerCut: Lead = async (card, context) => {
   if (situation.kind !== 'on-battery') return card
 
   const { nothingToDo } = context.services.strings[context.locale.language].ha.outlook
+  // Drop the advice "Nothing to do", which is wrong during a power cut.
   const fields = card.fields?.filter(({ value }) => value !== nothingToDo) ?? []
   return withPowerCut(prependText({ ...card, fields }, `${card.title}.`), situation, context)
 }

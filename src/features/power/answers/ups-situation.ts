@@ -48,6 +48,7 @@ export async function readUpsSituation(power: Power, cluster: string): Promise<U
     const onBattery: OnBattery = { kind: 'on-battery', status: outage.status, outage }
     return reading ? { ...onBattery, lastAnswerAtMs: outage.readAtMs } : onBattery
   }
+  // At this point, a `reading` means that the UPS is silent. Without one it was only slow, so use the stored warnings.
   if (reading) return { kind: 'silent', fault: reading.fault }
 
   const warnings = (state.alerts ?? []).filter(({ phase }) => phase !== 'over').map(({ warning }) => warning)

@@ -86,6 +86,7 @@ function followWarning(alert: WarningAlert, current: UpsWarning | undefined, now
       return lastedMs >= (selfTestMs[current.kind] ?? confirmMs) ? enter('alerted') : alert
     case 'alerted':
       if (!current) return enter('over')
+      // Update the message if the details have changed, such as the text of an alarm.
       return current.detail === alert.warning.detail ? alert : enter('alerted')
     case 'over':
       if (current) return enter('alerted')
@@ -94,8 +95,8 @@ function followWarning(alert: WarningAlert, current: UpsWarning | undefined, now
 }
 
 /**
- * Clears `isOffered` after `offerForMs`. Never does so on a process's first poll, because the previous process may have
- * been killed before it passed the message to the outbox.
+ * Clears `isOffered` after `offerForMs`. Never does so on a process's first poll (when `sinceOwnPollMs` is undefined),
+ * because the previous process may have been killed before it passed the message to the outbox.
  */
 function endOffer(alert: WarningAlert, { nowMs, witnessed }: UpsPoll): WarningAlert {
   const isDone = witnessed.sinceOwnPollMs !== undefined && Math.abs(nowMs - alert.sinceMs) >= offerForMs

@@ -49,8 +49,11 @@ function presumeStatus({ outage, silence }: UpsState, moment: PollMoment): UpsSt
 }
 
 /**
- * Returns what the `FSD` flag means after this reading, or `undefined` if it isn't set. Only `set-on-battery` and
- * `set-on-mains` are requests to shut down.
+ * Returns what the `FSD` flag means after this reading, or `undefined` if it isn't set:
+ *
+ * - `set-on-battery`, `set-on-mains`: it is a request to shut down.
+ * - `settled`: it was a request, which has been dealt with.
+ * - `left-over`: it isn't a request, usually because it remains from an earlier outage.
  */
 export function followForcedFlag(state: UpsState, poll: Poll): ForcedFlag | undefined {
   const { forcedFlag, outage } = state
@@ -71,6 +74,7 @@ export function followForcedFlag(state: UpsState, poll: Poll): ForcedFlag | unde
   return outage.isStatusOutdated || settledStages.includes(outage.stage) ? 'settled' : forcedFlag
 }
 
+/** Classifies a flag that is new to the stored state. `hasSeenNoFlag` means that this process saw it appear. */
 function judgeNewFlagOnMains({ outage }: UpsState, poll: Poll): ForcedFlag {
   // Mains power can return in the few seconds between a low battery and the flag being set.
   const wasOnBattery = outage?.status.source === 'battery' && !outage.isStatusOutdated

@@ -62,6 +62,7 @@ export async function findUpsRisks(facts: Facts): Promise<UpsRisk[]> {
 function listRuleRisks(facts: Facts, rule: UpsRule, shutdown: NeededTime): UpsRisk[] {
   const needed = { ...shutdown, seconds: shutdown.seconds + rule.countdownMs / 1000 }
   const ruleSeconds = rule.runtimeLeftMs / 1000
+  // The runtime left once the nodes are off. A threshold above that is reached while we are still shutting down.
   const spareSeconds = ruleSeconds - needed.seconds
   const earlyThresholds = listThresholds(facts).filter(({ seconds }) => seconds > spareSeconds)
   const [threshold] = earlyThresholds
@@ -119,9 +120,11 @@ const minThresholdSeconds = 120
 function chooseRemedy(status: UpsStatus | undefined, shortfall: Shortfall): Remedy {
   const { neededSeconds, spareSeconds, earlyThresholds } = shortfall
   const fullSeconds = status && (findFullRuntimeSeconds(status) ?? status.runtimeSeconds)
+  // The fewest whole minutes that fit the countdown and shutdown in before the first threshold is reached.
   const minutes = Math.floor((neededSeconds + (earlyThresholds[0]?.seconds ?? 0)) / 60) + 1
   if (fullSeconds === undefined || minutes * 60 < fullSeconds) return { kind: 'raise-rule', minutes }
 
+  // The highest threshold that still leaves enough time, from `runtimeLeft` or from a full battery.
   const lowSeconds = Math.min(spareSeconds, fullSeconds - neededSeconds)
   if (lowSeconds < minThresholdSeconds) return { kind: 'shorten-shutdown' }
 

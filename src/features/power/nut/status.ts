@@ -22,6 +22,7 @@ const statusWords = new Map<string, { sign?: Sign; warning?: Exclude<UpsWarning[
   ['OL', { sign: 'mains' }],
   ['OB', { sign: 'battery' }],
   ['LB', { sign: 'low' }],
+  // High battery, which we ignore.
   ['HB', {}],
   ['RB', { warning: 'replace-battery' }],
   ['CHRG', { sign: 'charging' }],

@@ -64,6 +64,7 @@ export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
     await shutdown.save()
 
     for (const flag of missing) {
+      // `applyOnce` skips a flag that is already set, for example by this job before a crash.
       await applyOnce(
         'ceph',
         buildFlagChange(proxmox, flag, 'set', options),

@@ -57,14 +57,15 @@ export class ForceQuestion {
     if (late.length === 0) return this.close()
 
     const { translate, postInThread, addCardFields, runStep, job } = this.#context
-    const shown = late.slice(0, maxGuestsShown)
-    const fields = shown.map((stop): Field => ({ name: guestTitle(stop.guest), value: this.#explain(stop) }))
+    const listedStops = late.slice(0, maxGuestsShown)
+    const fields = listedStops.map((stop): Field => ({ name: guestTitle(stop.guest), value: this.#explain(stop) }))
     const json = JSON.stringify([late.length, fields])
     if (json === this.#shownJson) return
 
-    const actions = this.#offerForce(shown)
+    const actions = this.#offerForce(listedStops)
     actions.push(commandButton(`job cancel ${job.id}`, translate('cancelButton')))
     const title = translate('question', { count: late.length })
+    // Store that we asked before posting, for `closeEarlierQuestion` to find after a crash.
     await runStep('guests', async () => 'asked', askedIteration)
     await postInThread(questionLine, { title, state: 'waiting', text: translate('questionText'), fields, actions })
     await addCardFields([{ name: translate('answer'), value: translate('answerNeeded'), tone: 'warning' }])

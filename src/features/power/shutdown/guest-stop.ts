@@ -56,7 +56,10 @@ export const findStopIteration = (vmid: number, pass: number): number => 10 * vm
 export const isRefused = ({ request, haltedAs, refusal, failedRequestCount }: GuestStop): boolean =>
   !request && failedRequestCount >= maxFailedRequests && (haltedAs ?? refusal) !== undefined
 
-/** Requests a graceful shutdown. Records a failed request in `stop`, so that it doesn't hold up the other guests. */
+/**
+ * Requests a graceful shutdown, and updates `stop` with the result. A failed request is recorded there rather than
+ * thrown, so that it doesn't hold up the other guests.
+ */
 export async function requestShutdown(
   context: ShutdownContext,
   stop: GuestStop,
@@ -66,6 +69,7 @@ export async function requestShutdown(
     // Also check for a pause after a refusal, because the cluster's guest list can lag by up to 10 seconds.
     if (stop.guest.mayBeHalted || stop.refusal !== undefined) stop.haltedAs = await resumeIfPaused(context, stop.guest)
     if (stop.haltedAs !== undefined) {
+      // A halted VM can't react, so don't try again.
       stop.failedRequestCount = maxFailedRequests
       return
     }

@@ -43,6 +43,7 @@ export function orderNodes(nodes: readonly NodePlace[]): NodeOrder {
     if (!node.isDirect && node.runsQuorum) return waveNumbers.indirectOwnHost
     if (!node.isDirect) return node.isCephMonitor ? waveNumbers.indirectMonitors : waveNumbers.early
 
+    // A directly reachable node only goes early if the cluster has Ceph and nothing else depends on that node.
     const isNeededToTheEnd = node.runsQuorum || (node === gateway && indirect.length > 0)
     return hasMonitors && !node.isCephMonitor && !isNeededToTheEnd ? waveNumbers.early : waveNumbers.last
   }
