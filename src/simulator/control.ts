@@ -38,6 +38,7 @@ const NodeChange = z
 const UpdatesChange = z
   .strictObject({
     action: z.enum(['publish', 'repair']),
+    // With `publish`, makes one update fail, ask about a configuration file, or conflict with `proxmox-ve`.
     fault: z.enum(['fails', 'asks', 'removes']).optional(),
   })
   .describe('{"action":"publish|repair"}')

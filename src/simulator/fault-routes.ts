@@ -33,12 +33,14 @@ const GUEST_FAULTS: Record<string, (sim: SimCluster, vmid: number) => void> = {
   'out-of-memory': killGuestForMemory,
   poweroff: shutDownFromInside,
   reboot: rebootFromInside,
+  // The process ends without leaving anything in the log.
   vanish: vanishGuest,
   'io-error': freezeVm,
   'internal-error': haltVm,
   'full-storage': freezeOnFullStorage,
   hang: hangGuest,
   'agent-stopped': stopGuestAgent,
+  // Unusual VM screens: black until a key is pressed, sending no pixels, absurdly large, or showing a desktop.
   'screen-asleep': (sim, vmid) => setScreenFault(sim, vmid, 'asleep'),
   'screen-stalled': (sim, vmid) => setScreenFault(sim, vmid, 'stalled'),
   'screen-huge': (sim, vmid) => setScreenFault(sim, vmid, 'huge'),
@@ -46,6 +48,7 @@ const GUEST_FAULTS: Record<string, (sim: SimCluster, vmid: number) => void> = {
 }
 
 const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {
+  // Network faults: a hung network card, isolation from the other nodes, and a power cut at the QDevice's server.
   'hung-card': hangNetworkCard,
   split: splitNetwork,
   'qnetd-host-cut': cutQnetdHost,
@@ -54,6 +57,7 @@ const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {
   poweroff: (sim, node) => shutDown(sim, node, 'shutdown', 'shell'),
   reboot: (sim, node) => shutDown(sim, node, 'reboot', 'shell'),
 }
+// Add the faults of the QDevice (an external vote), such as `qdevice-disconnected`, and their repair.
 for (const fault of QDEVICE_FAULTS) NODE_FAULTS[fault] = (_sim, node) => changeQdevice(node, fault)
 
 const faultSchema = (names: string[]) =>

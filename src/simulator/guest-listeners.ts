@@ -51,6 +51,7 @@ export class GuestListeners {
     return listener.port
   }
 
+  /** Opens or closes the port to match the guest's state. */
   #update(listener: Listener): void {
     const isUp = isServiceUp(this.#sim, listener.vmid)
     if (isUp === listener.isOpen) return

@@ -65,6 +65,7 @@ export function labState(sim: SimCluster): LabState {
       name: node.name,
       power: node.power,
       network: node.network,
+      // `member` says whether corosync still counts the node, which lags behind a loss of power or network.
       online: isRunning(node) && node.member,
       votes: node.config.corosync?.nodes.find(({ name }) => name === node.name)?.votes ?? 0,
     })),

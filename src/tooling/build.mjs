@@ -37,6 +37,7 @@ export async function build() {
   const stale = staleOutputs(Object.keys(files))
   if (changed.length === 0 && stale.length === 0) return false
   console.error('Building …')
+  // The bundle is made from the compiled files and is preferred over them, so it must not outlive a change.
   await removeBundle()
   const errors = []
   for (let i = 0; i < changed.length; i += batchSize) {

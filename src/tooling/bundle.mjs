@@ -13,6 +13,7 @@ const bundleFolder = join(distFolder, 'bundle')
 
 /** Packages that we don't bundle, because they have native code or are loaded in a separate thread. */
 const external = /^(?:@resvg\/resvg-js|echarts|msgpackr-extract|zlib-sync|bufferutil|utf-8-validate)/
+/** The module source that the `drop-engine` plugin substitutes. */
 const emptyEngine = 'export class ProxmoxEngine {}; export default ProxmoxEngine'
 const loader = join(distFolder, 'src/app/load-bundled.js')
 const folderImporter = /\/dist\/src\/app\/import-folder\.js$/

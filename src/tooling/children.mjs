@@ -55,10 +55,10 @@ function onSignals(listener) {
  */
 export function handOver(args, env) {
   const child = spawn(process.execPath, args, { cwd: root, stdio: 'inherit', detached: true, env })
-  const isNew = newPresses()
+  const isNewPress = newPresses()
   let presses = 0
   onSignals((signal) => {
-    if (!isNew(signal)) return
+    if (!isNewPress(signal)) return
     presses += 1
     if (presses > 2) return sendSignal(-child.pid, 'SIGKILL')
     // A negative PID addresses the group. SIGINT goes to the whole group, as from a terminal, and SIGHUP becomes

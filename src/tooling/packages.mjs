@@ -49,6 +49,7 @@ async function installWithResolvedUrls() {
 
   const lock = readJson('package-lock.json')
   for (const [path, entry] of Object.entries(lock.packages)) {
+    // Fill in the URL, such as `REGISTRY/@scope/pkg/-/pkg-1.2.3.tgz` for `node_modules/@scope/pkg`.
     const name = entry.name ?? path.split('node_modules/').at(-1)
     if (path !== '') entry.resolved ??= `${registry}/${name}/-/${name.split('/').at(-1)}-${entry.version}.tgz`
   }

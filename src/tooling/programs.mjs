@@ -188,6 +188,7 @@ async function listUsablePackages(name, manager) {
  */
 async function installProgram(name) {
   const { names, otherwise, packages } = programs[name]
+  // Choose the package manager, and build the command that we show to the user, such as `sudo apt-get install`.
   const manager = Object.keys(managers).find((candidate) => packages[candidate] && findProgram([candidate]))
   const [preferredPackage] = manager ? await listUsablePackages(name, manager) : []
   const installCommand =
@@ -195,11 +196,13 @@ async function installProgram(name) {
   const hint = manager ? `, for example with "${installCommand} ${preferredPackage}"` : ''
   const missingMessage = `This machine lacks ${otherwise}: install it${hint}, and run this again.`
   const question = manager && `This machine lacks ${otherwise}. Run "${installCommand} ${preferredPackage}"?`
+  // Get permission to run it. An empty `prefix` means that no `sudo` is needed.
   const prefix = manager && (await findCommandPrefix(manager, question))
   if (!prefix) throw new ToolingFault(missingMessage)
 
   const baseCommand = [...prefix, 'env', 'DEBIAN_FRONTEND=noninteractive', findProgram([manager])]
   const runManager = (words) => step(baseCommand[0], [...baseCommand.slice(1), ...words.split(' ')])
+  // Refresh the package lists and try each package. We look for the program instead of relying on exit codes.
   let lastOutput = ''
   if (managers[manager].refresh) lastOutput = (await runManager(managers[manager].refresh)).output
   for (const candidate of await listUsablePackages(name, manager)) {

@@ -64,6 +64,7 @@ async function main([name = '', ...args]) {
 
   await build()
   if (name === 'bench' || name === 'acceptance' || args.includes('--bundle')) await ensureBundle()
+  // This only has an effect during `npm install -g GIT_URL`.
   unlinkTemporaryClone(env)
   if (name === 'lab' && args.includes('--watch')) {
     await removeBundle()

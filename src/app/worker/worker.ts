@@ -5,8 +5,9 @@
  * puts chat messages into an outbox for the bot to deliver. Any number of workers can run on any hosts. If one stops or
  * crashes, another takes over its jobs.
  *
- * `runWorker` is the core, which in a class also runs once per student inside the bot's process. `startWorker` adds
- * what only a standalone process does, such as the Redis alarm and on-call notifications.
+ * `runWorker` is the core. In a classroom, where each student has a simulated cluster, it also runs once per student
+ * inside the bot's process. `startWorker` adds what only a standalone process does, such as the Redis alarm and on-call
+ * notifications.
  */
 import { RemoteGroupMembership } from '../../cluster/nodes/membership/membership-facts.ts'
 import { answerVolumeLists } from '../../cluster/storage/volume-lists.ts'
@@ -65,6 +66,7 @@ export async function startWorker(
 ): Promise<{ close(): Promise<void> }> {
   const membership = createMembership(options.membership)
   const runtime = await connectRuntime({ ...options, membership, name: 'worker' })
+  // The alarm notifies people when Redis is down. Start it first, then wait until Redis is usable.
   const alarm = new StoreAlarm(runtime, { ...options, role: 'worker', listDeliveries: deliverToPhones(runtime) })
   await alarm.startAndLoadStore()
   await alarm.waitUntilWritable()
@@ -106,6 +108,7 @@ export async function startWorker(
   return { close: () => waitForClosing(closeAll(), worker.hasRunningJobs) }
 }
 
+/** The Proxmox clients that may change a cluster, one per cluster. */
 type Writers = ReturnType<typeof openWriters>
 
 interface RunningWorker {
@@ -137,6 +140,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   const restMs = isAlone ? idlePauseWhenAloneMs : undefined
   const tasks = startTaskPollers(runtime, writers, { tempo: options.tempo, restMs })
   const access = openAccess(runtime)
+  // Only a root worker can log in as `root@pam`. It also answers the bot's requests that need that login.
   const rootAccessTo = options.root ? (cluster: string) => openRoot(config, runtime.nodes, writers, cluster) : undefined
   const rootAnswers = rootAccessTo && new RootAnswers(runtime, rootAccessTo, writers)
   if (!isAlone) rootAnswers?.start()
@@ -181,6 +185,8 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       audit: runtime.audit.log.append,
       outbox: runtime.outbox,
       secrets: options.secrets,
+      // `forCluster` provides `root` and `services` for a job's own cluster. This default only reaches any hosts if
+      // there is exactly one cluster.
       root: rootAccessTo?.(nameOnlyCluster(config)),
       access,
       services: jobServices,
