@@ -56,6 +56,7 @@ export async function readNodePlan(
     runsQuorum: name === ownNode,
   }))
   const order = orderNodes(places)
+  // If a watchdog may reset some nodes, move as many of them as the votes allow ahead of the waves.
   if (watchdogs.exposedNodes.length === 0) return { ...order, watchdogs }
 
   const voters = await observe(readVoters(proxmox, callOptions))

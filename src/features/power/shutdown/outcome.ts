@@ -84,6 +84,7 @@ export function describeShutdown(
   if (result.durationMs !== undefined)
     fields.push({ name: translate('duration'), value: formatDuration(result.durationMs / 1000) })
 
+  // Warn about forced guests, and about every node that we can't be sure will stay off.
   const warnings = [...result.warnings]
   if (forced.length > 0) warnings.push(translate('forced', { guests: joinGuestNames(forced, strings) }))
 
@@ -126,6 +127,7 @@ export async function describeEarlyEnd(
   const title = translate(`title-${reason}`, values)
   // The only thing that we have verified here is why the job ended. Every case also gets a warning.
   const verified = known(reason)
+  // `shown.job` is the latest shutdown job to have written the record. If that isn't this job, it changed nothing.
   if (record?.shown.job !== job.id) return { verified, title, warnings: [translate('nothingChanged')] }
 
   const actions = record.phase === 'started' ? [] : [startButton(context)]
@@ -212,6 +214,7 @@ export async function listShutdownLeftovers(
   const ignored = entries.isKnown ? entries.value.filter(({ requestState }) => requestState === 'ignored') : []
   if (!resources.isKnown || !entries.isKnown) lines.push(translate('leftUnknown'))
   if (off.length > 0) lines.push(translate('leftOff', { guests: joinGuestNames(off, strings) }))
+  // `results.has` says whether a step finished. Here the job ended in the middle of stopping the guests.
   if (results.has('ha') && !results.has('guests')) lines.push(translate('leftStopping'))
   if (entries.isKnown && findArming(entries.value).mode !== undefined) lines.push(translate('leftDisarmed'))
   if (ignored.length > 0) lines.push(translate('leftIgnored', { count: ignored.length }))

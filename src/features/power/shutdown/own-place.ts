@@ -24,6 +24,7 @@ export async function describeOwnShutdown(
   { nodes }: Resources,
 ): Promise<OwnShutdownNotice> {
   if (location.kind === 'not-found') return { warnings: [translate('ownNotStated')] }
+  // quorum.yaml says where Quorum runs (`stated`), but we can't find that place running in the cluster.
   if (location.kind === 'unknown') return { warnings: [translate('ownMissing', { place: location.stated })] }
   if (listAbsentNodes(nodes).includes(location.node))
     return { warnings: [translate('ownMissing', { place: location.node })] }

@@ -58,6 +58,7 @@ export async function readGuestObservations(
     const { node, kind } = expected[0]!
     const rows = await observe(proxmox.nodeGuests(node, kind, { wait: 'routine' }))
 
+    // Start with `gone` or `unknown` for every guest, and overwrite that for those that the node lists.
     for (const { vmid } of expected) observations.set(vmid, { state: rows.isKnown ? 'gone' : 'unknown' })
     if (!rows.isKnown) return
 
@@ -105,7 +106,7 @@ export async function surveyGuests(
     const isHaManaged = haRequest === 'started' || haRequest === 'enabled'
     const sighting = observations.get(vmid)!
     const mayBeHalted = guest.status !== 'running'
-    const facts = {
+    const runningGuest = {
       vmid,
       kind,
       name,
@@ -118,10 +119,10 @@ export async function surveyGuests(
     }
 
     const startup = knownStartups.get(vmid)
-    if (startup) return { ...facts, startup }
+    if (startup) return { ...runningGuest, startup }
 
     const config = await readConfig(context, guest, sighting)
-    return { ...facts, startup: parseStartup(config.startup), startsOnBoot: config.onboot === '1' }
+    return { ...runningGuest, startup: parseStartup(config.startup), startsOnBoot: config.onboot === '1' }
   })
   return { atSeconds, running, offVmids }
 }

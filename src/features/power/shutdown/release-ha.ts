@@ -107,6 +107,8 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<ReleasedHa> {
 
     const entries = await observe(proxmox.haStatus())
     const isIgnoring = entries.isKnown && findArming(entries.value).mode === 'ignore'
+    // We can only stop HA's guests directly if HA is at least switching to `ignore`. Otherwise they go down with their
+    // node.
     return { route: isIgnoring ? 'direct' : 'with-node', warnings: [translate('haNotDisarmed')] }
   }
 }
@@ -231,6 +233,7 @@ async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
 
 /** Waits until HA has dropped the ignored guests, or it would restart them after they shut down. */
 function waitUntilGuestsDropped(shutdown: ShutdownJob): Promise<void> {
+  // A resource only has a `crmState` while the HA manager is still tracking it.
   return waitForHa(shutdown, ({ requestState, crmState }) => requestState === 'ignored' && crmState !== undefined)
 }
 

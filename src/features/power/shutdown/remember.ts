@@ -39,6 +39,7 @@ export async function openRecord(
   }
   if (previous?.lastMeasured) record.lastMeasured = previous.lastMeasured
 
+  // Changes to HA and Ceph always carry over. Guests and nodes only do so if they are still meant to be started.
   if (previous && previous.phase !== 'started') {
     record.haChange = previous.haChange
     record.ignoredSids = previous.ignoredSids ?? []

@@ -62,6 +62,7 @@ export async function runShutdown(context: ShutdownContext): Promise<OutcomeWith
 
 async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'>> {
   const { runStep, job, addCardFields, translate } = context
+  // Record what is running, or load that record if the job is resuming.
   const { shutdown, beginning } = await begin(context)
   const { record } = shutdown
   if (shutdown.battery) {
@@ -77,6 +78,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
       return work()
     }
 
+  // Take the guests out of HA, stop them, and set Ceph's flags. `ha.route` says how HA's guests can be stopped.
   if (record.phase === 'stopping') await expectGuestsToStop(context)
   const ha = await runStep(
     'ha',
@@ -91,6 +93,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
     return setCephFlags(shutdown)
   }
   const cephWarnings = await runStep('ceph', ifStillNeeded(prepareForNodeShutdown))
+  // Plan the order of the nodes. The check below is the last chance to end early because mains power is back.
   const nodeNames = beginning.nodes.map(({ name }) => name)
   const plan = await runStep('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
 
@@ -110,6 +113,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
     if (context.power.findOwnPlace(job.cluster).kind !== 'not-stated') await measure()
   }
 
+  // Shut down the nodes, and record how each of them ended.
   await expectClusterToStayOff(context)
   const nodeStopper = new NodeStopper(shutdown, beginning.nodes, plan)
   await nodeStopper.commandAll({ mayFence: ha.route !== 'direct' })
@@ -131,6 +135,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
 async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob; beginning: Beginning }> {
   const { power, job, payload, runStep } = context
   const [reading, storedRecord] = await Promise.all([readFirstUps(context), power.readShutdown(job.cluster)])
+  // `shown.job` is the latest job to have written the record, so a match means that this job is resuming.
   const isResumed = storedRecord?.shown.job === job.id
 
   const hasCommandedNodes = isResumed && storedRecord.phase !== 'stopping'
@@ -143,6 +148,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   if (hasStartBegun || (isResumed && new ShutdownJob(context, storedRecord).isStale)) throw new EndedEarly('stale')
 
   const beginning = await runStep(rememberStep, () => remember(context, storedRecord, reading))
+  // Read the record again, because `remember` may just have replaced it.
   const record = await power.readShutdown(job.cluster)
   if (record?.shown.job !== job.id) throw new EndedEarly('stale')
   if (isResumed) await requireSameBoot(context, beginning.nodes)
@@ -224,6 +230,7 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
 
     await shutdown.requireStillNeeded()
     const stopPass = () => new GuestStopper(shutdown, due, { route, pass, nodes: beginning.nodes }).run()
+    // Each pass stores its result under its own number. Number 1 is the overall result of the `guests` step.
     passResults.push(await context.runStep('guests', stopPass, pass + 1))
     running = await recordRunningGuests(shutdown, beginning, place)
   }

@@ -100,6 +100,7 @@ export class ShutdownJob {
     await power.saveShutdown(job.cluster, this.record)
   }
 
+  /** Remembers the reading's status, or keeps the previous one if it has none, and schedules the next reading. */
   noteUps(reading: UpsReading): void {
     this.#ups = findUpsStatus(reading) ?? this.#ups
     this.#upsValidUntilMs = steadyNow() + upsValidForMs[reading.state]

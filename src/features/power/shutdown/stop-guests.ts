@@ -178,6 +178,7 @@ export class GuestStopper {
     }
   }
 
+  /** Ends the job if a node has rebooted. Only checks if a node has missed a request during this pass. */
   async #requireSameBoot(): Promise<void> {
     if (this.#hasMissedAnswer) await requireSameBoot(this.#shutdown.context, this.#nodes)
   }
@@ -204,6 +205,7 @@ export class GuestStopper {
     })
   }
 
+  /** Returns whether the guest used up its timeout or had its request fail, so that someone may have forced it off. */
   #mayBeForced({ request, failedRequestCount }: GuestStop, nowSeconds: number): boolean {
     return request ? nowSeconds - request.atSeconds >= request.timeoutSeconds : failedRequestCount > 0
   }
@@ -236,6 +238,7 @@ export class GuestStopper {
     )
     if (areMainsBack || (isGroupStillStopping && !isHurried)) return
 
+    // Take all the waiting groups if in a hurry, and otherwise only the next one.
     const groups = this.#waitingGroups.splice(isHurried ? 0 : -1)
     const breaksOrder = groups.length > 1 || (groups.length > 0 && isGroupStillStopping)
     if (breaksOrder) this.#warnings.add(context.translate('hurried'))
@@ -260,6 +263,7 @@ export class GuestStopper {
     if (due.length === 0) return
 
     await this.#requireSameBoot()
+    // Update the record before sending, so that a crash can't lose track of a guest that we have stopped.
     for (const { guest, isThroughHa } of due) {
       const recorded = this.#recordedByVmid.get(guest.vmid)
       if (recorded) recorded.stoppedAtSeconds ??= nowSeconds
@@ -306,7 +310,9 @@ export class GuestStopper {
     const { battery } = this.#shutdown
     if (isRefused(stop) || (!battery && stop.failedRequestCount >= maxFailedRequests)) return true
 
+    // On battery, compute the timeout again each time, because it gets shorter in the battery's last minute.
     const timeoutSeconds = battery || !request ? this.#findTimeoutSeconds(stop) : request.timeoutSeconds
+    // HA stops only a few guests per node at a time, so restart the clock whenever it finishes one on this node.
     const followsHa = isThroughHa && !isLastMinute(battery)
     const progressAtSeconds = followsHa ? this.#haProgressAtSeconds.get(stop.guest.node) : undefined
     const waitedSeconds = nowSeconds - Math.max(request?.atSeconds ?? turnAtSeconds, progressAtSeconds ?? 0)
