@@ -119,6 +119,7 @@ export class ArgumentFiller {
     for (const word of this.#pool.listEntities(['pair'])) this.#fillPair(word)
     this.#fillEndTime()
     for (const pair of this.#pattern.args.split(' ').filter(Boolean)) this.#fillImplied(pair)
+    // Spreading `this.values` last keeps the described source from overwriting an explicit value.
     Object.assign(this.values, { ...takeSource(this.#command, this.#pool, this.#context), ...this.values })
 
     // Fill guest arguments first, because how we interpret sizes and nodes depends on the guest.
@@ -173,6 +174,7 @@ export class ArgumentFiller {
 
   /**
    * Fills an argument that the phrase declares, either as a constant (`content:iso`) or from a place (`guest:{node}`).
+   * An underscore in a constant stands for a space, as in `when:every_sunday_03:00`.
    */
   #fillImplied(pair: string): void {
     const [name = '', value = ''] = pair.split(/:(.*)/)
@@ -190,6 +192,7 @@ export class ArgumentFiller {
    */
   #findValue(name: string, schema: z.ZodType): string | undefined {
     const { kind, options, names } = describeArg(schema)
+    // `names` says what a text argument refers to: an HA group, or a host that has yet to join the cluster.
     if (names === 'group') return takeGroup(this.#pool)
     if (names === 'host' && takesAllHosts(this.#pool, this.#context.inventory)) return 'all'
     if (name === 'nodes' && this.#pattern.entry.group === 'ha')
@@ -209,9 +212,13 @@ export class ArgumentFiller {
     if (kind === 'vmid') return this.#findNewVmid()
     if (kind === 'guest') return this.#findGuest(name)
     if (kind === 'node') return this.#findNode()
+    // Don't fill a list of guests here. If the command has `guest`, `#findGuest` collects the list there, and
+    // `readRequest` moves it later.
     const hasOneGuest = 'guest' in this.#command.args.shape || this.#pattern.entry.path === 'ha group set'
     if (name === 'vmids' || (name === 'guests' && hasOneGuest)) return undefined
 
+    // The general case: take an unused word of a suitable kind, or else a number that is labeled with the argument's
+    // name.
     const kinds =
       name === 'disk' && kind === 'word' ? ['device'] : (entityKindsByName[name] ?? entityKindsByArgKind[kind])
     const words = kinds ? this.#pool.listEntities(kinds) : this.#pool.listUnused((word) => this.#isValueOf(name, word))
@@ -376,6 +383,7 @@ export class ArgumentFiller {
     const { shape } = this.#command.args
     const words = 'vmids' in shape || 'guests' in shape ? [first, ...others.filter(isListed)] : [first]
     this.#pool.emptyPlaces.delete('guest')
+    // Keying by guest removes duplicates, such as a guest that is given by both name and VMID.
     return [...new Map(words.map((word) => [word.thing!.guest, this.#pool.take(word)])).values()].join()
   }
 

@@ -74,6 +74,7 @@ function findParts(words: readonly Word[], inventory: Inventory): GrantParts | u
 
 /** Returns whether the sentence asks for a guest, not a permission, like "add a vm for ana with console access". */
 function asksForGuest(words: readonly Word[], { verb, grantee }: GrantParts): boolean {
+  // The first of these words tells us what the verb applies to: the user, their access or a VM.
   const object = words.find((word) => word === grantee || isAccessNoun(word) || hasTerm(word, 'vm', 'container'))
   return hasTerm(verb, 'add', 'make', 'need') && hasTerm(object, 'vm', 'container')
 }

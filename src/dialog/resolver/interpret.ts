@@ -121,6 +121,7 @@ export function interpret(
   const result = { ...decideForNamesakes(context), hasUnknownWords: sentence.words.some(isUnexplained) }
 
   const time = findTimeOfChange(sentence)
+  // We are done if there is no time, or if the command takes it as its own argument and can't mean a one-off run.
   if (!time || (usesTimeItself(result) && !mayHappenOnce(result, sentence))) return result
 
   // Interpret the sentence again without its time, and schedule the result.
@@ -175,7 +176,8 @@ function scheduleDecision(decision: Decision, { at, isInOtherClause }: TimeOfCha
 
 /**
  * Tries both meanings of a name that belongs to two things. If a guest and an HA group are both called web, "delete
- * web" is ambiguous, while "add pve3 to web" can only mean the group.
+ * web" is ambiguous, while "add pve3 to web" can only mean the group. This modifies the sentence, leaving the word with
+ * its second meaning.
  */
 function decideForNamesakes(context: MatchContext): Decision {
   const first = preferRecovery(decideInParts(context), context)
@@ -223,8 +225,10 @@ function decideInParts(context: MatchContext): Decision {
   const meant = likeliestOf(whole)
   const { doubts, isHowTo } = context.sentence
   if (meant?.isChange || isHowTo) return whole
+  // `doubts` are the words that start a negation, condition or exception. Without any, look for a second request.
   if (doubts.length === 0) return whole.verdict === 'sure' ? whole : (decideForOneRequest(context) ?? whole)
 
+  // Match the sentence without its restriction. If that gives a change, the user checks it in a prefilled form.
   const unaccounted = listLimitWords(context.sentence)
   const part = decideWithout(unaccounted, context)
   const partCandidate = likeliestOf(part)
@@ -308,7 +312,7 @@ function decide(context: MatchContext): Decision {
   }
 
   const candidates = selectMatches(allowed).map((match) => toCandidate(match, context))
-  const verdict = judge(candidates[0], matches, allowed, sentence)
+  const verdict = chooseVerdict(candidates[0], matches, allowed, sentence)
   // "Do not back up anything" matches the command that lists backups, but doesn't ask for a list.
   const asksForNothing = !sentence.isQuestion && !sentence.words.some(isName) && sentence.words.some(({ form }) => form)
   return { verdict, candidates: verdict === 'nearest' && asksForNothing ? [] : candidates }
@@ -329,7 +333,7 @@ function isBetter(match: Match | undefined, blocked: Match, dropped: readonly Wo
  * Returns the verdict for a list of matches.
  * @param first the candidate for the most likely of the `allowed` matches
  */
-function judge(first: Candidate | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
+function chooseVerdict(first: Candidate | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
   const isDoubtful = sentence.doubts.length > 0
   const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
   const minScore = isDoubtful && !asksWhatIf ? minScores.sureDespiteDoubt : minScores.sure
@@ -337,7 +341,9 @@ function judge(first: Candidate | undefined, matches: Match[], allowed: Match[],
 
   // "Do not stop db" is clear enough, so don't reply with "which one do you mean?"
   if (isDoubtful && (first || sentence.words.some(({ form }) => form))) return 'nearest'
+  // The best match was a change that we ruled out, usually because the sentence doesn't request it.
   if (matches[0] !== allowed[0]) return sentence.isQuestion || isDoubtful ? 'nearest' : 'refrain'
+  // For a question about a guest or node, even a weak match that uses its name is worth answering.
   if (first && sentence.isQuestion && [...allowed[0]!.used].some(isName)) return 'nearest'
   return first ? 'unsure' : 'nothing'
 }

@@ -84,6 +84,7 @@ export class Lexicon {
     const meaning = this.#meanings.get(expression)
     if (meaning || !expression.endsWith('s')) return meaning
 
+    // Try removing an English or Spanish plural ending: "disks" becomes "disk", and "servidores" becomes "servidor".
     const singulars = [expression.replace(/(?<=\w\w)s$/, ''), expression.replace(/(?<=\w\w[dlnrx])es$/, '')]
     return singulars.map((word) => this.#meanings.get(word)).find(hasPlural)
   }
@@ -223,6 +224,7 @@ export const hasTerm = (word: Meaning | undefined, ...terms: Term[]): boolean =>
 export const isWordOf = (wordClass: keyof typeof english.classes, word: { key: string } | undefined): boolean =>
   !!word && `, ${english.classes[wordClass]}, ${spanish.classes[wordClass]},`.includes(`, ${word.key},`)
 
+/** Records the language only for Spanish, since English nouns and verbs don't reveal one (see `Meaning.language`). */
 const toMeaning = (term: Term, language: Language): Meaning => (language === 'es' ? { term, language } : { term })
 
 /** Ranks a correction, lower being more likely: swapped letters, then a missing letter, then anything else. */

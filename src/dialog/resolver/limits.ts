@@ -24,6 +24,8 @@ export function listLimitWords({ words, doubts }: Sentence): Word[] {
   let limitStart: Word | undefined
   return words.filter((word, index) => {
     const before = words[index - 1] ?? word
+    // `premise` words are "if", "unless" and the like. `goal` words, such as "so that", continue the limit in a new
+    // clause.
     const startsInstruction = isWordOf('premise', limitStart) && word.form === 'imperative' && !isGrammar(before.term)
     if (startsInstruction || (word.clause !== before.clause && !isName(word) && !isWordOf('goal', word)))
       limitStart = undefined
@@ -46,6 +48,7 @@ export function applyLimit(
   const { shape } = candidate.entry.command.args
   const values = { ...candidate.request.values }
   const isKept = (name: string): boolean => !limit.some(({ thing }) => (thing?.guest?.name ?? thing?.value) === name)
+  // Take the first content word after the negation. In "don't start it", it names the flag `start`.
   const negated = limit.find(({ term }) => !isGrammar(term))?.term ?? ''
   if (negated in shape && describeArg(shape[negated]).kind === 'boolean') values[negated] = 'false'
   // A permission's path can't exclude a guest, so drop it rather than grant access to that guest too.

@@ -125,10 +125,12 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   for (const word of placeholderWords.filter(({ term }) => term === 'vm' || term === 'node')) used.add(word)
 
   const emptyPlaces = [...pool.emptyPlaces]
+  // Reject a match that uses no words, or that rests on vague keywords and lacks something too.
   const isIncomplete = emptyPlaces.length > 0 || (missingTerms.length > 0 && used.size === keywords.length)
   const hasOnlyVagueWords = keywords.every(({ term }) => isVague(term))
   if (used.size === 0 || (hasOnlyVagueWords && isIncomplete)) return undefined
 
+  // Switch to the `ct` variant of the command for a container, and compute the score.
   const kind = pool.guest?.kind ?? (sentence.words.some(({ term }) => term === 'container') ? 'lxc' : undefined)
   const entry = chooseEntry(pattern.entry, kind, context.catalogue)
   const match = { pattern, entry, values: filler.values, keywords, used, asides, hasGuessedName, emptyPlaces }
@@ -152,6 +154,7 @@ function standsFor(word: Word, term: Term, { entry }: Pattern): boolean {
   if (word.term === term) return true
   if (term === 'new') return word.term === 'need' && entry.path.endsWith(' create')
   if (term === 'past') return word.form === 'past'
+  // `also` is set if the command has a `ct` variant.
   return term === 'vm' && word.term === 'container' && entry.command.also !== undefined
 }
 
@@ -182,6 +185,7 @@ function findAsides({ words, requested }: Sentence, keywords: readonly Word[], {
       !clauseWords.some((word) => hasTerm(word, 'be', 'because', 'subject'))
     if (clauseWords.some(({ isNewName, term }) => isNewName || term === 'nogroup') || (isDetail && createsSomething))
       return false
+    // A clause with nothing but names, values and function words also belongs to the request.
     return clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term))
   }
 
@@ -201,6 +205,7 @@ function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPoo
   if (isDottedNumber(only)) return false
   if (only.isNewName && words.some((word) => isWordOf('indefinite', word))) return false
 
+  // Look for a sign that it is a name: "vm foo", a digit (for a node, "to pve9"), or a location ("reboot foo on pve1").
   const before = words[words.indexOf(only) - 1]
   const followsKindWord = before !== undefined && kindTerms[place]!.includes(before.term) && before.term !== 'server'
   const isDestination = before?.term === 'to' && /^\D+\d/.test(only.text)
@@ -221,6 +226,7 @@ function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPoo
 export function findLocation(guest: Word, words: readonly Word[]): Word | undefined {
   const after = words.slice(words.indexOf(guest) + 1)
   const node = after.find((word) => !hasTerm(word, 'filler', 'node', 'vm', 'server'))
+  // Require a word such as "on" in between, so that "move db pve3" has no location.
   return node !== after[0] && node?.thing?.kind === 'node' ? node : undefined
 }
 
@@ -276,6 +282,7 @@ function scoreCompleteness(match: UnscoredMatch, { isHowTo }: Sentence): number 
   // A how-to question doesn't name a guest, so barely penalize its empty slots.
   for (const place of emptyPlaces) {
     const placeFactor = place === 'guest' || place === 'group' ? factors.emptyGuestPlace : factors.emptyPlace
+    // The exponent moves the factor close to 1. For example, 0.7 becomes 0.96.
     factor *= isHowTo ? placeFactor ** 0.1 : placeFactor
   }
 
