@@ -73,6 +73,9 @@ function reserveVmid(ctx: Context): ConfigKeys | undefined {
 /**
  * Runs the restore: validates the backup, recreates its disks, and then replaces the VM's configuration. On an error,
  * deletes the new volumes and unlocks the VM.
+ *
+ * @param archived The configuration stored in the backup.
+ * @param overwritten The configuration of the VM that is being replaced, if any.
  */
 async function extract(
   ctx: Context,
@@ -89,10 +92,12 @@ async function extract(
     if (volume.name.includes('vzdump-lxc-')) {
       throw fail(`ERROR: file '${path}' does not look like a QemuServer vzdump backup`)
     }
+    // Check that the caller may configure the backup's USB and PCI devices.
     const devices = Object.entries(archived).filter(([key]) => /^(?:usb|hostpci)\d+$/.test(key))
     checkKeys(ctx, vmid, Object.fromEntries(devices))
 
     task.log(describeRestoreCommand(entry, volume.name))
+    // Log the archive's contents. A disk with `backup=0` is in the configuration, but has no data in the archive.
     const excludedDisks = listDisks(archived).filter(({ key }) =>
       /\bbackup=(?:0|no|off|false)\b/.test(String(archived[key])),
     )
@@ -118,6 +123,7 @@ async function extract(
     await readArchive(task, totalBytes, volume.size)
 
     task.log('rescan volumes...')
+    // The new disks are complete, so delete those of the overwritten VM.
     const replacedVolids = listDisks(overwritten ?? {}).flatMap(
       ({ drive }) => findOwnedVolume(ctx, vmid, drive.file) ?? [],
     )
@@ -134,6 +140,7 @@ async function extract(
       )
     }
 
+    // Store the restored configuration. Settings given in the request override those from the backup.
     editGuest(ctx, vmid, (guest) => {
       const restoredKeys = ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys
       guest.keys = { ...restoredKeys, ...readConfigKeys(ctx) }

@@ -68,6 +68,7 @@ function privilegesFor(key: string, value: string): string[] | 'root-only' {
   if (isUnusedKey(key)) return ['VM.Config.Disk']
   if (/^numa\d+$/.test(key)) return ['VM.Config.HWType']
   if (isNetKey(key) || /^ipconfig\d+$/.test(key)) return ['VM.Config.Network']
+  // Serial, USB and PCI keys are root-only unless the value is virtual or a mapping. An empty value is a removal.
   if (/^serial\d+$/.test(key) && (value === 'socket' || value === '')) return ['VM.Config.HWType']
   if (/^(usb|hostpci)\d+$/.test(key) && /(^|,)(mapping=|host=spice|spice)/.test(value)) return ['VM.Config.HWType']
 
@@ -90,6 +91,7 @@ export function checkDrives(ctx: Context, vmid: number, keys: ConfigKeys) {
     if (!isDriveKey(key) || isEmptyCdrom(drive)) continue
     if (newCloudinit(drive) !== undefined) checkOnlyCloudinit(ctx, vmid, key)
 
+    // A drive is a request for a new disk (`local-lvm:32`), an existing volume, or a path on the node.
     const storage = newDisk(drive)?.storage ?? newCloudinit(drive)
     if (storage !== undefined) {
       checkNewDisk(ctx, storage)
@@ -116,6 +118,7 @@ function checkImport({ config }: Context, key: string, source: string, sizeGiB: 
   throw badParams({ [key]: `${source} has wrong type '${content}' - needs to be 'images' or 'import'` })
 }
 
+/** Throws if the VM already has a cloud-init drive under a different key. */
 function checkOnlyCloudinit({ config }: Context, vmid: number, key: string) {
   const other = listDrives(config.guests.get(vmid)?.keys ?? {}).find(({ drive }) => isCloudinit(drive))
   if (other && other.key !== key) throw fail(`${key} - cloud-init drive is already attached at '${other.key}'`)

@@ -28,6 +28,7 @@ export async function saveMemory(context: NodeContext, guest: GuestConfig, stem:
   const usedBytes = localGuestFigures(context.sim, context.node, guest).mem
   const size = 2 * getMemoryBytes(guest.keys) + 500 * MIB
   const name = imageName(entry, guest.vmid, stem, 'raw')
+  // Only the name tells a snapshot from a hibernation, whose volume `suspendToDisk` calls `vm-…-state-suspend-…`.
   const isSnapshot = !stem.includes('-state-suspend-')
 
   const { volume, volid } = await createVolume(context, task, { entry, vmid: guest.vmid, size, format: 'raw', name })
@@ -41,6 +42,7 @@ export async function saveMemory(context: NodeContext, guest: GuestConfig, stem:
     throw error
   }
 
+  // Only a volume on thin storage tracks how much of it is used.
   if (volume.used !== undefined) volume.used = usedBytes
   const summary = `completed saving the VM state in ${Math.round(seconds)}s, saved ${renderBytes(usedBytes, 2)}`
   task.log(isSnapshot ? summary : 'State saved, quitting')

@@ -90,6 +90,7 @@ async function makeDisk(
   // An imported image keeps its format if the storage supports it.
   const format = requestedFormat ?? imageFormats(entry).find((supported) => supported === imported?.format)
   const isStateDisk = /^(efidisk|tpmstate)/.test(key)
+  // The requested size may be a fraction of a GiB. Round it up to whole KiB (1 GiB has `MIB` of them).
   const size = isStateDisk ? STATE_DISK_SIZE : (imported?.size ?? Math.ceil(requested.gib * MIB) * KIB)
   const { volume, volid, backing } = await createVolume(context, worker, { entry, vmid, size, format }, volids)
 

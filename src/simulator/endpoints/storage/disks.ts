@@ -20,6 +20,7 @@ function listDisks(ctx: Context): Json {
   return ctx.flag('include-partitions') ? [...disks.map(showDisk), ...disks.flatMap(partitionsOf)] : disks.map(showDisk)
 }
 
+/** Formats a disk for the API. `failsWipe` is only extracted to keep that simulator setting out of the response. */
 const showDisk = ({ osdId, failsWipe, ...disk }: DiskDevice): Json => ({
   ...disk,
   wwn: 'unknown',
@@ -81,6 +82,7 @@ export function eraseDisk(disk: DiskDevice): void {
 function wipe(ctx: Context): string {
   const disk = requireDisk(ctx.node, ctx.str('disk'))
   if (disk.used === 'mounted') throw fail(`disk/partition '${disk.devpath}' is mounted`)
+  // A "holder" is another device built on the disk, here LVM's logical volumes.
   if (disk.used === 'LVM') throw fail(`disk/partition '${disk.devpath}' has a holder`)
   return ctx.task('wipedisk', deviceName(disk), async (task) => {
     task.log(`wiping block device ${disk.devpath}`)

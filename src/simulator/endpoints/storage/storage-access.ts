@@ -51,6 +51,7 @@ export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backi
 function activationError({ sim, node }: NodeContext, entry: StorageEntry): string {
   const { type, storage, options } = entry
   const { server } = options
+  // If we can reach anything else on that server, then the server is up and only this export or datastore is at fault.
   const isServerUp =
     !node.cutStorages?.has(storage) &&
     [...sim.shared].some(([key, backing]) => key.startsWith(`${type}:${server}:`) && !backing.unreachable)

@@ -118,14 +118,14 @@ const listNodesWithStorage = (ctx: Context, entry: StorageEntry): SimNode[] =>
 function parseEntry(ctx: Context): StorageEntry {
   const { params } = ctx
   const type = ctx.str('type')
-  const facts = typeFacts(type)
+  const typeInfo = typeFacts(type)
 
   const unsupported = Object.keys(params).find((name) => !NON_OPTION_PARAMS.has(name) && !takesProperty(type, name))
   if (unsupported !== undefined) throw fail(`unexpected property '${unsupported}'`)
-  const missing = facts.required.find((name) => params[name] === undefined)
+  const missing = typeInfo.required.find((name) => params[name] === undefined)
   if (missing !== undefined) throw fail(`missing value for required option '${missing}'`)
 
-  const content = params.content === undefined ? facts.defaultContent : parseContent(type, params.content)
+  const content = params.content === undefined ? typeInfo.defaultContent : parseContent(type, params.content)
   return {
     storage: ctx.str('storage'),
     type,
@@ -227,6 +227,7 @@ function makeVolumeGroup(ctx: Context, entry: StorageEntry) {
 function update(ctx: Context): Promise<Json> {
   const storage = ctx.str('storage')
   return withCfsLock(ctx, 'file-storage_cfg', 'update storage failed: ', () => {
+    // Validate everything first, so that a rejected request changes nothing.
     const entry = findStorage(ctx.config, storage)
     checkDigest(ctx, storageDigest(ctx.config))
 
@@ -246,6 +247,7 @@ function update(ctx: Context): Promise<Json> {
     if (ctx.params.disable !== undefined) entry.disable = ctx.flag('disable')
     for (const name of deletedNames) deleteProperty(entry, name)
 
+    // Nodes that have just gained the storage have no usage statistics for it yet.
     const addedNodes = listNodesWithStorage(ctx, entry).filter((node) => !nodesBefore.includes(node))
     markStorageUnreported(ctx.sim, addedNodes, storage)
     return { storage, type }
@@ -282,6 +284,7 @@ function deleteProperty(entry: StorageEntry, name: string) {
 function remove(ctx: Context) {
   const storage = ctx.str('storage')
   return withCfsLock(ctx, 'file-storage_cfg', 'delete storage failed: ', () => {
+    // Throws if the storage doesn't exist.
     findStorage(ctx.config, storage)
     const isBase = [...ctx.config.storages.values()].some(({ options }) =>
       String(options.base ?? '').startsWith(`${storage}:`),

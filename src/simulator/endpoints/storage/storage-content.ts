@@ -79,6 +79,7 @@ function formatVolume(entry: StorageEntry, volume: Volume) {
   row.ctime = layout === 'lvm' || layout === 'lvmthin' ? String(ctime) : ctime
   if (isImageFile) {
     row.used = volume.used ?? size
+    // For a linked clone, `parent` is the relative path of its base image.
     row.parent = parent === undefined ? null : `../${stripBaseImage(parent)}`
   }
   return {
@@ -104,6 +105,7 @@ interface TargetVolume extends VolumeName {
  */
 function readTarget(ctx: Context): TargetVolume {
   const entry = requireEnabledStorage(ctx, ctx.str('storage'))
+  // Throws if the storage is unreachable.
   activate(ctx, entry)
 
   const volumeParam = ctx.str('volume')

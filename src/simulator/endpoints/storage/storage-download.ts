@@ -83,6 +83,7 @@ function download(ctx: Context): Json {
   const exists = file.backing.volumes.some((volume) => volume.name === file.name)
   if (!exists) return startDownload(ctx, file, url, ctx.optStr('checksum'), ctx.optStr('compression'))
 
+  // An existing file fails the task, not the request.
   return ctx.task('download', fileName(file), async (task) => {
     task.log(`downloading ${url} to ${file.path}`)
     throw fail(`refusing to override existing file '${file.path}'`)
@@ -220,6 +221,7 @@ function upload(ctx: Context): Json {
     task.log(`target file: ${file.path}`)
     task.log(`file size is: ${size}`)
     task.log(`command: cp -- ${tempPath} ${file.path}`)
+    // The file is already on the node, so copying it is faster than a download.
     await task.sleep(0.2 + size / (4 * BYTES_PER_SECOND))
     if (getFreeBytes(file.backing) < size) {
       throw fail(`import failed: cp: error writing '${file.path}': No space left on device`)

@@ -50,6 +50,7 @@ function prune(ctx: Context) {
 
 interface MarkedBackup {
   volume: Volume
+  /** The guest's type, `qemu` or `lxc`. */
   type: string
   mark?: 'keep' | 'remove' | 'protected'
 }
