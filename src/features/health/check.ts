@@ -125,6 +125,10 @@ export interface Check {
   checkGuests?(context: CheckContext, guests: readonly InspectedGuest[]): Promise<Result[]> | Result[]
 }
 
+/**
+ * Creates a finding, as in `finding(worn, 'pve1/sda', { node, disk, … })`. The compiler requires a value for every
+ * placeholder in the kind's `says` and `advice` texts.
+ */
 export const finding = <Kind extends FindingKind>(
   { id }: Kind,
   subject: string | number,

@@ -44,6 +44,7 @@ export const workKeys = {
   update: 'job update',
 } as const
 
+/** Ceph's warning about the `noout` flag, which keeps it from rebalancing while a node is down on purpose. */
 const nooutKey = 'ceph.unhealthy OSDMAP_FLAGS'
 
 /**
@@ -90,11 +91,11 @@ export async function listDisturbances(
 
 function describeIncident({ problems, affected, resolved }: Incident, { atMs }: RoundStart): Disturbance {
   const problemKeys = problems.map(({ key }) => key)
-  const sids = [...affected.map(({ guest }) => guest), ...problemKeys]
+  const guestReferences = [...affected.map(({ guest }) => guest), ...problemKeys]
   return {
     problemKeys,
     // Extract the VMIDs from texts such as `vm:100` or `backup ct:101`.
-    vmids: sids.flatMap((text) => /\b(?:vm|ct):(\d+)/.exec(text)?.[1] ?? []),
+    vmids: guestReferences.flatMap((text) => /\b(?:vm|ct):(\d+)/.exec(text)?.[1] ?? []),
     endedMsAgo: resolved ? Math.max(0, atMs - Date.parse(resolved.at)) : 0,
   }
 }
@@ -120,6 +121,7 @@ function describeWork(job: OwnJob, outages: readonly NodeOutage[], realAtMs: num
   for (const node of updatedNodes ?? []) problemKeys.push(`${workKeys.update} ${node}`)
 
   const cutStorage = findCutStorage(job)
+  // Add the nodes that the job took down, and their guests. A storage drill only cuts the node off from one storage.
   for (const { node, guests } of outages.filter((outage) => outage.job.id === job.id)) {
     problemKeys.push(cutStorage === undefined ? `node ${node}` : `storage ${cutStorage} ${node}`)
     vmids.push(...guests.map((sid) => String(vmidOfSid(sid))))

@@ -72,6 +72,7 @@ export async function readDownFacts(context: CommonPlanContext, outlookContext: 
   const incidents = openIncidents.filter((incident) => !isOnlyAboutNodes(incident, spares))
   const nodeGroups = groupNodes(reading, spares)
 
+  // Find the jobs that took a node or guest down on purpose, so that we don't report those as failures.
   const explainingJobs = await readOwnActs(context, {
     offlineNodes: nodeGroups.offlineNodes,
     sids: guests.filter(({ running }) => !running).map(({ guest }) => guest),
@@ -83,6 +84,7 @@ export async function readDownFacts(context: CommonPlanContext, outlookContext: 
   const failedStarts = tasks.isKnown ? await readFailedStarts(context, correctedGuests, tasks.value) : []
   const shutdown = await services.power.readShutdown(cluster)
 
+  // Sort the guests into groups. Only four of them count as down: a paused or deliberately stopped guest doesn't.
   const allFaults = [...incidents.flatMap(activeFaultsOf), ...failedStarts]
   const faultBySid = new Map(allFaults.map((problem) => [problem.fault.guest, problem]))
   const groups = groupGuests(correctedGuests, incidents, new Set(faultBySid.keys()), explainingJobs.bySid)

@@ -83,6 +83,7 @@ const relatedStorageLost: Rule = (disturbance, { values }) => hasProblem(disturb
 const relatedLrmDead: Rule = (disturbance, { values }) => hasProblem(disturbance, `lrm ${values.node}`)
 const relatedNodeUpdated: Rule = (disturbance, { values }) =>
   hasProblem(disturbance, `${workKeys.update} ${values.node}`)
+/** Matches an incident about one of the guest's replication jobs, whose IDs have the form `100-0` for VM 100. */
 const relatedReplicationFails: Rule = ({ problemKeys }, finding) =>
   problemKeys.some((key) => key.startsWith(`replication ${getSubjectOwner(finding)}-`))
 
@@ -92,6 +93,11 @@ const failoverChanged = anyOf(anyNodeLost, problem(workKeys.moves), guestDisturb
 /** A guest that has moved to another node has left its local backups behind, and may no longer be in its backup job. */
 const backupDisturbed = anyOf(guestDisturbed, relatedNodeLost, ofAffectedGuest(problem('backup')))
 
+/**
+ * Which disturbances can cause each kind of finding. Among the problem keys, `master` is a dead HA manager, `ha` is HA
+ * being disarmed, `guest` is a guest that is stuck or failed in HA, and `margin` is a cluster that can't afford to lose
+ * a node.
+ */
 const rules: readonly [kinds: readonly string[], rule: Rule][] = [
   [['ceph-warning', 'ceph-critical'], explainsCephCheck],
   [['storage-full', 'storage-full-soon', 'storage-filling', 'storage-nearly-full'], explainsUsage],
@@ -149,6 +155,8 @@ export function isExplained(
   const mayGetIncident = heldForMs < watcherDelayMs && explains(seenFailures, finding)
   if (mayGetIncident) return true
 
+  // A finding is still held for a while after its cause has ended. Wait longer for a Ceph problem that the watcher also
+  // tracks, because it may yet get an incident of its own.
   const isWatchedInCeph = check === ceph && findProblemKey(finding.subject) !== undefined
   const outlastsCauseMs = isWatchedInCeph ? watcherDelayMs : settleMs
   return disturbances.some((disturbance) => disturbance.endedMsAgo < outlastsCauseMs && explains(disturbance, finding))

@@ -70,7 +70,8 @@ function buildLinesForKind(findings: readonly ListedFinding[], context: LineCont
     fix: findFix(listed),
   })
 
-  // A merged line has no date, so findings from earlier runs stay on their own lines.
+  // Findings share a line if they have the same advice, or if one command (`fixMany`) fixes them all. A merged line has
+  // no date, so findings from earlier runs stay on their own lines.
   const { saysOfMany } = kind[context.language]
   const sharesAdvice = saysOfMany !== undefined && !kind.fixMany
   const isMergeable = (listed: ListedFinding): boolean =>
@@ -109,6 +110,7 @@ export function chooseLines<Item extends { text: string }>(linesByKind: readonly
 const buildLines = (findings: readonly ListedFinding[], context: LineContext): Line[] =>
   chooseLines(groupFindings(findings, 'kind').map((ofKind) => buildLinesForKind(ofKind, context)))
 
+/** Returns the heading of a line, such as `⚠️ 2. Backups`. */
 export const nameLine = ({ kind, check }: ListedFinding, index: number, { language }: Locale): string =>
   `${icons[kind.severity]} ${index + 1}. ${check.title[language]}`
 

@@ -23,6 +23,7 @@ export type Readings = Record<string, Reading>
 
 /** The reasons why a running guest's file systems may be unknown. These names are stored, so don't change them. */
 export const gaps = [
+  // Our token may not query guest agents. Before Proxmox VE 9 (`old-proxmox`), that needs too broad a privilege.
   'privilege',
   'old-proxmox',
   'no-agent',
@@ -32,6 +33,7 @@ export const gaps = [
   'unread-node',
   'late',
   'not-asked',
+  // The guest is excluded by `watch.except` in quorum.yaml.
   'left-out',
 ] as const
 

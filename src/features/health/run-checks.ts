@@ -54,7 +54,8 @@ const requestsAtOnce = { min: 3, max: 8, growsEvery: 40 }
 
 /** Checks a cluster while a user is waiting for the result, and stores the report. */
 export async function checkNow(target: CheckTarget): Promise<Report> {
-  // This timeout is shorter than that of a command, so that a hanging node only costs us its own results.
+  // Stop all checks after about 15 s (`long`), and the queries to guest agents after about 5 s (`routine`). Both are
+  // shorter than a command's timeout, so that a hanging node only costs us its own results.
   const signal = target.proxmox.pace.signal('long')
   const agents = { maxCount: maxAgentsWhileWaiting, signal: target.proxmox.pace.signal('routine') }
   return runChecks(target, {
@@ -195,6 +196,7 @@ async function checkClusterAndNodes(context: CheckContext, previous: Readings, c
   return Object.fromEntries(await Promise.all(entries))
 }
 
+/** Runs one check. If its node is offline or it throws, returns its previous findings along with the reason. */
 async function executeCheckRun(checkRun: CheckRun, previous: Readings, checkedAtMs: number): Promise<Reading> {
   const { key, check, subject, isOffline, run } = checkRun
   const addCheckId = (result: Unknown): Reading['unknowns'][number] => ({ ...result, check: check.id })

@@ -138,7 +138,8 @@ function readExplainingJobs(
   context: CommonPlanContext,
   { guests, downNodes, ha, tasks, openIncidents, spares }: Listing & ClusterState & OwnRecords,
 ): Promise<ExplainingJobs> {
-  // While HA is ignoring all guests, a guest that gets stopped keeps the HA state `started`.
+  // Ask about the stopped HA guests. The tasks show who stopped them, which we only need while HA is ignoring all
+  // guests, because a guest that gets stopped then keeps the HA state `started`.
   const isHaIgnoring = ha.isKnown && findArming(ha.value).mode === 'ignore'
   return readOwnActs(context, {
     offlineNodes: [...downNodes].filter((node) => !spares.includes(node)),

@@ -44,6 +44,7 @@ export function abridgeFailure(card: Message, situation: Situation, texts: Texts
     candidates.find(({ severity }) => severity === 'critical')
   if (!incident && downNodes.length === 0) return card
 
+  // Lead with the incident's own text. If the title can't name the affected guests, list the down nodes with theirs.
   const title = incident && buildAffectedTitle(incident, situation, texts, context)
   const { title: incidentTitle, text, fields = [] }: Partial<Message> = incident ? incidentCard(incident, context) : {}
   // The list of incidents adds nothing if we are already describing the only one.
@@ -105,6 +106,7 @@ function describeDownNodes(
   return optionalField(strings.labels.node, lines.join('\n'))
 }
 
+/** Returns whether a line stays in the short reply: it is unknown, or is neither good news nor small print. */
 function isNotable({ value, tone, weight }: Field, { strings }: Texts): boolean {
   return value === strings.common.unknown || (tone !== 'good' && weight !== 'detail')
 }
