@@ -60,6 +60,7 @@ export function compareStartTimes(
     if (!service) continue
 
     const guest = guests.get(sid)
+    // Start times are on the `watchedMs` clock, which counts how long the cluster has been watched and never jumps.
     const startedAt = requestedAt - row.uptime * 1000
     // Fast path: nearly all guests still have the same start time.
     if (guest && hasSameStart(guest, service, startedAt)) continue
@@ -192,6 +193,7 @@ function recordTasks(guests: TableDraft<GuestRun>, tasks: readonly Task[] | unde
     const isFinishedStop = stopTasks.test(task.type) && task.endtime !== undefined
     const end = task.endtime ?? task.starttime
 
+    // A task only has the VMID, so try both kinds of guest.
     for (const sid of [`vm:${task.id}`, `ct:${task.id}`]) {
       const guest = guests.get(sid)
       if (!guest) continue
@@ -218,9 +220,12 @@ function recordUnaskedStarts(guests: TableDraft<GuestRun>, tasks: readonly Task[
     (a, b) => a.starttime - b.starttime || Number(isSuccessfulStart(a)) - Number(isSuccessfulStart(b)),
   )
 
+  // Compare each start by HA with the guest's previous task. If that task left the guest running on this node, and the
+  // node hasn't failed since, the guest must have stopped by itself.
   const previousByVmid = new Map<string, Task>()
   for (const task of lifecycleTasks) {
     const previous = previousByVmid.get(task.id)
+    // Skip the migration of a stopped VM, which would make it look as if the VM had been left running.
     const movesStoppedGuest = task.type === 'qmigrate' && previous !== undefined && !leavesRunning(previous)
     if (!movesStoppedGuest) previousByVmid.set(task.id, task)
     if (!previous || !isSuccessfulStart(task) || !isByHa(task) || mayCauseStart(previous, task)) continue
@@ -241,7 +246,10 @@ const mayEndProcess = (task: Task): boolean =>
 const leavesRunning = (task: Task): boolean =>
   /^(qm|vz)(start|resume|reset)$|^qmigrate$/.test(task.type) && hasSucceeded(task)
 
-/** Returns whether the guest's previous task can account for this start by HA. */
+/**
+ * Returns whether the guest's previous task can account for this start by HA. It can if it may have left the guest
+ * stopped or was on another node, or if it is a migration and the start is part of it.
+ */
 function mayCauseStart(previous: Task, start: Task): boolean {
   if (!leavesRunning(previous)) return true
   return previous.type === 'qmigrate' ? start.starttime <= previous.endtime! : previous.node !== start.node

@@ -81,6 +81,7 @@ export function compareServices(
 
 function isUnchanged(old: ServiceState, current: ManagedService): boolean {
   const isSameStatus = old.state === current.state && old.node === current.node && old.target === current.target
+  // A guest in `recovery` needs an update on each poll until we have reported that it has no target.
   const isCountingSnapshots = old.state === 'recovery' && old.noTargetCount !== noTargetSnapshots
   return isSameStatus && old.recovery === undefined && !isCountingSnapshots
 }
@@ -92,6 +93,9 @@ function createServiceState({ node, state, target }: ManagedService, { watchedMs
   return { node, state, target, since: watchedMs }
 }
 
+/**
+ * Reports what has happened to one guest, and returns its new record. `since` is reset if its state or node changed.
+ */
 function compareService(change: ServiceChange, collector: EventCollector): ServiceState {
   const { sid, old, now: current, snapshot } = change
   const report: ReportGuestEvent = (kind, details) =>
@@ -139,6 +143,7 @@ function reportNodeChange(
   if (reason === 'failed') report('guest.move-failed', { from: old.node, to: old.target })
   if (reason === 'unwatched') report('guest.moved', { ...route, cause: 'unwatched' })
   if (reason === 'moved') {
+    // HA also moves a guest that it couldn't start, and lists the nodes that it has tried in `failedNodes`.
     const hasFailedThere = old.node !== undefined && current.failedNodes?.includes(old.node)
     report('guest.moved', { ...route, cause: hasFailedThere ? 'start-failed' : undefined })
   }

@@ -7,6 +7,7 @@ import { type ClusterEvent, type EventKind, type Severity, severities } from '..
 
 /** An event with the severity `info` doesn't open an incident. */
 const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
+  // Quorum and nodes. `quorum.margin` is about whether another node may fail without the cluster losing quorum.
   'quorum.lost': 'critical',
   'quorum.back': 'info',
   'quorum.margin': 'warning',
@@ -17,6 +18,7 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'node.removed': 'info',
   'node.fencing': 'critical',
   'node.fenced': 'warning',
+  // Guests that HA manages. `no-target` means that no node can take the guest.
   'guest.recovered': 'warning',
   'guest.running': 'info',
   'guest.moved': 'info',
@@ -30,6 +32,7 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'guest.left-off': 'critical',
   'guest.restarted': 'warning',
   'guest.unmanaged': 'info',
+  // Guests that have stopped, frozen or stopped responding, and the events that end those faults.
   'guest.died': 'warning',
   'guest.io-error': 'critical',
   'guest.halted': 'critical',
@@ -41,6 +44,7 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'guest.deleted': 'info',
   'probes.silent': 'warning',
   'probes.back': 'info',
+  // HA itself: its manager (the master), and its service on each node (the LRM).
   'master.changed': 'info',
   'master.dead': 'critical',
   'master.back': 'info',
@@ -50,8 +54,10 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'maintenance.off': 'info',
   'ha.disarmed': 'warning',
   'ha.armed': 'info',
+  // No node responds to us, or one does again.
   'cluster.unseen': 'critical',
   'cluster.seen': 'info',
+  // Tasks, storages, the QDevice, replication, backups and drills.
   'task.failed': 'warning',
   'task.done': 'info',
   'storage.lost': 'warning',
@@ -64,6 +70,7 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'backup.done': 'info',
   'drill.started': 'info',
   'drill.ended': 'info',
+  // Ceph. Each problem is followed by the event that ends it.
   'ceph.unavailable': 'critical',
   'ceph.available': 'info',
   'ceph.degraded': 'warning',
@@ -78,6 +85,7 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'ceph.space-ok': 'info',
   'ceph.unhealthy': 'warning',
   'ceph.check-cleared': 'info',
+  // The uninterruptible power supply (UPS).
   'ups.on-battery': 'critical',
   'ups.still-on-battery': 'warning',
   'ups.countdown': 'critical',

@@ -56,12 +56,15 @@ export interface ClusterSnapshot {
   backups?: Readonly<Record<string, readonly BackupResult[]>>
   /** The UPIDs in `backups` that Quorum stopped at a user's request. */
   stoppedBackups?: readonly string[]
+  /** Why the failed starts among `tasks` failed, according to their logs, by task ID. */
   startErrors?: StartErrors
+  /** Each node's votes in `corosync.conf`. */
   votes?: readonly Votes[]
+  /** One node's response about its connection to the QDevice, an external tie-breaker. */
   qdevice?: QdeviceSample
   replication?: { node: string; jobs: readonly ReplicationJob[] }
   ceph?: CephSnapshot
-  /** Sorted oldest first. */
+  /** The results of asking nodes directly about their storages, oldest first. */
   storageVerdicts?: readonly StorageVerdict[]
   /** Whether guests are responding, according to the signal monitor. Comes together with `resources`. */
   signals?: SignalReport | undefined

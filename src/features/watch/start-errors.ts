@@ -36,5 +36,6 @@ export async function readStartErrors(
   return Object.fromEntries(await Promise.all(entries))
 }
 
+/** Returns the error from the task's log if we have read it, or else the task's exit status with secrets removed. */
 export const getTaskError = ({ upid, exit = '' }: Task, errors: StartErrors | undefined): string =>
   errors?.[upid] ?? redact(withoutQemuArguments(exit))

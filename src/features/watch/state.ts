@@ -123,15 +123,18 @@ export interface WatchedNode {
   isFencingReported?: true
   /** Set if the node was already offline when we began watching, and we haven't reported that yet. */
   isFoundOffline?: true
+  /** Since when the node's LRM hasn't been working. `isLrmReported` is set once we have reported that. */
   lrmDeadSince?: number
   isLrmReported?: true
   /** Set from the node's loss until it has finished booting, or turns out not to have rebooted. */
   boot?: FollowedBoot
+  /** When we saw the node finish booting. */
   bootedSince?: number
   /** When the node's newest `startall` task began, in seconds on its clock, not counting that of the current boot. */
   bulkStartAt?: number
 }
 
+/** A boot that we are waiting for. */
 export interface FollowedBoot {
   /** Roughly when we lost sight of the node, in milliseconds on Proxmox's clock. */
   missedAtMs: number

@@ -81,6 +81,7 @@ export function rememberLongTasks(previous: TasksByUpid, listedTasks: readonly T
   const listedUpids = new Set(listedTasks.map(({ upid }) => upid))
   for (const task of Object.values(previous)) {
     if (getEndMs(task) < nowMs - slowShutdownMs) remembered.delete(task.upid)
+    // The spread comes last, so a task that we have already given an end time keeps it.
     else if (!listedUpids.has(task.upid)) remembered.set(task.upid, { endtime: Math.floor(nowMs / 1000), ...task })
   }
 
@@ -156,6 +157,7 @@ export class StopReasons {
     // Wait for a running backup of this guest. It releases its lock before it cleans up and restarts the guest.
     if (backups.some(({ id, endtime }) => id === vmid && endtime === undefined)) return 'pending'
 
+    // No task explains the stop. `followsGap` marks a list in which we couldn't fetch the tasks that have dropped out.
     const lists = nodes.map((node) => this.#listedByNode.get(node) ?? [])
     const truncatedLists = lists.filter((listedTasks) => mayHaveDroppedTasks(listedTasks, stop))
     if (truncatedLists.flat().some(({ followsGap }) => followsGap)) return 'pending'

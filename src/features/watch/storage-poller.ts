@@ -113,6 +113,7 @@ export class StoragePoller {
     // No other request tells us whether a volume group is there.
     const avoidsDeadStorage = !rows.some(isVolumeGroup) && this.#rows.some((row) => row.node === node && !isUsable(row))
     this.#busyNodes.add(node)
+    // After a hang, try the request for all storages again. Also forget the suspects that we no longer poll.
     if (schedule.hanging) schedule.singlyUntilMs = 0
     delete schedule.hanging
     schedule.suspects = new Map([...schedule.suspects].filter(([name]) => rows.some(({ storage }) => storage === name)))
@@ -123,6 +124,7 @@ export class StoragePoller {
       if (mayAskForAll) await this.#askForAll(node, schedule, rows)
       else await this.#tryEach(schedule, others)
     } catch (error) {
+      // Any other error, such as an unresponsive node, says nothing about the storages.
       schedule.suspects.clear()
       this.#onError(error)
     } finally {
@@ -131,6 +133,7 @@ export class StoragePoller {
     }
   }
 
+  /** Checks all storages with one request, and falls back to testing them one by one if that times out. */
   async #askForAll(node: string, schedule: NodeSchedule, rows: readonly ListedStorage[]): Promise<void> {
     const states = await catchTimeout(this.#proxmox.storageActivity(node))
     if (states === 'timed-out') {
@@ -162,6 +165,7 @@ export class StoragePoller {
         continue
       }
 
+      // This array's test timed out. Record the results so far, and end the round so as not to tie up more API workers.
       const isSecondFailure = schedule.suspects.has(array.storage)
       const lostRows = rows.filter(({ storage }) => lostNames.includes(storage))
       for (const row of lostRows) this.#recordCheck(schedule, row, { active: false })

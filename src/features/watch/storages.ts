@@ -35,6 +35,7 @@ export function compareStorages(
   collector: EventCollector,
 ): Readonly<Record<string, WatchedStorage>> {
   const storages = new Draft(before.storages)
+  // First apply the results of asking the nodes directly. Then compare the cluster-wide list, if this poll has one.
   for (const verdict of snapshot.storageVerdicts ?? []) {
     const name = getStorageKey(verdict)
     const old = storages.get(name)
@@ -102,6 +103,8 @@ function markAvailable(old: WatchedStorage, row: ListedStorage, collector: Event
 function markUnavailable(old: WatchedStorage, row: ListedStorage, collector: EventCollector): WatchedStorage {
   if (old.isLossReported) return old
 
+  // Count the lists in a row that have shown the loss. `isAvailable` is only false here if we have never seen the
+  // storage work.
   const contradictions = (old.contradictions ?? 0) + 1
   const beganAt = old.beganAt ?? collector.seenAt
   const requiredSnapshots = isOnCeph(row) || !old.isAvailable ? slowLostAfterSnapshots : lostAfterSnapshots

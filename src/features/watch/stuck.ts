@@ -46,6 +46,7 @@ export function reportStuckServices(
     const durationMs = watchedMs - service.since
     let limitMs = isMigrating ? maxMigrationMs : stuckAfterMs
     if (cause === 'unfamiliar') limitMs = minuteMs
+    // Don't count the time in which the guest's node was booting.
     if (measureSinceBoot(service.since, nodes[service.node ?? ''], watchedMs) < limitMs) continue
 
     // Guests are supposed to stay frozen for as long as HA is disarmed.
