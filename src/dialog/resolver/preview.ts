@@ -58,6 +58,7 @@ export async function readInventory(
     // Planning will need the guests' current states too. Start fetching them now, without waiting.
     const planReader = services.planReaders?.get(order.cluster)
     planReader?.memo?.readAhead(planReader.resources())
+    // Passing `undefined` skips the HA groups, which a role that is limited to pools never gets.
     const names = await readNames(proxmox, pools || !mayNameGroup ? undefined : services)
     return mayNameIso ? await withIsoImages(names, proxmox) : names
   } catch {

@@ -26,6 +26,7 @@ export function labelQuantities(words: readonly Word[]): void {
   const isKind = (word: Word, kind: Entity['kind']): boolean =>
     word.thing?.kind === kind && !(kind === 'number' && isVersion(words.indexOf(word)))
 
+  // Pair each "cores" with the nearest number, or with "one" or "single" directly before it.
   for (const label of words.filter(({ term }) => term === 'cores')) {
     const count = findNearest(words, label, (word) => isKind(word, 'number'))
     const wordBefore = words[words.indexOf(label) - 1]
@@ -67,6 +68,7 @@ export function labelQuantities(words: readonly Word[]): void {
     if (kind === 'disk' && between.some(({ term }) => term === 'to')) label.term = 'space'
 
     const { value } = amount.thing
+    // A number without a unit is in gigabytes for a disk. For memory, its unit depends on how large it is.
     const bareSize = kind === 'disk' ? `${value}G` : toMemorySize(Number(value))
     amount.thing = { kind, value: isKind(amount, 'size') ? value : bareSize }
   }

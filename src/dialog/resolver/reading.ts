@@ -51,6 +51,8 @@ export function readRequest(request: Request, catalogue: Catalogue, inventory: I
     (phrasedValues.guest ?? phrasedValues.source)
       ?.split(',')
       .flatMap((name) => findGuestNamed(name, inventory) ?? []) ?? []
+  // `settle` computes exact values, such as the total for "2 more cores". It may also pick another command (`path`), or
+  // split the request into several lines (`next`).
   const settled = catalogue.commandAt(request.path).phrases?.settle?.(phrasedValues, { inventory, guests }) ?? {
     values: phrasedValues,
   }

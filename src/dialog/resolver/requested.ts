@@ -52,6 +52,7 @@ export function asksForNewVm(match: Match, sentence: Sentence): boolean {
     return governingWord?.clause !== clause || !isPreposition(governingWord)
   })
 
+  // Decide whether the sentence describes a VM (`isVm`), and whether it asks for a new one (`isNew`).
   const mentions = (...terms: Term[]): boolean => words.some((word) => hasTerm(word, ...terms))
   const isIndefinite = words.some((word) => isWordOf('indefinite', word))
   const hasSource = sentence.words.some(({ term, thing }) =>
@@ -77,8 +78,10 @@ export function asksForNewVm(match: Match, sentence: Sentence): boolean {
 /** Returns whether a negation only belongs to the reason for a request, as in "put db in HA, it has no protection". */
 function isRemark(doubt: Word, { entry, asides, pattern }: Match, { words }: Sentence): boolean {
   if (!asides.has(doubt) || !takesRemarks(entry) || entry.command.risk !== 'changes') return false
+  // An acknowledgement tolerates any doubt in a side remark, except a plain "no".
   if (pattern.terms.includes('ack')) return doubt.text !== 'no'
 
+  // Otherwise, the negation must be part of a statement, so it must follow a word such as "it" or "we".
   const before = words.filter(({ clause, endIndex }) => clause === doubt.clause && endIndex < doubt.endIndex)
   return doubt.term === 'not' && before.some(({ term, text }) => term === 'subject' || /^(?:it['’]?s?|ya)$/i.test(text))
 }
@@ -110,6 +113,7 @@ export function isLoneVerb({ keywords, used, emptyPlaces, hasGuessedName }: Matc
   if (!verb?.form || second || hasGuessedName || hasTerm(verb, 'snapshot', 'backup')) return false
 
   const objects = [...used].filter((word) => word !== verb)
+  // Unknown words without a digit or hyphen, such as "ticket", don't tie the verb to the cluster.
   if (objects.length > 0) return objects.every((word) => isUnknown(word) && !word.thing && !/[\d-]/.test(word.text))
   return emptyPlaces.length > 0 && words.some(({ term }) => term === 'filler')
 }

@@ -184,6 +184,7 @@ async function askAboutWords(
     throw previewResult.error
 
   const words = interpretation.unaccounted!
+  // Don't list the ignored words separately if the question already quotes them.
   const remarks = quoteWords(words).includes(candidate.unused) ? '' : candidate.unused
   const question = withUnused(unaccountedCard(interpretation, inventory, inexactLine), remarks, order.language)
   const isAboutTime = words.some((word) => speaksOfTime(word) || hasTerm(word, 'because', 'when'))
@@ -261,6 +262,7 @@ async function offer(
   if (offers.length === 0) return explainUnresolved(interpretation, inexactLine)
   const cluster = offers.find(({ order }) => order.cluster !== '')?.order.cluster
   const card = withUnused(offerCard(offers, inexactLine), offers[0]!.candidate.unused, inexactLine.locale.language)
+  // If we propose a single command and it is missing a value, show its form right away.
   const lacksValue =
     offers[0]!.kind === 'form' && card.actions?.[0]?.style === 'primary' && hasSafeForm(offers[0]!.candidate)
   const message = lacksValue ? await withForm(card, offers[0]!.order, inexactLine.services) : card
@@ -305,6 +307,7 @@ async function explainUnresolved(
     buttons.push(commandButton(`incident show ${id}`, texts.showIncident))
   }
 
+  // For a negation such as "do not stop db", just say that nothing was changed, instead of showing an error.
   if (verdict !== 'nearest') return resolution
   const actions = [...buttons, ...['job list', 'help'].map((line) => commandButton(line, line))]
   return { kind: 'card', message: { title: texts.noRequest, text: resolution.remark ?? '', state: 'info', actions } }

@@ -42,6 +42,7 @@ export function readSentence(
   teamNames: readonly string[] = [],
 ): Sentence {
   const words = isTooLong(text) ? [] : readWords(text, lexicon, inventory)
+  // Refine the words' meanings in place. Later steps see the changes made by earlier ones.
   labelNodeNumbers(words, inventory)
   labelByNeighbors(words, inventory)
   labelQuantities(words)
@@ -51,6 +52,7 @@ export function readSentence(
   labelGrant(words, inventory)
   markRepetition(words)
 
+  // Detect a how-to question from the first meaningful word.
   const opening = words.find((word) => !hasTerm(word, 'filler', 'hello', 'please', 'and', 'need', 'subject'))
   for (const word of words) {
     // The Spanish "como" only means "how" at the start of a sentence. Elsewhere it means "as".
@@ -63,6 +65,7 @@ export function readSentence(
   if (asksForHelpWith) opening.term = 'howto'
   if (opening?.term === 'howto' && !words.some(isTopic)) opening.term = 'help'
 
+  // Work out which words make a request, and which of them cast doubt on it.
   const { requested, isQuestion } = findRequested(words, text)
   labelStates(words, requested)
   // Ignore a condition inside a statement of purpose, as in "so it restarts if pve1 dies". It doesn't restrict the
@@ -97,6 +100,7 @@ function labelNodeNumbers(words: readonly Word[], inventory: Inventory): void {
  * - An adjective such as "prod" is ignored if it describes the next word, and is treated as a name otherwise.
  */
 function labelByNeighbors(words: readonly Word[], { listed, groups = [] }: Inventory): void {
+  // `sids` lists a group's guests by their HA IDs, such as `vm:100`.
   const [empty, otherEmpty] = groups.filter(({ sids }) => sids.length === 0)
   for (const [index, word] of words.entries()) {
     const next = words[index + 1]
@@ -161,6 +165,7 @@ function markRepetition(words: Word[]): void {
   if (index === -1) return
   const { text, key, clause, endIndex } = words[index]!
   words.splice(index, 0, { text, key, clause, endIndex, term: 'regular' })
+  // In "all saturdays" or "todos los viernes", "all" also means "every".
   if (words[index - 2]?.term === 'all') words[index - 2]!.term = 'regular'
 }
 
@@ -196,6 +201,7 @@ function findRequested(words: readonly Word[], text: string): Pick<Sentence, 're
   let isQuestion = false
 
   for (const [index, word] of words.entries()) {
+    // Each clause starts afresh, except a reason within a question. So does the verb in "if it is idle stop db".
     const continuesQuestion: boolean = stance === 'question' && word.term === 'because'
     const isInstructionAfterIf = words[0]?.term === 'if' && word.form === 'imperative'
     if ((word.clause !== words[index - 1]?.clause && !continuesQuestion) || isInstructionAfterIf) stance = 'opening'
@@ -240,6 +246,10 @@ const isFormalImperative = ({ form, language, text }: Word, before: Word | undef
   /[ea]$/i.test(text) &&
   (before === undefined || hasTerm(before, 'please', 'hello'))
 
+/**
+ * Returns the clause's stance after one more word. A question stays a question, and an order or request never becomes a
+ * statement. Until then, "please" or "need" starts a request, and "I" or "we" starts a statement.
+ */
 function nextStance(stance: Stance, { term, form, text }: Word): Stance {
   if (stance === 'question') return stance
   if (term === 'please' || term === 'need') return 'request'
