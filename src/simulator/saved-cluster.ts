@@ -1,6 +1,6 @@
 /**
- * Saves a simulated cluster to a buffer and restores it. A class uses this to put each student's cluster away while it
- * isn't in use.
+ * Saves a simulated cluster to a buffer and restores it. In a classroom, each student has their own cluster, which is
+ * saved like this while it isn't in use.
  *
  * All plain data in `SimCluster` is saved, including fields that are added later. Timers and running code can't be
  * saved, so the caller first runs the cluster until it is idle (`settle`). After a restore, the HA daemons start again
@@ -62,6 +62,7 @@ const haStartSeconds = 30
 export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   const { seed, ca, nowSeconds, data } = deserialize(bytes) as SavedCluster
 
+  // Start the simulator with a custom scenario, whose `fill` callback copies the saved data into the new cluster.
   const fill = (cluster: SimCluster): void => {
     // Reseed the generator. Repeating the old sequence would give new guests the MAC addresses of existing ones.
     Object.assign(cluster, data, { random: createRandom(randomInt(2 ** 31)) })

@@ -2,7 +2,8 @@
  * The initial states (scenarios) that the Proxmox simulator can start from. Every scenario has a NAS, a disk array and
  * an Active Directory server on its network.
  *
- * - `empty` and `azuay`: three freshly installed hosts that aren't in a cluster.
+ * - `empty`: three freshly installed hosts that aren't in a cluster.
+ * - `azuay`: the same as `empty`. It is the starting point for building the site that `examples/azuay.yaml` describes.
  * - `cluster`: the three hosts in a cluster, with shared storages and a VM template.
  * - `odd`: like `cluster`, plus a guest for each special case.
  * - `ceph`: like `cluster`, plus a healthy Ceph with three VMs.
@@ -159,6 +160,7 @@ export const ARRAY: StorageEntry = {
 
 /** Creates the NAS and the disk array with their contents. They exist even if no `storage.cfg` refers to them. */
 function connectShared(sim: SimCluster) {
+  // Sizes are in bytes. `baseUsed` is the space taken by anything other than the listed volumes.
   const nas: Backing = { total: 8192 * GIB, baseUsed: 410 * GIB, volumes: [] }
   nas.volumes.push(
     makeFile(sim, 'iso', 'debian-12.iso', 659_554_304),
@@ -171,6 +173,7 @@ function connectShared(sim: SimCluster) {
   sim.shared.set('nfs:172.16.1.20:/volume1/NASAccess', nas)
   sim.shared.set('lvm:vg_array', { total: 10_240 * GIB, baseUsed: 0, volumes: [] })
 
+  // The array's two LUNs: one holds the volume group above, and the other an ext4 file system.
   sim.shared.set('iscsi:172.16.1.30:iqn.2001-05.com.example:array.lun0', {
     total: 14_336 * GIB,
     baseUsed: 0,

@@ -69,6 +69,7 @@ export async function startNodeServer(
   let isClosed = false
   let lastUpdate: Promise<void> = Promise.resolve()
 
+  /** Restarts or stops the server if the node's state or certificate has changed. */
   async function followNode() {
     if (isClosed) return
 
@@ -104,6 +105,7 @@ export async function startNodeServer(
       lastUpdate = lastUpdate.then(followNode)
       return lastUpdate
     },
+    // Only the `serving` state uses an HTTPS `Server`. The `dropping` one is a plain TCP server.
     connect: () => (server instanceof Server && server.listening ? connectByPipe(server) : undefined),
     async close() {
       isClosed = true

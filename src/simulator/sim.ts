@@ -97,6 +97,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   const seed = options.seed ?? randomInt(2 ** 31)
   const clock = createClock({ speed: options.speed ?? 1 })
   const random = createRandom(seed)
+  // `bot`, `read` and `access` are the secrets of the three API tokens.
   const secrets: Secrets = {
     rootPassword: random.password(12),
     bot: random.uuid(),
@@ -115,6 +116,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   const authorities = options.authorities ?? (await Promise.all(authorityIds.map((id) => makeAuthority(id, nowMs))))
   const issueIdentities = createIdentityIssuer(authorities, nowMs)
 
+  // Create an empty cluster, and let the scenario fill it.
   const cluster: SimCluster = {
     pve: RELEASES[version],
     scenario: '',
@@ -130,6 +132,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   }
   loadScenario(cluster, setup, await issueIdentities(setup), secrets)
 
+  // Serve the Proxmox API on each node.
   const api: Api = { sim: cluster, schema: loadSchema(version), routes: allRoutes() }
   const hosts = setup.hosts.map((_, i) => ips?.[i] ?? '127.0.0.1')
   const servers = await startServers(api, hosts, options.port ?? 8006)
@@ -160,6 +163,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
     },
   }
 
+  // The control API needs `running`, so its URL is filled in last.
   const control: ControlServer = await serveControl(running)
   running.control = control.url
   return running
@@ -230,6 +234,7 @@ async function reset(
   secrets: Secrets,
 ) {
   for (const node of cluster.nodes) killTasks(cluster, node)
+  // Dropping all timers and event listeners stops the old scenario. The calls below register new ones.
   cluster.clock.clear()
   cluster.listeners.clear()
 

@@ -88,6 +88,7 @@ function addMirroredPools({ nodes }: SimCluster): void {
 
 function addSiteGuest(sim: SimCluster, { type, ...guest }: SiteGuest, storage: 'local-lvm' | 'tank'): GuestConfig {
   const mac = `BC:24:11:${sim.random.hex(6).toUpperCase().match(/../g)?.join(':')}`
+  // On ZFS (`tank`), a container's disk is a subvolume rather than a block device.
   const prefix = type === 'lxc' && storage === 'tank' ? 'subvol' : 'vm'
   const disk = `${storage}:${prefix}-${guest.vmid}-disk-0,size=8G`
 

@@ -171,6 +171,7 @@ export function createClock(options: { wall?: WallClock; speed?: number } = {}):
     },
     setSpeed(value) {
       const valid = validSpeed(value)
+      // Move the anchor to the present, so that the new speed only applies from now on.
       jumpTo(now())
       speed = valid
       arm()

@@ -12,6 +12,7 @@ import { getUsedBytes } from '../model/storages.ts'
 import { emptyDisk } from '../system/hosts.ts'
 import { updateCeph } from './run.ts'
 
+/** Recomputes the state of the node's Ceph cluster, if it has one. */
 function update(sim: SimCluster, { config }: SimNode): void {
   if (config.ceph) updateCeph(sim, config.ceph)
 }

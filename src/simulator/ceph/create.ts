@@ -106,6 +106,7 @@ export function addPool(sim: SimCluster, ceph: Ceph, name: string, groupCount: n
 export function setGroupCount(pool: CephPool, groupCount: number): void {
   const parents = pool.groups
   pool.groups = Array.from({ length: groupCount }, (_, index) => {
+    // A new pool has no parents, so its groups get the empty defaults.
     const { isCreated = false, targets = [], holders = [], outdated = [] } = parents[index % parents.length] ?? {}
     return {
       id: `${pool.id}.${index.toString(16)}`,

@@ -97,6 +97,9 @@ function showBucket({ id, type, name, buckets, osds }: BucketTree): string[] {
   return [...buckets.flatMap(showBucket), section(`${type} ${name}`, lines)]
 }
 
+/**
+ * Formats a rule in CRUSH's syntax: start at the root (`take`), then pick an OSD in each failure domain (`choose…`).
+ */
 function showRule({ pools }: Ceph, { name, root, deviceClass, failureDomain }: CrushRule, id: number): string {
   const isErasure = pools.some(({ rule, dataChunkCount }) => rule?.name === name && dataChunkCount !== undefined)
   const choose = failureDomain === 'osd' ? 'choose' : 'chooseleaf'

@@ -64,10 +64,12 @@ export function updateMonitors(sim: SimCluster, ceph: Ceph): void {
     return
   }
 
+  // A new monitor that is still `joining` becomes a member as soon as it can reach a majority.
   for (const monitor of reachable) monitor.membership = 'member'
   const quorum = reachable.map(({ name }) => name)
   if (quorum.join() !== ceph.quorum.join()) ceph.electionEndsAt = ceph.updatedAt + ELECTION_SECONDS
-  if (ceph.quorum.length === 0 && haveAllOsdsStopped(sim, ceph)) restart(ceph)
+  // If quorum returns after all OSDs have been off, the whole cluster is starting up again.
+  if (ceph.quorum.length === 0 && haveAllOsdsStopped(sim, ceph)) recordRestart(ceph)
   ceph.quorum = quorum
 }
 
@@ -82,8 +84,9 @@ function haveAllOsdsStopped(sim: SimCluster, { osds }: Ceph): boolean {
  * Records a restart after a full stop. Outdated copies become current, because peering replays the few writes they
  * missed.
  */
-function restart(ceph: Ceph): void {
+function recordRestart(ceph: Ceph): void {
   ceph.restartedAt = ceph.updatedAt
+  // Clearing this cache key makes `placeGroups` run again.
   ceph.placementKey = ''
 
   for (const group of ceph.pools.flatMap(({ groups }) => groups)) {
@@ -111,6 +114,7 @@ export function updateOsds(sim: SimCluster, ceph: Ceph): void {
   }
 }
 
+/** Marks a running OSD as up. It is also marked in again if the monitors, rather than an admin, had marked it out. */
 function noticeRunning(ceph: Ceph, osd: Osd): void {
   osd.lastSeenAt = ceph.updatedAt
   if (osd.isUp || ceph.flags.has('noup')) return

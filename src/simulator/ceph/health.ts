@@ -96,6 +96,7 @@ function osdChecks({ osds }: Ceph): HealthCheck[] {
 const countNoun = ({ length }: unknown[], noun: string): string => `${length} ${noun}${length === 1 ? '' : 's'}`
 
 function groupChecks(ceph: Ceph): HealthCheck[] {
+  // Write a detail line for every placement group, then select the lines by the states that they mention.
   const lines = allGroups(ceph).map(
     ({ pool, group }) =>
       `pg ${group.id} is ${stateOfGroup(ceph, pool, group)}, acting [${actingOsds(group).map(({ id }) => id)}]`,
@@ -128,6 +129,7 @@ function poolChecks({ pools, updatedAt }: Ceph): HealthCheck[] {
     if (autoscaleMode !== 'warn' || updatedAt - createdAt < AUTOSCALER_SECONDS) continue
 
     const line = `Pool ${name} has ${groups.length} placement groups, should have ${IDEAL_GROUP_COUNT}`
+    // The autoscaler only warns if the count is off by more than a factor of three.
     if (groups.length > 3 * IDEAL_GROUP_COUNT) tooMany.push(line)
     if (groups.length < IDEAL_GROUP_COUNT / 3) tooFew.push(line)
   }
@@ -146,6 +148,7 @@ function poolChecks({ pools, updatedAt }: Ceph): HealthCheck[] {
   ]
 }
 
+/** The levels from worst to mildest, with Ceph's wording for an OSD and for a pool at that level. */
 const SPACE_LEVELS: { level: Fullness; ofOsd: string; ofPool: string; severity: HealthCheck['severity'] }[] = [
   { level: 'full', ofOsd: 'full', ofPool: 'full (no space)', severity: 'HEALTH_ERR' },
   { level: 'backfillfull', ofOsd: 'backfill full', ofPool: 'backfillfull', severity: 'HEALTH_WARN' },
