@@ -88,6 +88,7 @@ async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Pr
     // Read the time before the uptime, so that the delay between the two requests can't look like a reboot.
     const nowSeconds = await sendProbe((request) => proxmox.nodeTime(node.name, request), options)
     const { uptime } = await sendProbe((request) => proxmox.hostStatus(node.name, request), options)
+    // The node has rebooted if its uptime is shorter than the time since we saw it. Allow a second for rounding.
     return uptime + 1 < nowSeconds - node.atSeconds ? 'booted' : 'running'
   } catch (error) {
     return isAlive(judgeLiveness({ api: interpretFailure(error) })) ? 'stopping' : 'silent'
@@ -201,6 +202,7 @@ export class NodeStopper {
     let silentCount = 0
 
     const checkSilence = async () => {
+      // Keep moving this forward until a run of silent probes begins, so that it ends up as the start of that run.
       if (silentCount === 0) this.downSinceMs = Date.now()
       await Promise.all(this.#nodes.map(async (node) => answers.set(node.name, await this.#probe(node))))
 
@@ -236,6 +238,7 @@ export class NodeStopper {
     const answer = await askNode(context.proxmox, name, this.#probeOptionsFor(name))
     if (isAlive(judgeLiveness(answer))) return 'absent-on'
 
+    // With a timeout of 0, this checks the BMC without waiting.
     const power = await waitForPowerOff(context, name, 0)
     if (power === 'has-power') return 'absent-on'
     return power === 'powered-off' ? 'absent-off' : 'absent'
@@ -255,6 +258,7 @@ export class NodeStopper {
 
   /** Sends a node its command, once. The `nodes` step stores the command and its result under two numbers per node. */
   async #command(node: SeenNode): Promise<void> {
+    // The first node uses 2 and 3, the second 4 and 5, and so on. Number 1 holds the plan.
     const iteration = 2 * this.#nodes.indexOf(node) + 2
     const delivery = await this.#shutdown.context.runStep('nodes', () => this.#deliver(node, iteration), iteration + 1)
     this.#deliveries.set(node.name, delivery)
@@ -283,6 +287,7 @@ export class NodeStopper {
     for (let attempt = 1; attempt <= maxCommandAttempts; attempt++) {
       try {
         const result = await applyOnce('nodes', command, iteration)
+        // `made` means that `applyOnce` sent the command. Otherwise it found no need to, or the response was lost.
         return result === 'made' && !isAnswerLost ? 'accepted' : 'unconfirmed'
       } catch (error) {
         if (!isFailedCall(error)) throw error

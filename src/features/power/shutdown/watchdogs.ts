@@ -28,6 +28,7 @@ interface HaFacts {
   slowNodes: readonly string[]
 }
 
+/** The HA states in which a service doesn't count as active. Any other state keeps the node's watchdog open. */
 const inactiveStates = ['stopped', 'freeze', 'error']
 const defaultMaxWorkers = 4
 /** An LRM starts its workers once a second during eight seconds of each round. */
@@ -56,6 +57,7 @@ export function judgeWatchdogs(nodes: readonly string[], facts: HaFacts): Watchd
   return { armedNodes, exposedNodes: armedNodes.filter((node) => hasActiveService(node) || slowNodes.includes(node)) }
 }
 
+/** Returns whether the remaining nodes still have quorum. Assumes one vote per node if the votes aren't known. */
 export function keepsQuorumWithout(leaving: readonly string[], voters: Voters): boolean {
   const members = voters.members.filter(({ name }) => !leaving.includes(name))
   const votes = voters.votes.length > 0 ? voters.votes : voters.members.map(({ name }) => ({ name, votes: 1 }))

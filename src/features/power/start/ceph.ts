@@ -67,6 +67,7 @@ async function waitForCeph(context: StartContext): Promise<'has-all-osds' | 'lac
     const reading = await readCeph(context.proxmox)
     if (reading.state !== 'running') return false
 
+    // An OSD that is `in` but not `up` is meant to hold data, but isn't running.
     lacksOsds = reading.status.upOsdCount < reading.status.inOsdCount
     return isServing(reading.status)
   }

@@ -70,6 +70,7 @@ export async function followTask(context: StartContext, step: 'guests' | 'stop',
   const taskEnd = context.waitForTask(step, upid).finally(() => {
     hasEnded = true
   })
+  // Settle as soon as the task ends. `waitUntil` only runs alongside it to throw in a power cut.
   await Promise.race([taskEnd, waitUntil(context, async () => hasEnded, maxTaskMs).then(() => taskEnd)])
 }
 

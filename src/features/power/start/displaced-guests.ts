@@ -77,6 +77,7 @@ async function requestMove(context: StartContext, guest: RecordedGuest): Promise
   const move = {
     call: `POST /cluster/ha/resources/${sid}/migrate`,
     id: sid,
+    // `heading` is the node that HA has the guest on, or is moving it to.
     isDone: async () => (await readHaPlace(proxmox, sid))?.heading === guest.node,
     send: () => proxmox.moveHaResource(sid, 'migrate', guest.node),
     appearTimeoutMs: beginTimeoutMs,

@@ -53,6 +53,7 @@ export async function startGuests(
   { missingNodes, ceph }: { missingNodes: readonly string[]; ceph: CephResult },
 ): Promise<StartObstacle[]> {
   const { proxmox } = context
+  // Leave out the guests that were deleted since the shutdown, or that someone wants to stay off.
   const goneVmids = await findGoneGuests(proxmox, record)
   const obstacles = [...goneVmids].map((vmid): StartObstacle => ({ vmid, kind: 'gone' }))
 
@@ -63,6 +64,7 @@ export async function startGuests(
   }
 
   const guests = existing.filter(({ vmid }) => !keptOffVmids.has(vmid))
+  // Move back the guests that HA gave to another node, and then start them all, one group at a time.
   await returnDisplacedGuests(context, listGuestsOfReturnedNodes({ ...record, guests }, missingNodes))
 
   const findMissingStorage = await watchStorages(context, ceph)
@@ -119,6 +121,7 @@ async function startGroup(start: StartRun, group: readonly RecordedGuest[]): Pro
   // Our start fails if the node began its own at the same moment, so wait for that one to finish.
   if (obstacles.some(({ kind }) => kind === 'failed')) await waitForPowerTasks(context, vmids)
 
+  // For a guest under HA, our start is only a request, so wait until HA has carried it out.
   const leftToHa = vmids.filter((vmid, index) => results[index] === 'started' && start.stoppedByHa.has(vmid))
   if (leftToHa.length > 0) await waitUntil(context, () => hasHaStarted(context.proxmox, leftToHa), runningTimeoutMs)
   return obstacles

@@ -44,6 +44,7 @@ export async function restoreHa(
     return record.guests.filter(({ vmid, isHaManaged }) => isHaManaged && vmids.has(vmid))
   }
 
+  // Hand back the ignored guests first. Then undo `haChange`: the shutdown stopped guests through HA, or disarmed it.
   await endIgnoring(context, record, obstacles)
   if (record.haChange === 'none') return 'restored'
 

@@ -72,6 +72,7 @@ async function waitForNodes(
   const manualNodes = await context.powerDevices.listManualPowerNodes(context.job.cluster)
   let cluster = await readClusterReturn(context.proxmox, record)
   let waitedMs = 0
+  // How long the cluster has had quorum without a break. Once it has quorum, only this counts towards the limit.
   let quorateMs = 0
 
   const isComplete = (): boolean => cluster.quorum === 'quorate' && listAbsent(cluster).length === 0
@@ -108,6 +109,7 @@ async function waitForNodes(
 async function waitForHaServices(context: StartContext, { nodes }: ClusterReturn): Promise<void> {
   const pollUntil = (read: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) =>
     waitUntil(context, async () => (await read()) !== undefined, timeoutMs)
+  // `without-api` is a node that has joined the cluster, but whose API doesn't respond yet.
   const voters = nodes.filter(({ state }) => state === 'back' || state === 'without-api')
   await requestEach(voters, ({ name }) => waitForBoot({ proxmox: context.proxmox, pollUntil }, name, 'ha'))
 }
@@ -165,6 +167,7 @@ function listNodesForPerson(
     if (result.state === 'by-hand') return translate('cannotSwitch')
     if (result.state === 'needs-sender' && manualNodes.includes(node)) return translate('cannotSwitch')
     if (result.state === 'needs-sender' && !isSenderComing) return translate('noSender')
+    // The node should be on its way. Only ask for help once it has had enough time to boot.
     return waitedMs < bootLimitMs ? undefined : translate('notBack')
   }
 

@@ -62,6 +62,7 @@ export async function suggestStart(cluster: string, watch: Watch, services: Serv
 async function isAnySeen(nodes: readonly RecordedNode[], watch: Watch): Promise<boolean> {
   const view = await watch.view()
   if (!view || view.state === 'unseen') return false
+  // A node that answered the watcher is up. Without quorum (`stale`), we can't trust what it says about the others.
   if (nodes.some(({ name }) => name === view.answeredBy)) return true
   if (view.state === 'stale') return false
 

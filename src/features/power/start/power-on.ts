@@ -46,6 +46,7 @@ export class NodeSwitch {
     this.#isAwake = options.isAwake
     this.#webhook = new WebhookSwitch(node.name)
 
+    // Until we see the node, assume that it was last alive when it got its shutdown command.
     const sinceCommandMs = Math.max(0, Date.now() - (node.commandedAtMs ?? 0))
     this.#lastSeenAtMs = steadyNow() - sinceCommandMs
   }
@@ -93,6 +94,7 @@ export class NodeSwitch {
     const { applyOnce, powerDevices } = this.#context
     const { name } = this.#node
     const call = powerDevices.powerControl(name).canCutPower ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
+    // With `appearTimeoutMs: 0`, `applyOnce` sends right away instead of waiting to see if an earlier attempt worked.
     const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), appearTimeoutMs: 0 }
     await applyOnce('nodes', effect, this.#iteration)
     this.#isAudited = true

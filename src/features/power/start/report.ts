@@ -128,6 +128,7 @@ async function addDowntimes(
   const measureDowntime = ({ vmid, stoppedAtSeconds }: RecordedGuest): StartedGuest['downtimeSeconds'] => {
     const startedAtSeconds = startedAtByVmid.get(vmid)
     if (startedAtSeconds === undefined) {
+      // There is no start task. If the guest has been up since before the shutdown, it never stopped.
       const upSinceSeconds = nowSeconds - currentByVmid.get(vmid)!.uptime
       return upSinceSeconds <= (stoppedAtSeconds ?? seenAtSeconds) ? 'never-stopped' : 'unknown'
     }
@@ -161,6 +162,7 @@ export function findRemainingWork(record: ShutdownRecord, report: StartReport): 
   const owedVmids = new Set(listVmids(report.notRunning))
   const guests = record.guests.filter(({ vmid }) => owedVmids.has(vmid))
 
+  // Keep `haChange` if HA isn't armed yet, or if the next start still has to ask HA to run some guests.
   const areHaGuestsOwed = report.ha === 'restored' && guests.some(({ isHaManaged }) => isHaManaged)
   const haChange = isHaPending(report.ha) || areHaGuestsOwed ? record.haChange : 'none'
 
