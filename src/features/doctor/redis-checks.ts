@@ -147,6 +147,7 @@ function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, t
   if (!address.password) missing.push(translate('password'))
 
   const nextSteps: string[] = []
+  // This creates the Redis user `quorum` with a password, and access to all keys (`~*`), channels (`&*`) and commands.
   if (!address.password) nextSteps.push(`${redisCli(address)} acl setuser quorum on '>PASSWORD' '~*' '&*' '+@all'`)
   if (!address.tls) nextSteps.push(translate('accessTls'))
 
@@ -172,6 +173,9 @@ function redisCli(address: RedisAddress): string {
   return `redis-cli -h ADDRESS_OF_${address.master}`
 }
 
+/**
+ * Returns a command that changes the setting right away, and saves it to `redis.conf` so that it survives a restart.
+ */
 function buildConfigSetCommand(address: RedisAddress, key: string, value: string): string {
   const cli = redisCli(address)
   return `${cli} config set ${key} ${value} && ${cli} config rewrite`

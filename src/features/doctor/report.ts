@@ -99,6 +99,7 @@ function groupCommands(checks: readonly DoctorCheck[], verdict: Verdict, transla
     const group = commands.filter((check) => check.cluster === cluster)
     const first = group[0]!
     const grants = [...new Set(group.flatMap(({ next }) => next))].filter((line) => line.startsWith('pveum'))
+    // A command's `found` joins its reasons with `; `. Split them again to find the distinct ones.
     const [reason = '', ...otherReasons] = new Set(group.flatMap(({ found }) => found.split('; ')))
     return {
       ...first,

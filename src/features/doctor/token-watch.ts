@@ -52,6 +52,7 @@ const titles = defineTexts({
   },
 })
 
+/** `read` must be able to see the cluster and its guests, and `act` to see guests and start or stop them. */
 const essentialPermissions: Record<WatchedToken, readonly Permission[]> = {
   read: [readPermissions.cluster, readPermissions.guests],
   act: [readPermissions.guests, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
@@ -69,6 +70,7 @@ export async function checkTokens(watch: TokenWatch): Promise<'changed' | 'uncha
     const verdict = await testToken(kind, watch)
     if (verdict === 'unknown' || toComparisonKey(verdict) === toComparisonKey(storedVerdict)) continue
 
+    // The result differs from the stored one. Test again after a pause, and only record it if both tests agree.
     await watch.wait()
     if (toComparisonKey(await testToken(kind, watch)) !== toComparisonKey(verdict)) continue
 
@@ -88,6 +90,7 @@ async function testToken(kind: WatchedToken, watch: TokenWatch): Promise<Verdict
   try {
     const missing = findMissing(kind, await client.permissions(), watch)
     const privileges = [...new Set(missing.flatMap((requirement) => requirement.privileges))].sort()
+    // The grant commands take more requests, so `addGrantLines` only fills them in once the fault is confirmed.
     return privileges.length === 0 ? 'works' : { kind, token, lacks: { privileges, grantLines: [] } }
   } catch (error) {
     return error instanceof PveError && error.status === 401 ? { kind, token } : 'unknown'
@@ -125,6 +128,7 @@ async function addGrantLines(fault: TokenFault, watch: TokenWatch): Promise<Toke
   if (!lacks) return fault
 
   const client = watch.clients[kind]
+  // The callback only classifies a failed request, and any failure is thrown here.
   const [rights, { major }] = await Promise.all([readTokenRights(client, () => undefined), client.version()])
   if ('trouble' in rights) throw new Error(rights.raw)
 

@@ -24,6 +24,7 @@ export const drillArguments = {
   node: arg.node(),
   kind: arg.choice(drillKinds).prefault('shutdown'),
   storage: arg.storage().optional(),
+  // `lists` makes a form offer the guests without HA as a multiple-choice field.
   accept: arg.text({ lists: 'guestsWithoutHa' }).optional(),
   expect: arg.choice(['moves', 'nothing']).prefault('moves'),
 }
@@ -86,6 +87,7 @@ export async function planTypedDrill(
   }
 
   const facts = await readDrillFacts(proxmox, { ...order, services, cluster, signal })
+  // `look` is the cluster state that the prediction is based on.
   const { storages } = facts.look
   return { order, plan: planDrill(facts, order), otherNode: findOtherNode(nodes, node), storages }
 }

@@ -104,8 +104,10 @@ export function checkNodeFault(facts: NodeFaultFacts): DrillCheck[] {
     ...checkPowerControl(facts),
   ]
 
+  // If the node runs the HA manager, another node has to take that over first, which slows the recovery down.
   if (impact.after.quorate) checks.push(warnIf('master', impact.isMaster))
 
+  // The node wouldn't finish shutting down if HA has to migrate a guest first and no node can take it.
   const withoutTarget = impact.predictions.filter(({ blocksShutdown }) => blocksShutdown)
   if (withoutTarget.length > 0) checks.push(failIfAny('target', formatGuestNames(withoutTarget)))
 
@@ -125,6 +127,7 @@ export function checkStorageFault(facts: StorageFaultFacts): DrillCheck[] {
   const isAlreadyUnreachable = cut.shared && !cut.reachedBy.includes(impact.node)
   const isUnused = cut.shared && hanging.length === 0
   const isSeenByNoOtherNode = cut.reachedBy.every((node) => node === impact.node)
+  // `gone` starts with the storage itself, followed by those that fail along with it.
   const otherLostStorages = cut.gone.slice(1)
 
   return [
@@ -164,9 +167,11 @@ export function checkQuorum(node: string, voters: Voters): DrillCheck[] {
   const { margin, assumedNodes = [] } = quorumWithout(node, voters)
   if (outcome === 'kept') return [passed('quorum'), warnIf('margin', !margin)]
 
-  // `assumed` means that quorum depends on a QDevice vote that we couldn't confirm.
+  // The check fails from here on, either because the votes are unknown or because too few would be left. `assumed`
+  // means that the outcome depends on a QDevice vote that we couldn't confirm.
   const areVotesUnknown = outcome === 'assumed' || (outcome === 'unknown' && voters.unread !== undefined)
   if (areVotesUnknown) return [failed('votes-read', formatQdeviceServices(assumedNodes))]
+  // Name the nodes that have lost their connection to the QDevice, since its vote may be the one that is missing.
   return [failed('quorum', formatQdeviceServices(listNodesWithView(voters.qdevice, 'ended', 'disconnected')))]
 }
 
@@ -177,6 +182,7 @@ function checkCeph({ cephLoss, objections }: NodeStop): DrillCheck[] {
   if (cephLoss.verdict === 'no-ceph') return []
   if (cephLoss.verdict === 'unknown' || isLayoutUnknown(cephLoss)) return [failed('ceph-read')]
   if (cephLoss.verdict === 'degraded' || objections.includes('ceph-degraded')) return [failed('ceph-degraded')]
+  // Ceph has all its copies now. Fail if it would stop or have no redundancy without the node.
   return [passed('ceph-degraded'), failIf('ceph-copies', objections.includes('ceph-unsafe'))]
 }
 
@@ -187,9 +193,9 @@ function checkHa(facts: CommonFacts): DrillCheck[] {
   const isFrozenByDisarming = (resource: ClusterModel['managed'][number]) =>
     cluster.disarmed && resource.state === 'freeze'
   const unsettled = cluster.managed.filter((resource) => isUnsettled(resource) && !isFrozenByDisarming(resource))
-  const unsettledSids = unsettled.map(({ sid }) => sid)
+  const unsettledHaIds = unsettled.map(({ sid }) => sid)
 
-  const checks = [failIf('armed', cluster.disarmed), checkLrm(facts), failIfAny('in-error', unsettledSids)]
+  const checks = [failIf('armed', cluster.disarmed), checkLrm(facts), failIfAny('in-error', unsettledHaIds)]
 
   const unconfirmedParts = listUnconfirmedHaParts(haVerdict)
   if (unconfirmedParts.length > 0 && !cluster.disarmed) checks.push(failIfAny('ha-works', unconfirmedParts))
@@ -226,6 +232,7 @@ function checkFailover(facts: NodeFaultFacts): DrillCheck[] {
   const areOptionsUnread = cluster.scheduler === 'unknown'
   if (areOptionsUnread) checks.push(warned('options'))
 
+  // A `migrate` drill shuts the node down, and HA only migrates its guests first under that shutdown policy.
   if (kind === 'migrate') {
     checks.push(cluster.policy === 'migrate' ? passed('policy') : failed('policy', cluster.policy))
   }
@@ -265,14 +272,15 @@ function failWithoutMoves({ kind, model, impact, hasServices }: NodeFaultFacts):
  * Otherwise returns no result.
  */
 function checkStorages({ model, impact }: NodeFaultFacts): DrillCheck[] {
-  const blockedSids = new Set(impact.predictions.filter(isBlockedByHardware).map(({ sid }) => sid))
+  const blockedHaIds = new Set(impact.predictions.filter(isBlockedByHardware).map(({ sid }) => sid))
   const running = model.guests.filter((guest) => guest.node === impact.node && guest.running)
 
   const lost = new Set<string>()
+  // `lostDrives` are on storages that the guest's own node can't use now. `startBlockers` keep it off other nodes.
   for (const { sid, node, lostDrives = [], startBlockers } of running) {
     for (const { storage } of lostDrives) lost.add(`${storage} (${node})`)
     for (const { isOutage, values } of startBlockers) {
-      if (isOutage && blockedSids.has(sid)) lost.add(`${values.storage} (${values.nodes})`)
+      if (isOutage && blockedHaIds.has(sid)) lost.add(`${values.storage} (${values.nodes})`)
     }
   }
   return lost.size === 0 ? [] : [{ ...failIfAny('storages', [...lost]), remedy: 'storage list' }]
@@ -282,11 +290,13 @@ function checkStorages({ model, impact }: NodeFaultFacts): DrillCheck[] {
 function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts): DrillCheck[] {
   const { node, predictions } = impact
 
+  // Guests without HA go down with the node, so the user must accept each one.
   const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
   // If Quorum's own guest is among them, don't ask for `accept:`. The `lives` check fails until that guest has moved.
   const includesOwnGuest = withoutHa.some(({ isOwnWithoutHa }) => isOwnWithoutHa)
   const checks = includesOwnGuest ? [] : [failUnlessAccepted('not-ha', withoutHa, accepted)]
 
+  // Warn about guests that may ignore the ACPI shutdown request, and would be stopped hard.
   if (kind === 'shutdown' || kind === 'reboot') {
     const running = cluster.guests.filter((guest) => guest.node === node && guest.running)
     const ignoringShutdown = running.filter((guest) => guest.listens === false)
@@ -298,8 +308,8 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
 
   // Find the guests whose disks or devices tie them to the node, and whether replication would free all of them.
   const boundToHardware = predictions.filter(isBlockedByHardware)
-  const unreplicatedSids = new Set(cluster.guests.filter(isFixableByReplication).map(({ sid }) => sid))
-  const unreplicated = boundToHardware.filter(({ sid }) => unreplicatedSids.has(sid))
+  const unreplicatedHaIds = new Set(cluster.guests.filter(isFixableByReplication).map(({ sid }) => sid))
+  const unreplicated = boundToHardware.filter(({ sid }) => unreplicatedHaIds.has(sid))
   const needsOnlyReplication = unreplicated.length > 0 && unreplicated.length === boundToHardware.length
   // Don't report a pass if we couldn't tell for some guest. The `read` check below fails in that case.
   const isDriveCheckConclusive = boundToHardware.length > 0 || predictions.every(({ code }) => code !== 'start-unknown')
@@ -312,6 +322,7 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
   const unreadable = predictions.filter(({ code, sid }) => code === 'start-unknown' || withoutConfig.has(sid))
   if (unreadable.length > 0) checks.push(failIfAny('read', formatGuestNames(unreadable)))
 
+  // A live migration to a CPU with fewer features can crash a VM. That includes the later move back (failback).
   const mayCrash = predictions.filter(({ code, failbackRisk }) => code === 'cpu' || failbackRisk === 'cpu')
   if (mayCrash.length > 0) checks.push(failIfAny('cpu', formatGuestNames(mayCrash)))
 
@@ -342,8 +353,8 @@ const isConfigUnread = ({ drives, startBlockers }: ClusterModel['guests'][number
 
 /** Returns the stopped guests that the node's boot would start because of `onboot`. HA-managed guests ignore it. */
 export function listStartedAtBoot({ guests, managed }: ClusterModel, node: string): ClusterModel['guests'] {
-  const managedSids = new Set(managed.filter(({ wanted }) => wanted !== 'ignored').map(({ sid }) => sid))
-  const stoppedGuests = guests.filter((guest) => guest.node === node && !guest.running && !managedSids.has(guest.sid))
+  const managedHaIds = new Set(managed.filter(({ wanted }) => wanted !== 'ignored').map(({ sid }) => sid))
+  const stoppedGuests = guests.filter((guest) => guest.node === node && !guest.running && !managedHaIds.has(guest.sid))
   return stoppedGuests.filter(({ onBoot }) => onBoot)
 }
 
@@ -367,6 +378,7 @@ function checkBotLocation({ own, impact, model }: CommonFacts): DrillCheck {
 
   if (stoppedParts.length > 0) return failIfAny('lives', stoppedParts)
   if (own.kind === 'unknown') return warned('own-place', own.stated)
+  // Both are passes. The text of `lives` adds that Quorum might still run in a guest that we don't know about.
   return passed(own.kind === 'not-found' ? 'lives' : 'own-place')
 }
 
@@ -381,6 +393,7 @@ function findMigrationTarget(model: ClusterModel, guest: ClusterModel['guests'][
 function checkPowerControl(facts: NodeFaultFacts): DrillCheck[] {
   const { kind, powerControl } = facts
   const checks: DrillCheck[] = []
+  // Cutting the power takes a power device or the simulator (the "lab"), and only the simulator can cut a network.
   if (kind === 'power') checks.push(failIf('means', !powerControl.canCutPower))
   if (kind === 'network') checks.push(failIf('lab', !powerControl.canCutNetwork))
   if (kind !== 'reboot') checks.push(checkPowerOn(facts))
@@ -434,6 +447,7 @@ export function describeCheck(check: DrillCheck, node: string, texts: Strings['h
   const { code, result, about, accept = [] } = check
   const template = result === 'pass' ? texts.checks[code] : texts.failedChecks[code]
   const text = interpolate(template, { node, about, accept: accept.join(',') })
+  // Append the details in parentheses, unless the text has its own place for them.
   const finding = about === '' || template.includes('{about}') ? text : `${text} (${about})`
   return check.remedy === undefined ? finding : `${finding}\n\`${check.remedy}\``
 }

@@ -68,6 +68,7 @@ export async function startProbes(
       clearInterval(timer)
       const timedSamples = samples.map((sample) => ({ ...sample, at: observer.clock.timeAt(sample.at) }))
       const measured = { ...measurements.guests }
+      // After a crash there are no samples, so only the probes that already failed beforehand are reported.
       for (const [sid, isAnswering] of Object.entries(answers)) {
         const probeSeconds = Math.round(sumUnansweredSeconds(sid, timedSamples))
         if (!isAnswering) measured[sid] = { ...measured[sid], probeSilent: true }

@@ -55,13 +55,15 @@ export function measureGuest(
   const start = tasks.find((task) => hasStartedGuest(task) && task.node !== prediction.from)
 
   if (prediction.outcome === 'migrates') {
-    // A live migration preserves the guest's uptime and has no start task.
+    // A live migration has no start task and preserves the uptime, which then covers the whole drill so far.
     const minUptime = snapshot.now - baseline.at - pollSeconds - restartSeconds
     const keptUptime = running !== undefined && running.uptime >= minUptime
     const wasLiveMigration = keptUptime && start === undefined
     return wasLiveMigration ? { ...moved, downSeconds: 0, uncertaintySeconds: 1 } : moved
   }
 
+  // Find when the guest went down and when it came back. Task times are whole seconds, so each is 1 s uncertain at
+  // best.
   const stoppedAt = findStopTime(prediction, tasks)
   const downAt = stoppedAt ?? fault.at
   const downUncertainty = stoppedAt === undefined ? Math.ceil(fault.uncertainty + 1) : 1
@@ -101,6 +103,7 @@ export function correctMeasurement(
     return { ...measured, ...measureDowntime(downAt, measured.upAt), downUncertainty, uncertaintySeconds }
   }
 
+  // We haven't seen the guest come back. If it was meant to wait for its node and has restarted there, use that start.
   const isRestartedInPlace = current?.node === prediction.from && current.since >= downAt
   if (isMoving(prediction) || !isRestartedInPlace) return { ...measured, downAt, downUncertainty }
 
@@ -111,6 +114,7 @@ export function correctMeasurement(
 /** Returns the guest's tasks since the start of the drill. */
 function selectGuestTasks(tasks: readonly ClusterTask[], { sid }: Prediction, baseline: Baseline): ClusterTask[] {
   const vmid = sid.slice(sid.indexOf(':') + 1)
+  // `baseline.at` is when the drill started. Allow 1 s, because task times are whole seconds.
   return tasks.filter(({ id, starttime }) => id === vmid && starttime >= baseline.at - 1)
 }
 
@@ -146,6 +150,7 @@ export function compareWithPrediction(
   withinSeconds: number,
 ): DrillGuest['verdict'] {
   if (staysInPlace(prediction)) return evaluateStorageOutcome(prediction, measured)
+  // `measured.to` is only set if the guest was seen running on another node.
   if (!isMoving(prediction)) return measured.to === undefined ? 'as-predicted' : 'elsewhere'
   if (measured.to === undefined) return 'not-back'
 
