@@ -52,6 +52,7 @@ export interface Texts {
   language: Language
 }
 
+/** One line of the reply. If it has a `short` text, the chat shows that, while API clients still get `value`. */
 export interface Line extends Field {
   state: State
   /** How the title describes this line, if its state is `warning` or `failed`. */
@@ -255,6 +256,7 @@ export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quo
   const fencing = ha.find(({ type }) => type === 'fencing')?.armedState
   if (guests.length === 0 && !manager) return { name, value: translate('noHa'), state: 'ok', weight: 'detail' }
 
+  // Evaluate HA. Its manager is `offline` if its node has left the cluster, and `silent` if it has stopped reporting.
   const verdict = judgeHa(ha, listAbsentNodes(nodes))
   const inError = listGuestsWithGap(verdict, 'error')
   const isOffline = verdict.manager.verdict === 'offline'
@@ -262,6 +264,7 @@ export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quo
   const faults = listHaFaults(verdict, language)
 
   const offlineText = quorum.state === 'failed' ? 'managerWithoutQuorum' : 'managerOffline'
+  // Build the text, such as `manager on pve1 · 12 guests · armed`, with one more line for each fault.
   const parts: string[] = []
   if (manager) parts.push(translate(isOffline ? offlineText : 'manager', { node: manager.node }))
   else parts.push(translate('noManager'))

@@ -7,6 +7,7 @@ import { type Reason, unobservedAfter } from '../../core/observed.ts'
 
 /** The result for something that a check couldn't evaluate. */
 export interface Unknown {
+  /** Why it couldn't be evaluated. `reasons` in `texts.ts` has the sentence that users see for each code. */
   reason:
     | Reason['kind']
     | 'no-smart'

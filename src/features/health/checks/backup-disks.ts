@@ -38,6 +38,7 @@ export const backupDisks: Check = {
   checkGuests: (_, guests) =>
     guests.flatMap(({ guest, config }) => {
       const { disks, hostPaths } = parseConfig(config)
+      // A VM's `hostPaths` are physical disks, which can be backed up. A container's are host folders or devices.
       const includable = guest.kind === 'qemu' ? [...disks, ...hostPaths] : disks
 
       return includable

@@ -30,6 +30,7 @@ export const backups: Check = {
   title: { en: 'Backups', es: 'Respaldos' },
   kinds: Object.values(backupKinds),
   async checkCluster(context) {
+    // Backups are listed with the workers' token (`volumes`), so we need its permissions as well as the read token's.
     const { proxmox, services, cluster, resources, onlineNodes, nowSeconds } = context
     const [backupList, failures, jobs, volumeTokenPermissions, readPermissions] = await Promise.all([
       readAllBackups(context, resources),
@@ -47,6 +48,7 @@ export const backups: Check = {
     // Leave out the storages that only hide backups from our token. `findUnseenBackups` checks that for each guest.
     const unreadableStorages = backupList.unread.filter((label) => !backupList.hidden.includes(label))
 
+    // For each guest, check its newest backup first, and the backup jobs only if that backup is fine or in doubt.
     const checkGuest = (guest: Guest): Result[] => {
       const { vmid, node, lock } = guest
       const backups = backupsByVmid.get(vmid)!

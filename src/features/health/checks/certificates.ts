@@ -53,6 +53,7 @@ export const certificates: Check = {
   kinds: [expired, authorityExpiring, expiring],
   async checkNode({ proxmox, nowSeconds }, node) {
     const buildFinding = async (filename: string, atSeconds: number): Promise<Finding> => {
+      // The authority is shared by all nodes. Its subject has no node, so the report merges their findings into one.
       if (filename === 'pve-root-ca.pem') return finding(authorityExpiring, filename, { atSeconds })
 
       const kind = atSeconds <= nowSeconds ? expired : expiring

@@ -61,6 +61,7 @@ export const clocks: Check = {
  */
 function chooseReference(offsetSecondsByNode: Record<string, number>): string | undefined {
   const nodes = Object.keys(offsetSecondsByNode)
+  // `clockOffsets` converts the offsets from our clock into offsets from the median.
   const offsets = nodes.length > 2 ? clockOffsets([offsetSecondsByNode]) : offsetSecondsByNode
   return nodes.sort((a, b) => Math.abs(offsets[a]!) - Math.abs(offsets[b]!))[0]
 }

@@ -122,6 +122,7 @@ function chooseKind(guest: Guest, percent: number, earlierKindId: string | undef
  * that the `snooze` command accepts.
  */
 function toSubject({ vmid }: Guest, { mountPoint }: Usage): string {
+  // Drop the leading slash and a trailing `/` or `:\`, so that `/var/log/` becomes `var/log` and `C:\` becomes `C`.
   const path = sanitizeMountPoint(mountPoint)
     .replace(/^\/|:?[\\/]$/g, '')
     .replace(/[^\w/-]/g, '_')

@@ -160,6 +160,7 @@ async function findOverdue(
   const lateGuests = resources.guests.flatMap((guest) => {
     const testedAtSeconds = testsByVmid.get(guest.vmid)?.[0]?.atSeconds
     const untestedSeconds = nowSeconds - (testedAtSeconds ?? 0)
+    // A guest only starts waiting when the schedule is created, so use the shorter of the two times.
     const schedule = schedules.find(
       (candidate) =>
         isCovered(guest, candidate) && Math.min(untestedSeconds, candidate.ageSeconds) > candidate.overdueSeconds,
@@ -179,6 +180,7 @@ async function findOverdue(
     const oldestAtSeconds = oldestBackupByVmid.get(guest.vmid)
     if (oldestAtSeconds === undefined) return []
 
+    // For a guest that has never been tested, show the date on which the schedule was created.
     const atSeconds = testedAtSeconds ?? Math.round(nowSeconds - schedule.ageSeconds)
     const hasHadItsTurn = testedAtSeconds !== undefined || skippedVmids.has(guest.vmid)
     const isNew = !hasHadItsTurn && nowSeconds - oldestAtSeconds < schedule.overdueSeconds
