@@ -63,6 +63,7 @@ export const speaksOfTime = (word: Word): boolean =>
  * greeting.
  */
 export const isLooseTimeWord = ({ text, thing, term, endIndex }: Word): boolean =>
+  // `endIndex` is at most the word's length plus one punctuation mark if the word opens the message.
   (term !== 'hello' || endIndex > text.length + 1) &&
   (thing === undefined || thing.kind === 'pair') &&
   timeWordPattern.test(normalizeWord(text))
@@ -111,6 +112,7 @@ function readTime(run: string): string | undefined {
 
   // `6` or `22h` is only a time of day after "at". Plural weekdays such as "saturdays" aren't a single time.
   const isNumber = /^[\d.]+$/.test(at) || parseDurationMs(at) !== undefined
+  // The time is "introduced" if we removed a prefix such as "at". "For" doesn't count, since "for 2h" is a duration.
   const isIntroduced = /^(?!for |para )/i.test(typed) && at !== typed
   if ((isNumber && !isIntroduced) || /\b(?:sabados|domingos|[a-z]{3,}days)\b/.test(normalizeWord(at))) return undefined
 

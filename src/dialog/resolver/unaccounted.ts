@@ -60,6 +60,7 @@ export function listUnaccountedWords(match: Match, context: MatchContext): Word[
   // If a guest called test1 exists, "create test1" is probably a mistake, and Proxmox would create a second one.
   const isTakenName = ({ text, thing }: Word): boolean =>
     'vmid' in match.entry.command.args.shape && thing?.guest !== undefined && text === match.values.name
+  // "Put web in the group" says that there is a group, but not which one.
   const isUnnamedGroup = ({ term }: Word): boolean =>
     term === 'group' && match.emptyPlaces.includes('group') && 'guest' in match.values
   // All words about the past share one term, so a phrase containing "someone" would also consume "yesterday".
@@ -82,10 +83,12 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   const { term, thing, form } = word
   const { command } = match.entry
   const used = [...match.used]
+  // A word is "related" if it occurs in one of the command's phrases. The first rule below that applies decides.
   const isRelated = index.termsOf(match.pattern.entry, match.pattern.args).has(term)
   const before = normalizeWord(sentence.words[sentence.words.indexOf(word) - 1]?.text ?? '')
 
   const hasTarget = used.some((usedWord) => usedWord.thing?.guest || usedWord.thing?.kind === 'node')
+  // A person can be ignored if they are only who the change is for, as in "restart web for ana".
   const isBeneficiary = !hasTarget || /^(?:for|para|por)$/.test(before)
 
   if (index.isFillerOf(match.entry, word) && !isPastDay(word)) return true
@@ -101,7 +104,9 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   // If an OS name is followed by an unused version, report both, so that the reply quotes them together.
   const next = sentence.words[sentence.words.indexOf(word) + 1]
   if (thing?.kind === 'system' && next && isDottedNumber(next) && !match.used.has(next)) return false
+  // An OS name must match the chosen source. Compare three letters only, so that "windows" matches `Win11.iso`.
   if (thing?.kind === 'system') return !takesSource || !!source?.toLowerCase().includes(word.key.slice(0, 3))
+  // From here on, decide by the word's term. An unused value, unknown word or past day always matters.
   if (term === 'value' || isUnknown(word) || isPastDay(word)) return false
 
   if (term === 'later' || term === 'when' || isLooseTimeWord(word)) return isRelated
@@ -131,9 +136,11 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
 export function mayBeSmallTalk(word: Word, words: readonly Word[]): boolean {
   const earlier = words.slice(0, words.indexOf(word)).filter(({ clause }) => clause === word.clause)
   const before = earlier.findLast((candidate) => !isWordOf('definite', candidate))
+  // In English, a word right after the first name may be the real object, like "password" in "reset db password".
   const isCompound = before && before === earlier.find(isName) && earlier.every(({ language }) => language !== 'es')
   const isNamePlace = before?.form === 'imperative' || isWordOf('beforeName', before) || isCompound
   const next = words[words.indexOf(word) + 1]
+  // An adverb is harmless, and so is an adjective between "the" and a name, as in "restart the pesky web".
   const describes = /(?:ly|mente)$/.test(word.key) || (before !== earlier.at(-1) && next && isName(next))
   // An unknown word before a name may be a preposition that reverses the meaning, as in "the vms barring mail".
   const object = words.slice(words.indexOf(word) + 1).find((candidate) => candidate.term !== 'filler')

@@ -81,6 +81,7 @@ export const english = {
   classes: {
     /** In a question, these ask whether a change is needed rather than requesting it. */
     duty: 'should, must, have to, has to, gotta, time to, time for, need, needs, want, wants, try, try to',
+    /** These put nodes in order of preference, as in "pve3, then pve2". */
     sequence: 'then, next, over, before, finally, last',
     indefinite: 'a, an, one, another, can i get a, can i get an, can i have a, could i get a',
     definite: 'the, my, our',
@@ -92,10 +93,13 @@ export const english = {
     beforeName: 'to, into, onto, on, in, from, of, and, &, as, with',
     /** These introduce a condition for when the change should happen. */
     condition: 'after, until, while',
+    /** These start a condition that an instruction may follow, as in "if it is idle stop db". */
     premise: 'if, unless, once, in case',
+    /** These suggest that a guest already exists, as in "spin db7 back up". */
     revival: 'back, back up, again, launch',
     objection: 'but',
     exception: 'but, besides, minus',
+    /** These introduce the aim of a request, as in "so it restarts if pve1 dies". */
     goal: 'so that, so i, so we, so it, so they, to check, to make sure, to verify, to confirm',
     /** These may introduce either a purpose or a value, as in "for the vendor" or "for the pve4 node". */
     purpose: 'for my, for our, for the, for class, for testing, before',
@@ -116,6 +120,7 @@ export const english = {
     using: 'use, open, manage, log, login, connect, administer',
     viewing: 'see, view, look at, watch, monitor, read, read-only, readonly, viewer',
     roleName: 'admin, administrator, operator, viewer, owner, control',
+    /** These ask for a dead node's guests to run again, as in "get db back". */
     elsewhere: 'elsewhere, somewhere else, back, again',
     weekdays: 'mondays, tuesdays, wednesdays, thursdays, fridays, saturdays, sundays',
   },
@@ -199,6 +204,7 @@ export const english = {
     ip: 'ip, ip address, address, addr, ipv4, ipv6, static ip, static ip address, static address, fixed ip, fixed address',
     gateway: 'gateway, gw, default gateway, default route',
     nameserver: 'nameserver, name server',
+    /** Ignored before a noun, as in "a small vm", but treated as a name otherwise. */
     adjective: 'main, production, prod, small, big, linux, little, tiny, basic, simple',
     both: 'both, both of them, remaining, the rest, the other two, other two, the others, the missing one',
     emptygroup: 'the empty one, empty group, unused group',
@@ -293,6 +299,7 @@ export const english = {
     status: 'status, state, stats, stat, overview, summary, dashboard, sitrep, situation, going on, happening',
     check: 'check, review',
     run: 'run, execute, exec, do a, do an, do the, do one, do another, lets do',
+    /** Command-line tools and their subcommands, which say little about the request, as in `qm start 100`. */
     tool: 'qm, docker, kubectl, systemctl, virsh, pvesh, compose, service, rollout, crm-command',
     hello:
       'hello, hi, hey, yo, howdy, hiya, good morning, good afternoon, good evening, morning, sup, whats up, are you there',

@@ -30,6 +30,7 @@ function conjugate(verb: string): VerbForms {
   const stem = verb.slice(0, -2)
   const withEndings = (base: string, endings: string): string[] => endings.split(' ').map((ending) => base + ending)
 
+  // Verbs in -er and -ir share their endings. Those in -ar follow below.
   if (!verb.endsWith('ar')) {
     return {
       imperative: [

@@ -106,6 +106,7 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
   let clause = 0
 
   while (unread.length > 0) {
+    // Read the next word or expression, which may span several pieces. If it is unknown, try to correct it.
     const parsed = readNewName(words, unread[0]!, inventory) ?? readNext(unread, lexicon, inventory)
     const mayBeTypo =
       parsed.term === 'unknown' && !parsed.isNewName && words.filter(isUnknown).length < maxCorrectedWords
@@ -151,6 +152,9 @@ function readNewName(words: readonly Word[], piece: Piece, inventory: Inventory)
   return isAnnounced && !isNotNewName ? { term: 'unknown', isNewName: true, length: 1 } : undefined
 }
 
+/**
+ * Returns whether the words so far could be a complete request, because they end in a value or a noun such as "disk".
+ */
 const endsRequest = (words: readonly Word[]): boolean =>
   words.at(-1)?.term === 'value' ||
   (words[0]?.form === 'imperative' && hasTerm(words.at(-1), 'cores', 'memory', 'disk', 'ha', 'cluster'))
@@ -161,6 +165,7 @@ function splitIntoPieces(sentence: string): Piece[] {
     // A fast path for words that need no cleanup, since we tokenize thousands of command phrases at startup.
     if (/^(?!q$|pa$)[a-z\d]+$/.test(typed)) return { text: typed, key: typed, endIndex, endsClause: false }
 
+    // Strip the surrounding punctuation and quotes. The closing punctuation tells us whether the clause ends here.
     const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+|(?<=^\w{1,30})[/+]$/g, '')
     const bareLength = clean.split('').findLastIndex((character) => !closingPunctuation.includes(character)) + 1
     const bare = clean.slice(0, bareLength)
@@ -197,6 +202,8 @@ function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Pars
   const keys = unread.slice(0, clauseEnd === -1 ? undefined : clauseEnd + 1).map(({ key }) => key)
   const first = unread[0]!
 
+  // Try the readings in order: a quantity, an expression, a verb with a particle, an option, and a single word. A name
+  // beats a quantity of one word, so that `100` is the guest with that VMID.
   const named = inventory === emptyInventory ? undefined : findName(first, inventory)
   const quantity = findQuantity(keys)
   if (quantity && (!named || quantity.length > 1)) return { term: 'value', ...quantity }
@@ -247,6 +254,7 @@ function readOption([first, second]: readonly Piece[], inventory: Inventory): Pa
   if (key === undefined) return undefined
   if (attached !== undefined) return { term: 'value', thing: { kind: 'pair', value: `${key}:${attached}` }, length: 1 }
 
+  // In `--force web`, the guest's name is the command's target, not the option's value.
   const isTarget =
     second !== undefined && findName(second, inventory)?.guest !== undefined && !/^\d+$/.test(second.text)
   if (second === undefined || second.text.startsWith('-') || isTarget) return undefined
