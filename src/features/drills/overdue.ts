@@ -70,6 +70,7 @@ export function findProvenGroups(
   }
 
   const namedGroups = rules.map(({ name, sids }) => ({ name, sids }))
+  // The guests without a rule form a last group that has no `name`.
   return [...namedGroups, { sids: withoutRule }].flatMap(({ sids, ...named }) => {
     const guests = sids.filter((sid) => startedSids.includes(sid)).map(describeGuest)
     if (guests.length === 0) return []
@@ -142,6 +143,8 @@ export function overdueCard(
   if (groups.length === 0) return { title: texts.nothingToTest, state: 'ok' }
   if (!first) return { title: interpolate(texts.none, { days }), state: 'ok' }
 
+  // Suggest the node of an overdue guest on which a drill is possible. If there is none, explain the first node's
+  // obstacle.
   const testable = overdue.flatMap(({ guests }) => guests).find(({ node }) => !obstacles.has(node))
   const { node } = testable ?? first.guests[0]!
   return {

@@ -74,6 +74,7 @@ export function describeInDrill(prediction: Prediction, strings: Strings): { out
   const texts = strings.ha.drill
   const values = { ...prediction.values, node: prediction.from, guest: vmidOfSid(prediction.sid) }
   const [outcome, reason] = describePrediction(prediction, strings)
+  // Advise `ha add`, unless something would keep HA from protecting the guest. The usual reason then explains that.
   if (isStartedByDrill(prediction)) {
     const advice = prediction.haObstacle ? reason : interpolate(texts.alone, values)
     return { outcome: interpolate(texts.again, values), reason: advice }
@@ -86,6 +87,7 @@ export function describeInDrill(prediction: Prediction, strings: Strings): { out
 /** Returns the field that shows how long the node will be cut off from its storage. */
 export const holdField = ({ impact }: Pick<DrillPlan, 'impact'>, strings: Strings): Field => ({
   name: strings.ha.drill.labels.held,
+  // For a storage drill, the upper end of the predicted downtime is the time for which the storage stays cut off.
   value: formatDuration(impact.down.to),
 })
 
@@ -112,6 +114,7 @@ export function describeFailure(
 ): ValuesOf<'node' | 'options' | 'checks'> | undefined {
   const failed = describeChecks(checks, 'fail', order, strings)
   if (failed.length === 0) return undefined
+  // `textCode` selects another wording of the error, here the one for a cluster with a single node.
   const textCode = lacksSecondNode(checks) ? 'only-node' : undefined
   return { node: order.node, options: formatOptions(acceptAll(order, checks)), checks: failed.join('\n'), textCode }
 }

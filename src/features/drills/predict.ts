@@ -73,6 +73,7 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
     if (!facts.cut) throw new Error('a drill of the kind storage needs the facts of its storage')
     const impact = storageImpact(model, { ...facts.cut, node })
     const checks = checkStorageFault({ ...common, impact, cut: facts.cut })
+    // `impact.down.to` is the upper end of the predicted downtime, in seconds.
     return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
   }
 
@@ -122,6 +123,7 @@ export async function readPlanFacts(
   const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
     readLossFacts(proxmox, { node, storage }, signal),
     proxmox.clusterTasks({ signal }),
+    // Whether this node is our only way to reach the cluster's API.
     isOnlyWayIn(proxmox, node, signal),
     bestEffort(proxmox.wakeAddress(node, { signal }), 'the plan then warns that a person is needed').then(Boolean),
     readCephLoss(proxmox, { node }, { signal }),
@@ -189,6 +191,7 @@ export async function readDrillFacts(
  */
 function selectDisturbingJobs(jobs: readonly OwnJob[], targets: DrillTargets): OwnJob[] {
   const { changes, uses } = listDrillSubjects(targets)
+  // Besides the drill's own nodes and guests, a job that changes any node or the cluster's power conflicts too.
   const dependsOn = matchDependencies({ changes, uses: [...uses, 'node:*', 'power'] })
   // A job's `subjects` list what it changes. If that is empty, as for a scheduled restore test, assume a conflict.
   return jobs.filter(({ subjects }) => subjects.changes.length === 0 || dependsOn(subjects))

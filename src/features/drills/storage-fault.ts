@@ -32,6 +32,7 @@ const recoveryTimeoutMs = 60_000
  */
 export function waitForStorageLoss({ payload }: DrillContext, fault: InjectedFault, measurements: Measurements): Judge {
   const about = nameFaultTarget(payload)
+  // After a crash, the storage may have been cut off and reconnected while we weren't looking.
   let hasObservedContinuously = fault.isCertain && !fault.isResumed
   let lastSnapshotAt = performance.now()
 
@@ -42,6 +43,7 @@ export function waitForStorageLoss({ payload }: DrillContext, fault: InjectedFau
     // Ignore a storage status from before the fault.
     if (!storage || storage.at < fault.from) return undefined
     if (!storage.active) {
+      // If we know that the cut was made, count from then, because the node only notices the loss later.
       measurements.lostAt = fault.isCertain ? fault.to : storage.at
       measurements.timeline.push({ at: storage.at, what: `${about} inactive` })
       return 'done'

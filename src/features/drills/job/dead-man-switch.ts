@@ -28,6 +28,7 @@ const restoreIntervalMs = 15_000
 export async function armDeadManSwitch(drill: Drill): Promise<void> {
   const { payload, job, drills, powerDevices, applyOnce } = drill.context
   const { node, storage } = payload
+  // Describe the restore for the audit trail, such as `redfish starts pve1`.
   const rescue =
     storage === undefined
       ? `${powerDevices.powerControl(node).restore} starts ${node}`
@@ -49,6 +50,7 @@ function createDirectRestore(drill: Drill): DirectRestore {
   return async () => {
     await undoFault()
     const { online, leaving } = await readSurvivors(proxmox, node)
+    // `leaving` lists the nodes that are still shutting down, although they count as online.
     if (!online.includes(node) || leaving.includes(node)) return 'unfinished'
 
     // A node that has just rejoined the cluster may not be ready to start guests yet.

@@ -69,6 +69,7 @@ export async function injectFault(drill: Drill): Promise<InjectedFault> {
   const { node } = payload
 
   const attempt = new FaultAttempt(drill)
+  // Store the time before sending. After a crash, `runStep` returns it without calling `prepare`, so nothing is sent.
   const from = await runStep('inject', () => attempt.prepare())
   const { isResumed } = attempt
 
@@ -114,7 +115,8 @@ class FaultAttempt {
     if (earlierFaultAt !== undefined) return earlierFaultAt
 
     this.#state = 'unsent'
-    // Repeat the critical checks. The owner of Ceph's `noout` flag is only `nobody` if the drill stops no OSD.
+    // Repeat the critical checks. The one for Ceph is skipped if the drill stops no OSD, in which case nobody had to
+    // set Ceph's `noout` flag.
     if (nooutOwner !== 'nobody') await requireSafeCeph(this.#drill)
     if (mustRecountVotes) await requireQuorumWithoutNode(this.#drill)
     return readTime(this.#drill)
@@ -155,6 +157,7 @@ async function requireSafeCeph(drill: Drill): Promise<void> {
   const { payload, job, proxmox, drills } = drill.context
   const { node } = payload
   const loss = await readCephLoss(proxmox, { node })
+  // Announce the end of the drill first, because `requireSafeLoss` is about to throw.
   if (!isSafeLoss(loss)) await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime(drill) })
   requireSafeLoss(loss, job.language)
 }
@@ -176,6 +179,7 @@ async function sendFault(context: DrillContext, attempt: FaultAttempt, from: num
   const isByProxmox = isCausedByProxmox(payload)
   const command = choosePowerCommand(payload)
 
+  // `call` and `id` describe the change in the audit trail. `applyOnce` uses `isDone` to decide whether to call `send`.
   const fault = {
     call: isByProxmox ? `POST /nodes/${node}/status ${command}` : `${kind} ${nameFaultTarget(payload)} off`,
     id: node,
@@ -216,6 +220,7 @@ async function cutOff({ powerDevices, strings, userError, payload }: DrillContex
 async function findUnrecordedFault(context: DrillContext): Promise<number | undefined> {
   const { payload, job, proxmox, drills } = context
   const { node, kind } = payload
+  // `mayHaveActed` is only set after a crash, a manual retry or a loss of data in Redis.
   if (!job.mayHaveActed) return undefined
 
   // Don't look back beyond the latest report, because one job can run several drills in a row.
@@ -226,6 +231,7 @@ async function findUnrecordedFault(context: DrillContext): Promise<number | unde
   if (kind === 'network' || kind === 'storage') return since
   if (await isInEffect(context)) return kind === 'power' ? Math.max(since, await readLastHaReport(context)) : since
 
+  // The node is up. If it has booted in the meantime, it may have been down because of this drill.
   const now = await proxmox.nodeTime(node)
   const { uptime } = await proxmox.hostStatus(node)
   const bootedAt = now - uptime
