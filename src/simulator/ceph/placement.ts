@@ -68,8 +68,11 @@ export function placeGroups(ceph: Ceph): void {
  */
 function chooseTargets(osdsByDomain: Osd[][], pool: CephPool, groupIndex: number): Osd[] {
   const groupCount = pool.groups.length
+  // If there are more domains than copies, this hash decides which domains the group uses.
   const rank = (osd: Osd): string => sha1Hex(`${pool.id} ${groupIndex} ${failureDomainOf(ruleOf(pool), osd)}`)
-  // Multiplying by a different odd number for each domain makes each one distribute the groups in its own order.
+  // Turn the group's index into a position from 0 to 1. Multiplying by a different odd number for each domain makes
+  // each one distribute the groups in its own order: of 32 groups, group 5 is at 5/32 in the first and 15/32 in the
+  // second.
   return osdsByDomain
     .flatMap((osds, domainIndex) => osdAt(osds, ((groupIndex * (2 * domainIndex + 1)) % groupCount) / groupCount) ?? [])
     .sort((a, b) => rank(a).localeCompare(rank(b)))
@@ -91,6 +94,7 @@ function osdAt(osds: Osd[], position: number): Osd | undefined {
  * outdated.
  */
 export function updateHolders(pool: CephPool, group: PlacementGroup): void {
+  // A new group is empty, so every target that is up holds it immediately.
   if (!group.isCreated) {
     group.holders = group.targets.filter(({ isUp }) => isUp)
     group.isCreated = group.holders.length > 0
@@ -104,6 +108,7 @@ export function updateHolders(pool: CephPool, group: PlacementGroup): void {
   const misplaced = acting.filter((osd) => !placed.some(({ node }) => node === osd.node))
   group.holders = [...placed, ...misplaced].slice(0, pool.size)
 
+  // With all copies in place, the outdated ones are no longer needed.
   if (placed.length === pool.size) group.outdated = []
   group.outdated = group.outdated.filter(
     (osd) => group.targets.includes(osd) || !placed.some(({ node }) => node === osd.node),

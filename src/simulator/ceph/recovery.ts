@@ -62,7 +62,9 @@ function finishCopy(pool: CephPool, group: PlacementGroup, osd: Osd): void {
 
 function canCopy(ceph: Ceph, pool: CephPool, group: PlacementGroup, osd: Osd): boolean {
   if (actingOsds(group).length === 0 || ceph.flags.has('norecover')) return false
+  // Catching up an outdated copy is recovery. The remaining checks only apply to backfill.
   if (group.outdated.includes(osd)) return true
+  // `norebalance` only blocks moving a group that already has all of its copies.
   if (ceph.flags.has('norebalance') && missingCopyCount(pool, group) === 0) return false
   return !ceph.flags.has('nobackfill') && hasRoomForGroup(ceph, pool, osd)
 }
@@ -79,6 +81,7 @@ export function stateOfGroup(ceph: Ceph, pool: CephPool, group: PlacementGroup):
   if (states.length === 0) states.push('clean')
   if (misplacedCopyCount(group) > 0 && !states.includes('remapped')) states.push('remapped')
 
+  // `peered` means that the group has too few copies up to serve data.
   return isActive(pool, group) ? `active+${states.join('+')}` : `${states.join('+')}+peered`
 }
 

@@ -22,6 +22,7 @@ export async function reinstallNode(sim: SimCluster, node: SimNode): Promise<voi
   const { name, domain, ip, hardware, cephPackages, config } = node
   if (config.ceph && cephPackages) {
     const { monitors, osds, managers } = config.ceph
+    // `lostWith` marks a daemon as gone, and holds the Ceph version that it last ran.
     for (const daemon of [...monitors, ...osds]) if (daemon.node === name) daemon.lostWith = cephPackages
     config.ceph.managers = managers.filter((manager) => manager.node !== name)
   }
@@ -31,6 +32,7 @@ export async function reinstallNode(sim: SimCluster, node: SimNode): Promise<voi
 
   const authority = await makeAuthority(sim.random.uuid(), Date.now())
   const certificate = await makeNodeCertificate(authority, { name, domain, ip }, Date.now())
+  // Keep the old root password.
   const rootPassword = node.shadow.get('root@pam') ?? ''
   const installed = makeHost(sim, { name, domain, ip, authority, certificate, rootPassword, uptime: 0 })
 

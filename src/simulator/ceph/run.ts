@@ -46,6 +46,7 @@ export function updateCeph(sim: SimCluster, ceph: Ceph): void {
     recover(ceph, ceph.isRecovering ? elapsedSeconds : 0)
   }
   for (const pool of ceph.pools) {
+    // The pool's capacity, as its storage reports it, is what it stores plus what still fits.
     pool.backing.total = getUsedBytes(pool.backing) + Math.ceil(availableBytesOf(ceph, pool) / shareOfCopies(pool))
     pool.backing.condition = conditionOf(ceph, pool)
   }

@@ -99,6 +99,7 @@ function createClusterLocks(): ClusterLocks & { joined(node: SimNode, now: numbe
 }
 
 function startDaemons(sim: SimCluster, node: SimNode, locks: ClusterLocks): Daemons {
+  // `power` is shared with the environment, so that `kill` also disables whatever still holds on to it.
   const power = { isOn: true }
   const watchdog = createWatchdog(sim.clock)
   const nodeEnvironment = createNodeEnvironment({ sim, node, locks, watchdog, power })

@@ -68,6 +68,7 @@ export function createNodeEnvironment({
   let uidCount = 0
   const now = () => Math.floor(sim.clock.now())
   const quorate = () => power.isOn && isRunning(node) && isQuorate(sim, node)
+  // Another node's lock can only be taken over once we have seen it go unrenewed, which is why `watchedSince` matters.
   const takeLock = (name: string) =>
     quorate() && locks.of(node).take(name, node.name, sim.clock.now(), locks.watchedSince(node))
   const releaseLock = (name: string) => quorate() && locks.of(node).release(name, node.name)
@@ -103,11 +104,13 @@ export function createNodeEnvironment({
       const summary = { node: guest.node, type: guest.type }
       return guest.lock === undefined ? summary : { ...summary, lock: guest.lock }
     },
+    // Moves a guest's configuration from a fenced node to `target`.
     steal(sid, target) {
       const guest = findGuest(sid)
       if (guest) moveGuest(sim, getVisibleConfig(node), guest, target)
     },
     unlock: (sid) => void delete findGuest(sid)?.lock,
+    // Older HA managers don't count guests outside HA as load, so they get an empty map.
     runningGuests: () => (runsPve9({ sim, node }) ? findRunningGuests(sim, node) : new Map()),
     isRunning(sid) {
       const process = node.processes.get(parseVmid(sid))

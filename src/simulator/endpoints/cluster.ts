@@ -80,6 +80,7 @@ function listLogEntries(ctx: Context) {
 function listTasks(ctx: Context) {
   const canSeeAll = ctx.can('/', 'Sys.Audit')
   return clusterNodes(ctx.sim, ctx.node).flatMap((node) => {
+    // A node only shares a size-limited selection of its tasks. For an offline node, use the list that we last saw.
     const lastKnown = seesOnline(ctx.node, node) ? undefined : ctx.config.lastTasks.get(node.name)
     return selectBroadcastTasks(lastKnown ?? node.tasks)
       .toReversed()
@@ -138,14 +139,14 @@ function readOptions(ctx: Context): Json {
   const mayAudit = ctx.can('/', 'Sys.Audit')
   const options = Object.entries(ctx.config.options).filter(([key]) => mayAudit || PUBLIC_OPTIONS.has(key))
 
-  const shown = options.map(([key, value]) => {
+  const parsedOptions = options.map(([key, value]) => {
     const defaultKey = DEFAULT_KEY_BY_OPTION[key]
     return [key, defaultKey === undefined ? value : parseProperties(String(value), defaultKey)]
   })
 
   const tags = [...ctx.config.guests.values()].flatMap((guest) => splitList(guest.keys.tags))
   const defaults = mayAudit ? { mac_prefix: 'BC:24:11', description: '' } : {}
-  return { ...defaults, ...Object.fromEntries(shown), 'allowed-tags': [...new Set(tags)].sort() }
+  return { ...defaults, ...Object.fromEntries(parsedOptions), 'allowed-tags': [...new Set(tags)].sort() }
 }
 
 function writeOptions(ctx: Context) {

@@ -44,6 +44,7 @@ export const routes: Routes = {
 
 function listNodes(ctx: Context) {
   const entries = ctx.config.corosync?.nodes ?? []
+  // Shuffle the list, because Proxmox returns it in no fixed order.
   return ctx.sim.random.shuffle(entries).map((entry) => ({ node: entry.name, ...showNode(entry) }))
 }
 

@@ -35,6 +35,7 @@ const getMatchers = ({ config }: Context) => config.notifications.matchers
 const requireNamed = <T>(entries: Map<string, T>, ctx: Context) =>
   requireEntry(entries, ctx.str('name'), `'${ctx.str('name')}' does not exist`)
 
+/** Runs `work` under the cluster-wide lock for notifications, which fails without quorum. */
 const withConfigLock = (ctx: Context, work: () => void) => withCfsLock(ctx, 'domain-notifications', '', work)
 
 const readList = (ctx: Context, name: string): string[] => {

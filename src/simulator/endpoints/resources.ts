@@ -103,6 +103,7 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
     host !== undefined && hasStatistics(ctx.node, host, ctx.sim.clock) && hasFigures(guest, ctx.sim.clock)
   if (!isReported) return { ...base, hastate, status: 'unknown' }
 
+  // If the node's `pvestatd` is hung, use the statistics that it sent last.
   const figures = findStall(host, ctx.now)?.guests.get(vmid) ?? guestFigures(ctx.sim, ctx.node, guest)
   // Use `Object.assign`, because a spread takes several times as long for 10,000 guests.
   return Object.assign(base, figures, {

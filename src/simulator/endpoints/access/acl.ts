@@ -65,6 +65,7 @@ function updateAcl(ctx: Context) {
   }
 
   const propagate = (ctx.optNum('propagate') ?? 1) === 1
+  // The third argument is the prefix that Proxmox puts before any error from this change.
   return withCfsLock(ctx, USER_LOCK, 'ACL update failed: ', () => {
     for (const roleid of ctx.list('roles')) {
       requireRole(ctx, roleid)

@@ -55,6 +55,7 @@ function listMembers(ctx: Context, pool: Pool): Json[] {
     const guest = ctx.config.guests.get(vmid)
     if (!guest || !ctx.can(`/vms/${vmid}`, 'VM.Audit')) return []
     if (type !== undefined && type !== guest.type) return []
+    // A member looks like its entry in `/cluster/resources`, minus three fields.
     return [{ ...guestEntry(ctx, guest), pool: undefined, hastate: undefined, tags: undefined }]
   })
   if (type !== undefined && type !== 'storage') return guests
