@@ -50,6 +50,7 @@ export function applyAction(
   // The other user who currently holds the acknowledgement, if any.
   const colleague = hasValidAck && !samePerson(ack.by, by) ? ack.by : undefined
   const pendingHandover = findPendingHandover(incident)
+  // How a pending handover would end if this action acknowledges the incident.
   const outcome = pendingHandover && getHandoverOutcome(pendingHandover, action, samePerson)
 
   if (action.kind === 'offer') {
@@ -68,6 +69,7 @@ export function applyAction(
   // Only `ack`, `take` and `accept` get here, and all three acknowledge the incident.
   const forMs = action.kind === 'accept' ? undefined : action.forMs
   const until = new Date(now + (forMs ?? defaultAckDurationMs)).toISOString()
+  // Record in the timeline from whom this user takes over the incident, if anyone.
   const from = outcome === 'accepted' ? pendingHandover?.from : colleague
   const recorded = record({ kind: 'ack', until, from, handover: outcome })
   const acknowledged: Incident = { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt }

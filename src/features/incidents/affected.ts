@@ -90,7 +90,12 @@ export function addGuests(
   return { ...incident, affected: [...affected.values()] }
 }
 
-/** Marks a guest as down since `since`. If it is already down, its earlier downtime continues. */
+/**
+ * Marks a guest as down since `since`. If it is already down, its earlier downtime continues.
+ *
+ * A guest on a cut-off node is a special case. It counts as `down` while its process is still running there
+ * (`cutOff: 'runs'`), but has no downtime until that process ends (`'ended'`).
+ */
 export function markDown(guest: AffectedGuest, since: string): AffectedGuest {
   const cleared = { ...guest, signal: undefined, stopped: undefined, isSeenStopped: undefined, trouble: undefined }
   if (guest.state !== 'down') return { ...cleared, state: 'down', downSince: since, cutOff: undefined }
@@ -192,10 +197,12 @@ function isFailureOver(recorded: AffectedGuest, event: ClusterEvent, observed: O
   const { state = 'running' } = stateAfterEvent[event.kind] ?? {}
   if (state === 'running' || recorded.state !== 'running') return false
 
+  // The guest is running steadily where we last recorded it, or HA recovered it to the node on which we have seen it.
   if (observed && isSettled(observed) && observed.node === recorded.node) return true
   return event.kind === 'guest.recovered' && event.to === recorded.node && observed?.running !== false
 }
 
+/** Returns the guest's record after the event: its state, HA state, name, and original and current node. */
 function applyEvent(
   recorded: AffectedGuest,
   event: ClusterEvent,
@@ -248,6 +255,7 @@ export function alignReportedDowntime(incident: Incident): Incident {
   return { ...incident, timeline: incident.timeline.with(-1, aligned) }
 }
 
+/** Moves the guest to the state that `stateAfterEvent` has for the event, unless the cluster shows otherwise. */
 function applyState(
   guest: AffectedGuest,
   event: ClusterEvent,

@@ -43,6 +43,7 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
   // Always alert for a UPS that is counting down or has gone silent. Whoever acknowledged the power cut didn't know of
   // a deadline yet.
   if (isUrgentPowerEvent(event)) return true
+  // Otherwise a power cut only alerts again as a reminder, while nobody has acknowledged it.
   if (isPowerCut(incident)) return event.kind === 'ups.still-on-battery' && incident.state === 'open'
 
   if (isWorse(event.severity, incident.severity)) return true
@@ -66,6 +67,7 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
       // Only alert for a new guest fault, and not if it closely follows another of the same kind.
       return beginsFault(event) && !isAmongFaults(incident, event)
     case 'acknowledged': {
+      // Alert for a new problem, unless it is one that ended only a moment ago.
       if (problem === undefined) return false
 
       // Treat lost quorum as the return of an unreachable (`unseen`) cluster. After the whole cluster loses power, the

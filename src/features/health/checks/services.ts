@@ -58,6 +58,7 @@ export const services: Check = {
 
     return needed.flatMap((service): Result[] => {
       const state = states.find(({ name }) => name === service)?.state ?? 'unknown'
+      // These are systemd's states. `dead` means stopped, and any that we don't handle is reported as unknown.
       if (state === 'running' || state.startsWith('reload')) return []
       if (isBooting && state !== 'failed') return [unknown('booting', node, service)]
 

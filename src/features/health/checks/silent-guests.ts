@@ -116,6 +116,7 @@ function inspectGuest(signals: ClusterSignals, sid: string): Finding[] {
   const verdict = findVerdict(signals, sid)
 
   const findings = probe?.gap ? explainProbeGap(probe.gap, vmid, values) : []
+  // The verdict combines the probe and the guest agent, so a guest can answer its probe while its agent is silent.
   if (verdict?.signal === 'answers') {
     if (verdict.agent === 'silent') findings.push(finding(agentStopped, vmid, values))
   } else if (verdict) {

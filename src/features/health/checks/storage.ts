@@ -119,6 +119,7 @@ async function checkStorage({ proxmox, resources }: CheckContext, entry: Storage
   const values = { label: storageLabel(entry), storage, node, percent, type: entry.type }
 
   const forecast = await readForecast(proxmox, entry)
+  // If the usage is growing, prefer a finding that says when the storage will be full.
   if (forecast.kind === 'fills') {
     const valuesWithDate = { ...values, atSeconds: forecast.fullAtMs / 1000 }
     if (percent >= limits.critical.percent || forecast.daysLeft <= limits.critical.days)

@@ -48,6 +48,7 @@ export const tokens: Check = {
     const workingTokens = ownTokens.all.filter((token) => !faults.some((fault) => fault.token === token))
     return workingTokens.flatMap((token) => {
       const expiry = findTokenExpiry(token, users)
+      // `expiry` is `never`, `unknown`, or the date along with the shell command (`line`) that extends it.
       const expiresSoon = typeof expiry === 'object' && expiry.atSeconds - nowSeconds < warnBeforeExpirySeconds
       return expiresSoon ? finding(expiring, token, { token, ...expiry }) : []
     })

@@ -60,6 +60,7 @@ export const zfs: Check = {
   kinds: [unhealthy, dataErrors, diskFaults, statusMessage],
   async checkNode({ proxmox }, node) {
     const pools = await proxmox.zfsPools(node).catch((error) => {
+      // A node without the ZFS tools has no pools.
       if (isMissingProgram(error)) return []
       throw error
     })
@@ -107,6 +108,7 @@ function judgeDetails(node: string, pool: string, { status, errors, rows }: ZfsD
  */
 function describeFaults({ name, state = 'ONLINE', read, write, cksum }: ZfsRow): string[] {
   const faults: string[] = []
+  // `AVAIL` is the normal state of a spare that isn't in use.
   if (state !== 'ONLINE' && state !== 'AVAIL') faults.push(quote(state))
   if (read > 0) faults.push('READ')
   if (write > 0) faults.push('WRITE')

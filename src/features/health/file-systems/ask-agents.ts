@@ -122,6 +122,7 @@ async function askAgent(
     const writable = selectWritable(reported)
     const findings = findFullFileSystems(guest, writable, reading.findings)
     const answer = { triedAtMs: nowMs, readAtMs: nowMs, findings, unknowns: [] }
+    // The agent responded, but we have nothing to measure if it lists no file systems, or none that can fill up.
     if (reported.length === 0) return { ...answer, gap: 'no-figures', hasNothingToRead: true }
     return writable.length > 0 ? answer : { ...answer, gap: 'no-figures' }
   } catch (error) {
