@@ -28,6 +28,7 @@ const timeoutMs = 20 * 60_000
 /** How long a node may take to show that it is shutting down, in seconds on Proxmox's clock. */
 const reactionSeconds = 90
 
+/** The two stored steps share the name `measure`, so the first has the iteration number 2 to tell them apart. */
 export const lossStep = defineStep('measure', 2).returning<Measurements>()
 export const recoveryStep = defineStep('measure').returning<Measurements>()
 
@@ -90,11 +91,15 @@ async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurem
     // `bootedAt` stays undefined until the node has responded, so a node that hasn't may already be going down.
     const isGoingDown = snapshot.bootedAt === undefined || snapshot.leaving?.includes(node)
     if (isGoingDown || snapshot.now - fault.to < reactionSeconds) return undefined
+    // The node hasn't reacted in time. We can only blame it (`not-gone`) if we know that the command was sent.
     return { code: fault.isCertain ? 'not-gone' : 'control-lost', about: node }
   })
 }
 
-/** Waits until every guest that should move runs elsewhere. Opens an incident if that takes longer than predicted. */
+/**
+ * Waits until every guest that should move runs elsewhere. If that takes longer than predicted, stops treating the
+ * outage as expected, which opens an incident.
+ */
 function waitForRecovery(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Measurements> {
   const { context, baseline, withinSeconds } = drill
   const { node, kind } = context.payload
@@ -115,7 +120,10 @@ function waitForRecovery(drill: Drill, fault: InjectedFault, measurements: Measu
   })
 }
 
-/** Takes snapshots and adds them to the measurements until `judge` returns `done` or there is a reason to stop. */
+/**
+ * Takes snapshots until `judge` returns `done` or there is a reason to stop. Each snapshot updates `measurements` in
+ * place.
+ */
 async function observeUntil(
   drill: Drill,
   fault: InjectedFault,
@@ -155,10 +163,12 @@ async function observeUntil(
 
   const end = await context.pollUntil(observeOnce, { intervalMs: snapshotIntervalMs, timeoutMs })
   if (end === 'done') return measurements
+  // `end` is undefined if the polling has timed out.
   return { ...measurements, stop: end ?? { code: 'timeout', about: '' } }
 }
 
 export const stopReasonFor = (request: StopRequest): StopReason =>
+  // A request with `by` is a user's abort. Any other means that the requester or approver has lost their rights.
   'by' in request ? { code: 'aborted', about: request.by } : { code: 'not-allowed', about: '' }
 
 /**
@@ -205,6 +215,7 @@ export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReas
   if (!snapshot.quorate) return { code: 'quorum-gone', about: '' }
 
   const lost = baseline.online.filter((name) => !mayFail(name) && !snapshot.online.includes(name))
+  // The drill's own node is only in this list in a storage drill, where it should have stayed online.
   if (lost.length > 0) return { code: lost.includes(node) ? 'unpredicted' : 'another-node', about: lost.join(', ') }
 
   const inError = Object.keys(snapshot.services).filter(

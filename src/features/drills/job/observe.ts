@@ -79,6 +79,7 @@ export class DrillObserver {
   readonly #liveCard: LiveCard | undefined
   readonly #queries: readonly Query[]
   readonly #tasks = new Map<string, ClusterTask>()
+  /** By HA ID, where each guest was seen running, since when, and when we saw it. Times are on Proxmox's clock. */
   readonly #running = new Map<string, { node: string; since: number; seenAt: number }>()
   readonly #conditions = new Map<string, Observed<GuestCondition>>()
   #bootedAt: number | undefined
@@ -192,6 +193,7 @@ export class DrillObserver {
     const unseen = this.#guests.filter(({ sid }) => {
       const state = view.services[sid]?.state ?? 'started'
       const isNodeOnline = view.online.includes(this.#findNode(sid, view))
+      // Skip guests that HA has stopped or is still recovering, because they can't be running yet.
       return isNodeOnline && !this.#running.has(sid) && !/^(?:fence|recovery|stopped)$/.test(state)
     })
     if (unseen.length === 0) return undefined
@@ -208,6 +210,7 @@ export class DrillObserver {
     const request = this.#context.proxmox.guestState({ node, kind, vmid }, this.#requestOptions())
     const since = await this.#readStartTime(request, view)
     const { status } = await request
+    // `judgeGuest` turns the status into a condition, such as `works`, `stopped` or `halted`.
     if (!isWorking({ status })) return judgeGuest({ status })
 
     // A process exists even if its start task has failed or is still running, so check the tasks. Fetch them now,
@@ -312,6 +315,7 @@ function listLeavingNodes(manager: ClusterSnapshot['manager']): string[] {
   return lrms.filter(([, { mode = '' }]) => /^(?:shutdown|restart|maintenance)$/.test(mode)).map(([node]) => node)
 }
 
+/** Returns the nodes that have guests to run, but whose HA service can't act until it gets its lock back. */
 function listNodesAwaitingLock(manager: ClusterSnapshot['manager']): string[] {
   if (!manager) return []
   const started = Object.values(manager.services).filter(({ state }) => state === 'started')

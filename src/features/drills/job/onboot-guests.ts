@@ -36,6 +36,7 @@ export async function stopOnbootGuests({
       const task = { node: guest.node, types: [taskType(guest, 'shutdown')], id: String(guest.vmid), send }
       await waitForTask('stop', await startTaskOnce('stop', task, iteration))
     },
+    // After one of these errors, carry on with the other guests.
     concernsOneGuest: (error) => error instanceof UserError || error instanceof PveError,
   }
 

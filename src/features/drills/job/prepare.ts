@@ -112,6 +112,7 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
   })
   const { baseline, guests } = prepared
 
+  // `nooutOwner` says who set the flag, so that the drill only clears it if it was its own.
   const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'
   await runStep('expect', () => context.expectChanges(changes, { forMs: expectedForMs }))
 
@@ -134,6 +135,9 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
   }
 }
 
+/**
+ * Plans the drill again from fresh data and throws if a check fails. Returns everything that the first phase stores.
+ */
 async function readBaseline(context: DrillContext) {
   const { payload, proxmox, powerDevices, strings, signal, work } = context
   const { node } = payload
@@ -149,6 +153,7 @@ async function readBaseline(context: DrillContext) {
   const usesPowerDevice = checks.some(({ code }) => code === 'device')
   if (usesPowerDevice) await testPowerDevice(context)
 
+  // Record the state to compare with later.
   const { ha } = facts.look
   const running = ha.guests
     .filter((guest) => !guest.template && isWorking({ status: guest.status }))
@@ -165,6 +170,8 @@ async function readBaseline(context: DrillContext) {
   }
 
   const guests = running.filter((guest) => guest.node === node)
+  // Work out the side effects to prepare for: the events to expect, Ceph losing copies, and guests that the boot
+  // starts.
   const changes = expectNodeLoss(impact, { storages: facts.cut?.gone })
   const stopsOsds = payload.kind !== 'storage' && reducesCopies(facts.cephLoss)
   const startedAtBoot = payload.kind === 'storage' ? [] : listStartedAtBoot(modelCluster(facts.look), node)

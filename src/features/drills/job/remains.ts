@@ -24,6 +24,7 @@ type RestoredResult = DrillResult & { restored: Restored }
 /** Returns what users need to know or do after a drill, as a list of sentences. Empty if everything is as before. */
 export function listRemains(drill: Drill, guests: readonly DrillGuest[], result: DrillResult): string[] {
   const { restored, verification } = result
+  // Without `restored`, the drill was stopped before the fault, so nothing has changed.
   if (!restored) return []
 
   const { translate, drills, job } = drill.context
@@ -37,6 +38,7 @@ export function listRemains(drill: Drill, guests: readonly DrillGuest[], result:
   if (verification.unread)
     lines.push(translate('unverified', { reason: describeReason(verification.unread, job.language) }))
 
+  // `missing` may also name the node or storage, which is covered above. `ends` only has the guests that are running.
   const unsettledGuests = verification.missing.filter((id) => id !== nameFaultTarget(impact))
   if (unsettledGuests.length > 0) lines.push(translate('unsettled', { what: unsettledGuests.join(', ') }))
 
@@ -44,6 +46,7 @@ export function listRemains(drill: Drill, guests: readonly DrillGuest[], result:
     const needsManualStart = sid in running && !managed.includes(sid) && verification.ends[sid] === undefined
     if (needsManualStart) lines.push(suggestStart(sid, translate))
   }
+  // These guests were off before, and the node's boot may have started them.
   for (const guest of drill.onbootGuests ?? []) {
     const isUnchecked = restored.node === 'still-down' || verification.unread !== undefined
     if (unsettledGuests.includes(guest.sid)) lines.push(suggestShutdown(guest, translate))
@@ -88,6 +91,7 @@ function describeStorageRemains(drill: Drill, storage: string, result: RestoredR
 /** Returns whether the drill was stopped early after its fault had already taken effect. */
 function wasStoppedAfterFault({ measurements: { stop }, restored }: RestoredResult): boolean {
   if (stop === undefined) return false
+  // `not-gone` and `never-down` both mean that the node or storage didn't react to the fault.
   return stop.code !== 'not-gone' && restored.node !== 'never-down'
 }
 

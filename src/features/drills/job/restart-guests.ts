@@ -27,6 +27,8 @@ export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]>
     const types = [kind === 'qemu' ? 'qmstart' : 'vzstart']
     const start = { node, types, id: String(vmid), send: () => proxmox.guestPower(guest, 'start') }
     try {
+      // After a crash, `startTaskOnce` finds the task that we have already started, instead of sending a second
+      // request.
       await waitForTask('restart', await startTaskOnce('restart', start, checkIteration + 1))
     } catch (error) {
       if (!(error instanceof UserError)) throw error

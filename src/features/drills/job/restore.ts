@@ -160,6 +160,7 @@ function createEscalation(context: DrillContext, { askAfterSeconds, incidentAfte
     // A rebooting node comes back on its own, even if only a person could power it on.
     const cannotComeBack = lastUndo === 'needs-person' && context.payload.kind !== 'reboot'
     const isHelpNeeded = cannotComeBack || waitedSeconds > askAfterSeconds
+    // One request is due as soon as help is needed, and another at each multiple of `askAgainSeconds`.
     return isHelpNeeded ? Math.floor(waitedSeconds / askAgainSeconds) + 1 : 0
   }
 
@@ -221,5 +222,6 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
 function chooseInstructions(context: DrillContext, lastUndo: UndoResult): PowerControl['restore'] | 'refused' {
   const { restore: method } = context.powerDevices.powerControl(context.payload.node)
   if (method === 'webhook') return choosePowerOn(context) === 'webhook' && lastUndo === 'undone' ? method : 'person'
+  // With Wake-on-LAN, `needs-person` means that our request failed.
   return method === 'wake' && lastUndo === 'needs-person' ? 'refused' : method
 }

@@ -78,6 +78,7 @@ export async function verifyRecovery(
   restored: Restored,
 ): Promise<{ verification: Verification; measurements: Measurements }> {
   const { runStep, payload } = drill.context
+  // With the node still down (or never down), there is nothing to start, so just record the cluster's state.
   if (restored.node !== 'back') {
     const verification = await runStep('verify', () => waitUntilAsBefore(drill, restored, []))
     return { verification, measurements }
@@ -87,9 +88,10 @@ export async function verifyRecovery(
   if (!isStorageDrill) await requireBoot(drill)
 
   const failedStarts = await startGuestsWithoutHa(drill)
-  const failedSids = failedStarts.map(({ sid }) => sid)
+  const failedHaIds = failedStarts.map(({ sid }) => sid)
   const startedByBoot = await stopOnbootGuests(drill)
-  const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedSids))
+  // Wait for the rest to recover. Each step refines the result of the one before, and isn't repeated after a crash.
+  const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedHaIds))
 
   const afterStorage = isStorageDrill
     ? await runStep('verify', () => verifyStorage(drill, afterGuests), iterations.storage)
@@ -130,8 +132,9 @@ async function requireBoot(drill: Drill): Promise<void> {
 async function waitUntilAsBefore(
   drill: Drill,
   restored: Restored,
-  failedSids: readonly string[],
+  failedHaIds: readonly string[],
 ): Promise<Verification> {
+  // Until the first snapshot arrives, the result is "couldn't be read".
   let findings: Pick<Verification, 'missing' | 'unread'> = { missing: [], unread: unobserved('no-answer').reason }
   let lastSnapshot: Snapshot | undefined
 
@@ -145,13 +148,14 @@ async function waitUntilAsBefore(
     const snapshot = reading.value
     const missing = findMissing(drill, snapshot)
     lastSnapshot = snapshot
+    // While the node is down, its guests can't be queried, and they count as missing rather than unknown.
     findings = restored.node === 'still-down' ? { missing } : separateUnread(missing, snapshot)
     await drill.failedStarts.announceTasks(snapshot)
 
     // There's no point in waiting if the node hasn't come back, or for a guest that nothing will restart.
     if (restored.node === 'still-down') return 'done'
     const staysDown = (sid: string): boolean =>
-      failedSids.includes(sid) || isStuck(snapshot, sid) || snapshot.services[sid]?.state === 'error'
+      failedHaIds.includes(sid) || isStuck(snapshot, sid) || snapshot.services[sid]?.state === 'error'
 
     // Also wait for the node's HA lock. Until it has that, HA doesn't manage the guests that failed back, and another
     // drill would be rejected.
@@ -172,11 +176,11 @@ async function waitUntilAsBefore(
 
 /** Leaves the guests whose query failed out of `missing`, and reports the failure as `unread` instead. */
 function separateUnread(
-  unseenSids: readonly string[],
+  unseenHaIds: readonly string[],
   { conditions = {} }: Snapshot,
 ): Pick<Verification, 'missing' | 'unread'> {
-  const failure = unseenSids.map((sid) => conditions[sid]).find((condition) => condition?.isKnown === false)
-  return { missing: unseenSids.filter((sid) => conditions[sid]?.isKnown !== false), unread: failure?.reason }
+  const failure = unseenHaIds.map((sid) => conditions[sid]).find((condition) => condition?.isKnown === false)
+  return { missing: unseenHaIds.filter((sid) => conditions[sid]?.isKnown !== false), unread: failure?.reason }
 }
 
 /**
@@ -201,6 +205,8 @@ async function runFinalCheck(
   const guests = await observe(settling.then((settled) => settled ?? read()))
   if (!guests.isKnown) return { ...findings, unread: guests.reason }
 
+  // A guest is `missing` if its state differs from before. Those in `onbootVmids` were off, and the others were
+  // running.
   const missing = new Set(findings.missing)
   const ends = { ...findings.ends }
   let unread = startedByBoot.isKnown ? findings.unread : startedByBoot.reason
@@ -215,6 +221,7 @@ async function runFinalCheck(
     }
   }
 
+  // Report the guests that we asked to shut down, if they really have stopped.
   const shutdownRequested = startedByBoot.isKnown ? startedByBoot.value : []
   const stopped = shutdownRequested.filter(({ vmid }) => guests.value.get(vmid)?.condition === 'stopped')
   return { ...findings, missing: [...missing], ends, unread, stoppedAgain: stopped.map(({ name }) => name) }
