@@ -122,12 +122,14 @@ function applyEvent(
     return
   }
 
+  // Record the event in a new or existing incident, and update the guest that it is about.
   const isExisting = placement.kind === 'joins' || placement.kind === 'reopens'
   const before = isExisting ? placement.incident : createIncident(event, allIncidents, context)
   let incident = addToTimeline(before, event, appendOptions)
   if (placement.kind === 'reopens') incident = reopen(incident, now)
   incident = alignReportedDowntime(updateGuest(incident, event, guests))
 
+  // Add the problem that the event begins, and decide whether to alert.
   if (isUnresolved(incident) && event.severity !== 'info') {
     const problem = findNewProblem(incident, event)
     if (problem) incident = addProblem(incident, problem, event, guests ?? [])
@@ -137,6 +139,7 @@ function applyEvent(
     if (isExisting && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
   }
 
+  // For the failure of a node or the whole cluster, add what other incidents and the cluster know about its guests.
   if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, allIncidents)
   if (followsGuests(incident)) incident = addRecoveryFacts(incident, allIncidents, context, at)
   incidents.set(incident.id, incident)

@@ -102,6 +102,7 @@ export function cephOutlook(incident: Incident, context: RenderContext): Inciden
   const sentences = shortenList(otherEvents, context.language, maxSentences)
 
   const degradedTime = describeDegradedTime(incident, context)
+  // If the data was degraded earlier and has recovered, say so, unless Ceph is now serving no data at all.
   if (degradedTime && worst.kind !== 'ceph.unavailable') {
     sentences.push(`${texts.lines['ceph.recovered']}.`, degradedTime)
   }

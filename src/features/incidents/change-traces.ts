@@ -90,6 +90,7 @@ export class ChangeTraces {
   async follow({ key, target, message, version }: StoredCard): Promise<void> {
     const { channels, outbox } = this.#options
     const allChannels = channels.taken() ?? []
+    // A request's card that isn't in any of the configured channels must be in a direct message.
     const mayBeOrderInDirectMessage = isOrderCardKey(key) && !allChannels.includes(target)
     if (!mayBeOrderInDirectMessage) return
 
@@ -104,6 +105,7 @@ export class ChangeTraces {
       const text = [outcome, message.error?.says].filter(Boolean).join('\n')
       const updatedMessage: Message = { ...trace.message, state: message.state, text }
       const thread = trace.thread!
+      // The outbox drops an update with a lower `order`, so an older version of the card can't overwrite a newer one.
       await outbox.put({ key: trace.key, target: channel, thread, message: updatedMessage, language, order: version })
     }
   }

@@ -69,6 +69,8 @@ export class ClusterObserver {
     const [view, polledAt] = await Promise.all([events.view(), events.lastPolledAt()])
     const observation: Observation = { now: incidentNow() }
 
+    // If the watcher has stopped, all we know is that our data is stale. Otherwise `view` says whether it sees the
+    // cluster.
     const isWatcherStopped =
       polledAt !== undefined && now() - polledAt > Math.max(watcherStoppedAfterMs, pollMs * missedPollsUntilStopped)
     if (isWatcherStopped) return { ...observation, staleSince: new Date(polledAt).toISOString() }
@@ -145,6 +147,8 @@ export class ClusterObserver {
     const state = await this.#readWatchState()
     const knownGuests = listKnownGuests(state)
     try {
+      // After the loss of a node or the cluster, also check that our token sees all guests, and read HA for the
+      // prediction.
       const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
       const readsHa = events.some((event) => event.kind === 'node.lost' || isOutageEvent(event))
       const reading = await readCluster({ isWanted, checksVisibility, readsHa, wait: 'urgent', signal })
@@ -228,6 +232,7 @@ function addHistory(observed: ObservedGuest, knownGuest: KnownGuest | undefined)
   if (wasStopped || findTrouble(observed)?.kind === 'state' || observed.condition === 'silent')
     return { ...observed, ranBefore: false }
 
+  // The guests of an offline node end up with the status `unknown`, so use the watcher's inventory for those.
   if (observed.listedStatus === 'unknown') {
     return { ...observed, name: knownGuest?.name ?? observed.name, ranBefore: knownGuest?.isRunning ?? true }
   }

@@ -22,6 +22,7 @@ export function markLost(guest: AffectedGuest, { cutOff }: ObservedGuest, at: st
   const down = markDown(guest, at)
   if (!cutOff) return down
   if (cutOff.state === 'stopped') return { ...down, isSeenStopped: true }
+  // `cutOff` is what the node itself reports. It shows the guest running, so keep the record if it already says so.
   if (guest.state === 'down' && guest.cutOff === 'runs') return guest
 
   // If the process started after the guest went down, there was a real downtime before it, which we must keep.

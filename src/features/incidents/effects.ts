@@ -24,13 +24,15 @@ interface Effect {
   isHarmless?: true
 }
 
-// Problem keys are stored with incidents, so each kind of fault has to keep its own key.
+// The problem keys of a guest that has died, is frozen by an I/O error, or has halted. Keys are stored with incidents,
+// so each kind of fault has to keep its own.
 const guestFaults = ['died {guest}', 'frozen {guest}', 'halted {guest}']
 const silences = ['silent {guest}', 'agent-silent {guest}']
 
 const effects: Readonly<Record<EventKind, Effect>> = {
   'quorum.lost': { subject: 'quorum', begins: 'quorum' },
   'quorum.back': { subject: 'quorum', ends: ['quorum'] },
+  // `margin` means that one more node failure would cost the cluster its quorum.
   'quorum.margin': { subject: 'margin', begins: 'margin' },
   'node.lost': { subject: 'node {node}', begins: 'node {node}', ends: ['lrm {node}', 'boot {node}'] },
   'node.back': { subject: 'node {node}', ends: ['node {node}', 'margin'], endsNodeFailure: true },
@@ -39,6 +41,7 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'node.removed': { subject: 'node {node}', ends: ['node {node}'], endsNodeFailure: true },
   'node.fencing': { subject: 'node {node}', begins: 'node {node}' },
   'node.fenced': { subject: 'node {node}', begins: 'node {node}' },
+  // What HA does with guests. `recovered` means assigned to a new node, and `running` that it has started there.
   'guest.recovered': { subject: 'node {from}', ends: ['guest {guest}'] },
   'guest.running': { subject: 'guest {guest}', ends: ['guest {guest}'] },
   'guest.moved': { subject: 'guest {guest}', ends: ['guest {guest}'] },
@@ -54,6 +57,7 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.left-off': { subject: 'guests on {node}' },
   'guest.restarted': { subject: 'guest {guest}' },
   'guest.unmanaged': { subject: 'guest {guest}', ends: ['guest {guest}'] },
+  // Faults of a guest on a working node. Dying, freezing or halting ends the guest's previous fault.
   'guest.died': {
     subject: 'fault {guest}',
     begins: 'died {guest}',
@@ -77,6 +81,7 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.deleted': { subject: 'fault {guest}', ends: [...guestFaults, ...silences] },
   'probes.silent': { subject: 'probes', begins: 'probes' },
   'probes.back': { subject: 'probes', ends: ['probes'] },
+  // The master is the cluster's HA manager, and an LRM is the HA service on one node.
   'master.changed': { subject: 'master', ends: ['master'] },
   'master.dead': { subject: 'master', begins: 'master' },
   'master.back': { subject: 'master', ends: ['master'] },
@@ -86,6 +91,7 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'maintenance.off': { subject: 'node {node}', ends: ['lrm {node}'] },
   'ha.disarmed': { subject: 'ha', begins: 'ha' },
   'ha.armed': { subject: 'ha', ends: ['ha'] },
+  // `unseen` means that no node of the cluster responds.
   'cluster.unseen': { subject: 'unseen', begins: 'unseen' },
   'cluster.seen': { subject: 'unseen', ends: ['unseen'] },
   'task.failed': { subject: 'tasks {guest}', begins: 'task {task}' },
@@ -100,6 +106,7 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'backup.done': { subject: 'backup {node}', ends: ['backup {backup}'] },
   'drill.started': { subject: 'cluster' },
   'drill.ended': { subject: 'cluster' },
+  // For Ceph, `{item}` is the OSD, monitor or health check that the event is about.
   'ceph.unavailable': { subject: 'ceph', begins: 'ceph.unavailable' },
   'ceph.available': { subject: 'ceph', ends: ['ceph.unavailable'] },
   'ceph.degraded': { subject: 'ceph', begins: 'ceph.degraded' },

@@ -65,6 +65,7 @@ function isBetweenNodes(
   if (guest.state !== 'running' || observed.running || observed.isUnreachable) return false
   if (!nodes.some(({ name, answers }) => name === guest.node && answers)) return false
 
+  // `relocate` is HA's offline move, which really does stop the guest.
   const isLive = observed.isMigrating === true && observed.haState !== 'relocate'
   const hasJustMoved =
     observed.node !== guest.node && (observed.running === undefined || observed.condition === 'paused')
@@ -223,6 +224,7 @@ function estimateStopTime({ node = '', downSeconds }: AffectedGuest, incident: I
   if (!incident.outage?.resetting.includes(node)) return noticedAt
 
   const resetAt = selfFencingTime(incident, node)
+  // The reset can't be the cause if it isn't due yet, or if the guest has already been down and come back.
   if (resetAt === undefined || downSeconds !== undefined || msBetween(resetAt, noticedAt) < 0) return noticedAt
 
   // The node didn't reset itself if the cluster regained quorum before that was due.
