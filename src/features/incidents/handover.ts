@@ -25,6 +25,7 @@ export function judgeHandover(incident: Incident, page: string): HandoverOutcome
   }
   if (handover.outcome) return handover.outcome
 
+  // An offer ends when the incident is resolved, and doesn't come back if the incident reopens.
   const wasResolved = state === 'resolved' || (reopenedAt !== undefined && reopenedAt > handover.at)
   return wasResolved ? 'resolved' : 'pending'
 }

@@ -38,6 +38,9 @@ const showAfterMs = 5000
  *   seconds.
  * - Then seven per incident, starting at index `a`: ID, previous version, new version, sealed record, creation time,
  *   whether to list it, and the `seq` of its last timeline entry before the change.
+ *
+ * The first loop only compares versions, and the second writes. `HSETNX` keeps an existing resume position, so that
+ * posting starts from the oldest change that isn't in the chat yet.
  */
 const commitScript = `
 if ARGV[1] ~= '-' and (redis.call('GET', KEYS[7]) or '') ~= ARGV[1] then return 0 end
@@ -94,6 +97,10 @@ export class IncidentStore {
   readonly #redis: Redis
   readonly #keyPrefix: string
   readonly #recordCrypto: RecordCrypto
+  /**
+   * Tells the monitor for lost records which version of an incident we have seen, so that it notices a loss or
+   * rollback.
+   */
   readonly #trackRecord: TrackRecord
   readonly #now: () => number
 

@@ -68,6 +68,7 @@ export interface IncidentHandover {
 
 /** A successful or failed attempt to notify someone by other means than the incident's card. */
 export interface Notification {
+  /** `person` is a direct message in the chat. The others are external services. */
   how: 'person' | 'pager' | PushService
   /** The recipient's name. */
   to: string
@@ -93,6 +94,7 @@ export interface TimelineEntry {
   crowd?: number
   event?: IncidentEvent
   act?: Act
+  /** Set if the entry records that someone was notified. `event` and `act` are set for events and actions instead. */
   told?: Notification
   /** If the entry reports a verdict, its index in the incident's `verdicts`. */
   verdictIndex?: number
@@ -191,6 +193,7 @@ interface Outage {
 export interface Problem {
   /** Identifies the problem, such as `node pve1`, `guest vm:100` or `quorum`. */
   key: string
+  /** The kind of the event that began the problem, such as `node.lost`. */
   kind: string
   at: string
   node?: string | undefined
@@ -336,6 +339,7 @@ export interface Incidents {
   get(id: string): Promise<Incident | undefined>
   /** Lists the ongoing problems that aren't incidents because a job was expected to cause them. */
   listPending(cluster: string): Promise<readonly { job: string; event: ClusterEvent }[]>
+  /** Returns the incident that the card with this key shows, if any. */
   ofCard(card: string): Promise<Incident | undefined>
   /** Writes an action to the audit log, applies it, and updates all of the incident's cards. */
   act(

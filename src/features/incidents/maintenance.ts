@@ -60,8 +60,9 @@ export function isGuestAnnounced(
   runningJobs: readonly Pick<Expectation, 'changes'>[],
   at: number,
 ): boolean {
-  // Ignore a mute from before we first saw the guest, since it may be for an earlier guest with the same VMID. That is
-  // checked later, for the incident (see mutes.ts).
+  // A window without a node covers every node. Ignore a mute from before we first saw the guest, since it may be for an
+  // earlier guest with the same VMID. That is checked later, for the incident (see mutes.ts). The `+ 1` allows for
+  // `seenAtSeconds` being in whole seconds.
   const isInWindow = listOpenWindows(windows, cluster, at).some(({ guest, node: windowNode = node }) =>
     guest ? guest.sid === sid && (guest.seenAtSeconds + 1) * 1000 >= firstSeenAtMs : windowNode === node,
   )

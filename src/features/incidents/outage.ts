@@ -116,6 +116,7 @@ export function updateOutage(incident: Incident, reading: Partial<ClusterReading
   const { nodes, isSplit = false } = reading
   if (!isOutage(incident) || incident.state === 'resolved' || !nodes) return incident
 
+  // A reset is still expected until 20 s after its predicted time, unless stopped HA guests show that it has happened.
   const isResetAhead = (node: string): boolean => {
     const resetAt = selfFencingTime(incident, node)
     const hasStoppedGuests = incident.affected.some(

@@ -122,6 +122,7 @@ export function outlookGuestsOfNode(
     .flatMap((incident) => incident.affected)
   const names = new Map(affected.filter(({ isDeleted }) => !isDeleted).map(({ guest, name }) => [guest, name]))
   const downGuests = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))
+  // For a failed node, only fall back on Proxmox's outdated list if no incident has recorded any guests.
   const isListReliable = node.state === 'online' || affected.length === 0
 
   const ha = judgeHaSnapshot(snapshot)
