@@ -80,6 +80,7 @@ export async function findNextStep(context: Context, focus: Focus): Promise<Next
 
   if (!site.cluster) return site.guests.length > 0 && !newHost ? 'lone-host' : steps.createCluster()
 
+  // `probe` is only set if a node has reported the storage as inactive, or hasn't responded about it.
   const hasLostStorage = site.storages.some(({ probe }) => probe !== undefined)
   if (!hasQuorum(site) || !site.members.every(isUp) || hasLostStorage) return 'outage'
   if (await lacksVotes(site, context)) return newHost ? steps.joinListedHost(newHost.name) : steps.joinHost()
@@ -88,6 +89,7 @@ export async function findNextStep(context: Context, focus: Focus): Promise<Next
   const hasHaGuest = guests.some((guest) => site.haStates.has(sidOf(guest)))
   if (hasHaGuest && site.reports.some(provesRecovery)) return 'lacks-nothing'
 
+  // A ZFS pool that several nodes have will do too, because disks can be replicated between them.
   const storage = findSharedStorage(site, 'qemu') ?? findReplicationPool(site)
   if (storage === undefined) return chooseStorageStep(site, context)
   return guests.length === 0 ? findVmStep(site, storage, context) : findGuestStep(site, focus, context)
@@ -100,6 +102,7 @@ async function readSite({ proxmox, cluster, services, signal }: Context): Promis
     proxmox.storageConfig({ signal }),
     proxmox.haResources({ signal }),
     services.drills.list(cluster),
+    // Throws if the token can't see everything. Proxmox would just leave those guests and storages out.
     requireWholeLists(proxmox, ['guests', 'storages'], signal),
   ])
 
@@ -124,6 +127,7 @@ async function lacksVotes(site: Site, { proxmox, signal }: Context): Promise<boo
 const provesRecovery = ({ verdict, guests }: DrillReport): boolean =>
   verdict === 'passed' && guests.some(({ predicted }) => isMoving(predicted))
 
+/** `nodes` limits a storage to those nodes, and is undefined if all nodes can use it. */
 const servesSeveralNodes = ({ shared, nodes }: StorageConfig): boolean => shared && nodes?.length !== 1
 
 /**
@@ -182,6 +186,7 @@ async function findGuestStep(site: Site, focus: Focus, context: Context): Promis
   // A drill can't run on a node that hosts Quorum's bot or its Redis.
   const isTestable = ({ node }: Guest): boolean => listOwnParts(botLocation, node).length === 0
 
+  // Pick the candidates, work out what keeps each from starting on another node, and turn that into a step.
   const guests = rankGuests(site, focus)
     .filter((guest) => !site.haStates.has(sidOf(guest)) || isTestable(guest))
     .slice(0, maxInspectedGuests)
@@ -195,6 +200,7 @@ async function findGuestStep(site: Site, focus: Focus, context: Context): Promis
   const candidates = guests.map((guest, index) =>
     chooseGuestStep(site, guest, findStartBlockers(guest, configs[index]!, facts, nodes)),
   )
+  // Don't suggest a drill on a node where it would leave an HA guest down.
   const isUseful = (step: NextCommand | 'needs-person', index: number): boolean =>
     step !== 'needs-person' && (step.supplies !== 'drill' || !unreadyNodes.has(guests[index]!.node))
   return candidates.find(isUseful) ?? 'needs-person'
@@ -207,9 +213,9 @@ async function findNodesWithGaps(site: Site, guests: readonly Guest[], context: 
 
   const isInspected = ({ vmid }: Guest): boolean => guests.some((guest) => guest.vmid === vmid)
   const model = modelCluster(await readPlacementFacts(context.proxmox, isInspected, context.signal))
-  const sids = new Set(site.guests.filter(({ node }) => nodes.has(node)).map(sidOf))
+  const haIds = new Set(site.guests.filter(({ node }) => nodes.has(node)).map(sidOf))
   // Ignore the cause `other`, which is a temporary state or something that we couldn't read.
-  const gaps = findFailoverGaps(model, sids).filter(({ cause }) => cause !== 'other')
+  const gaps = findFailoverGaps(model, haIds).filter(({ cause }) => cause !== 'other')
   return new Set(gaps.map(({ from }) => from))
 }
 
@@ -237,6 +243,7 @@ function rankGuests(site: Site, focus: Focus): Guest[] {
 
 /** Returns the next step for one guest: move a local disk, eject an ISO, add it to HA, or run a drill on its node. */
 function chooseGuestStep(site: Site, guest: Guest, blockers: readonly StartBlocker[]): NextCommand | 'needs-person' {
+  // We only have a command for a local disk or a local ISO image.
   if (blockers.some(({ code }) => code !== 'ha-local-disk' && code !== 'ha-cdrom')) return 'needs-person'
 
   // Move disks before ejecting the ISO, which an installation may still need.

@@ -48,6 +48,7 @@ export const steps = {
   allowDisks: ({ storage, content }: StorageConfig): NextCommand => ({
     supplies: 'storage',
     path: 'storage update',
+    // Add the disk types to what the storage already holds. `none` is Proxmox's placeholder for an empty list.
     values: { storage, content: [...new Set([...content, ...diskContents])].filter((type) => type !== 'none').join() },
     label: { en: `Allow disks on ${storage}`, es: `Permitir discos en ${storage}` },
   }),

@@ -130,6 +130,7 @@ function buildBandsChart({ title, to, rows, marks, legend, axis }: Bands) {
     series: [
       ...bands,
       notes,
+      // This series has no data. It only carries the dashed vertical lines.
       { type: 'line', data: [], markLine: dashedLines({ fontSize: 12, rotate: 0, position: 'start' }, lines) },
     ],
   }

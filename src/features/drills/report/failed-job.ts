@@ -28,6 +28,7 @@ export async function reportFailedJob(
   failure: MessageError | undefined,
 ): Promise<void> {
   const prepared = results.get(checkStep)
+  // `results` has the stored result of each job step that finished. `inject` is the step that causes the fault.
   if (!prepared || !results.has('inject') || results.has('report')) return
 
   const { payload, job, drills, translate } = context
@@ -47,11 +48,13 @@ export async function reportFailedJob(
     return report
   }
 
-  // This drill hasn't verified the whole cluster, so set `unread` to keep it from counting as settled.
+  // Save the first version. This drill hasn't verified the whole cluster, so set `unread` to keep it from counting as
+  // settled.
   const lastSeenAt = Math.max(prepared.baseline.at, restored?.at ?? 0, measurements.timeline.at(-1)?.at ?? 0)
   const unverified: Verification = { at: lastSeenAt, missing: [], ends: {}, unread: unobserved('no-answer').reason }
   await saveReport(unverified, [])
 
+  // Now query Proxmox, and save the report again with what the drill has left behind.
   const [verification, leftovers] = await Promise.all([
     readFinalGuestStates(drill, unverified),
     observe(listDrillLeftovers(context, prepared)),

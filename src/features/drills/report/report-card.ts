@@ -137,11 +137,13 @@ function buildTitle(report: DrillReport, strings: Strings): string {
 /** Returns the part of the title after the comma, such as `still offline` or `web1 started in 73 s`. May be empty. */
 function describeTitleDetail(report: DrillReport, strings: Strings): string {
   const texts = strings.ha.drill.details
+  // A failed drill without `backAt` never got its node or storage back, which matters more than any downtime.
   if (report.verdict === 'failed' && report.backAt === undefined && !report.hasJobFailed) {
     return report.storage === undefined ? texts.stillOffline : texts.stillCut
   }
 
   const longest = findSlowestGuest(report)
+  // Without a measured downtime, as in a storage drill, show how long the probes failed.
   if (!longest) {
     const time = formatLongestDowntime(report, strings)
     return time === '' || time === strings.common.unknown ? '' : interpolate(texts.hung, { time })
@@ -163,6 +165,7 @@ const describeStoppedAgain = ({ stoppedAgain = [] }: DrillReport, strings: Strin
 function describeGuest({ name, sid, ...guest }: DrillGuest, strings: Strings): Field {
   const parts = [strings.ha.drill.verdicts[guest.verdict], guest.to ?? '', describeDowntime(guest, strings)]
   const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
+  // Highlight a bad verdict. Any other is a detail, which is shown in small print after the other fields.
   return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
 }
 
@@ -202,6 +205,7 @@ export function summarizeReport(report: DrillReport, strings: Strings): NonNulla
       group.map(({ name }) => name),
       getLanguage(strings),
     )
+  // Write one sentence per node that guests moved to, and one for those that waited for their own node.
   const uneventful = guests.filter(isUneventful)
   const moved = uneventful.filter(({ to }) => to !== undefined && to !== node)
   const waited = uneventful.filter((guest) => !moved.includes(guest))
@@ -221,6 +225,7 @@ export function summarizeReport(report: DrillReport, strings: Strings): NonNulla
 
   const fields = guests.filter((guest) => !isUneventful(guest)).map((guest) => describeGuest(guest, strings))
   fields.push(...describeStoppedAgain(report, strings))
+  // `answered` lists the incidents that the drill didn't predict.
   if (report.answered?.length)
     fields.push({ name: strings.ha.drill.labels.incidents, value: describeIncidents(report, strings) })
   return { text: sentences.join(' '), fields }

@@ -58,6 +58,7 @@ export function drillBands(report: DrillReport, strings: Strings): Bands {
   const endMs = toMs(endedAt)
   const lostMs = lostAt === undefined ? endMs : toMs(lostAt)
   const backMs = Math.max(lostMs, backAt === undefined ? endMs : toMs(backAt))
+  // The node's row has three bands: until the loss, until its return, and the rest. A missing time counts as the end.
   const faultTimes = [0, lostMs, backMs, endMs]
 
   const isSudden = kind === 'power' || kind === 'network' || kind === 'storage'

@@ -138,11 +138,14 @@ export async function reportDrill(
 
   const report = await runStep('report', async () => {
     const isAsBefore = concludeDrill(verification).verdict === 'clear'
+    // If something isn't as before, ending the expectation opens an incident. We wait for that below, so that it's in
+    // the report.
     await context.endExpectation({ succeeded: isAsBefore })
     if (result.restored) await reportGuestsLeftOff(drill, verification)
     const hasIncident = async () => ((await drills.incidentsOf(job.cluster, job.id)).length > 0 ? true : undefined)
     if (!isAsBefore) await pollUntil(hasIncident, { intervalMs: 250, timeoutMs: incidentWindowMs })
 
+    // Build the report, then add what is left to do and what the watcher knows about the restarted guests.
     const measurements = drill.probes.addTo(result.measurements)
     const newReport = buildReport(drill, { ...result, measurements }, await drills.incidentsOf(job.cluster, job.id))
     newReport.left = listRemains(drill, newReport.guests, result)
@@ -176,6 +179,7 @@ export async function reportGuestsLeftOff(drill: ReportedDrill, { at, ends }: Ve
       node: payload.node,
       guest: sid,
       values: { name: drill.baseline.impact.predictions.find((guest) => guest.sid === sid)?.name ?? sid },
+      // Says that this job caused the problem on purpose, but that it has lasted longer than predicted.
       beyond: { job: wholeJobId(job.id), why: 'late' },
     }),
   )
@@ -206,7 +210,8 @@ export async function postReport(
   const context = { strings, language: job.language, tz: drills.tz }
   const card: Reply = { ...reportCard(report, context, history), files: reportFiles(report, context, history) }
 
-  // The job's card shows the result unless the job fails, which it also does if the node or storage is still down.
+  // The job's card shows the result unless the job fails, which it also does if the node or storage is still down. If
+  // the card shows it, this reply gets a neutral heading instead of repeating it.
   const isStillDown = report.verdict === 'failed' && report.backAt === undefined
   const hasOutcome = !isStillDown && !report.hasJobFailed
   if (hasOutcome) card.title = reportHeading('report', report, strings)
