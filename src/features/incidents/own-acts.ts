@@ -123,6 +123,7 @@ async function findActs(context: Context, question: Question): Promise<OwnActs> 
     const job = runningJobs.get(sid) ?? outage?.job ?? stopJobs.get(sid)
     if (job) bySid.set(sid, job)
   }
+  // Outages are listed newest first. Reverse them, so that each node's newest one ends up in the map.
   return { byNode: new Map(currentOutages.toReversed().map(({ node, job }) => [node, job])), bySid }
 }
 
@@ -153,6 +154,7 @@ async function filterCurrentOutages(
 
   return outages.filter(({ node, job, isExpected }) => {
     if (failedNodes.includes(node)) return false
+    // The node is online, so only a job that is still running and expects it to be off has anything to explain.
     if (!offlineNodes.includes(node)) return isExpected && isUnderWay(job)
     return isExpected || pending.some((problem) => problem.job === job.id && problem.event.kind === 'node.lost')
   })
@@ -161,6 +163,7 @@ async function filterCurrentOutages(
 /** The tolerance when comparing with a node's clock, which we read in whole seconds and with some delay. */
 const clockToleranceMs = 10_000
 
+/** Matches the payload of a job that has asked HA to stop or disable a guest. */
 const StopThroughHa = z.object({ awaits: z.object({ sid: z.string(), state: z.enum(['stopped', 'disabled']) }) })
 
 /**
@@ -210,6 +213,7 @@ async function readStopJobs(
 /** Returns the last stop task of each guest that hasn't been started or replaced since, by VMID. */
 function findLastStops(tasks: readonly Task[]): Map<number, Task> {
   const stops = new Map<number, Task>()
+  // Replay the tasks in order. Their types begin with `qm` for a VM, `vz` for a container and `ha` for a request to HA.
   for (const task of tasks.toSorted((a, b) => a.starttime - b.starttime)) {
     const vmid = Number(task.id)
     // Count a shutdown even if its task timed out or was stopped, because the guest continues to shut down.

@@ -33,6 +33,7 @@ export const isUrgentPowerEvent = ({ kind }: Pick<IncidentEvent, 'kind'>): boole
 export const coversOutage = ({ timeline }: Incident, outage: string | number | undefined): boolean =>
   outage !== undefined && timeline.some(({ event }) => event?.values?.outage === outage)
 
+/** Returns the events since the UPS last went on battery. One incident can cover several cuts in a row. */
 export function listEventsSinceCut({ timeline }: Incident): IncidentEvent[] {
   const events = timeline.flatMap(({ event }) => event ?? [])
   return events.slice(events.findLastIndex(isPowerCut) + 1)
@@ -112,6 +113,7 @@ const en = {
   'ups.countdown': 'The UPS rule calls for the shutdown of {cluster}',
   'ups.silent': 'The UPS of {cluster} stopped answering on battery',
   'ups.back': '{cluster} has mains power again',
+  // These two aren't event kinds. They replace the usual texts if NUT orders a shutdown while the mains is on.
   'ups.ordered': 'NUT ordered a shutdown of {cluster}',
   'ups.order-ended': "NUT's order to shut down {cluster} no longer applies",
 } as const

@@ -101,11 +101,13 @@ export async function readCluster(
   proxmox: Proxmox,
   { isWanted, checksVisibility, readsHa, haEntries, signals, listing, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
+  // A partition is a group of nodes that can see each other. There is only one unless the network is split.
   const partitions = await findPartitions(proxmox, options)
   const mainPartition = partitions[0]!
   const listOptions = { checksVisibility, readsHa, haEntries, listing }
   const { resources, ha } = await readClusterWideLists(proxmox, mainPartition, listOptions, options)
 
+  // Ask each node for its own guests, and index their answers (rows) and the tasks by guest.
   const listedGuests = resources.guests.filter(({ template }) => !template)
   const wantedGuests = listedGuests.filter((guest) => isWanted(sidOf(guest)))
   const reports = await readNodeReports(proxmox, partitions, { listedGuests, wantedGuests }, options)
@@ -140,6 +142,7 @@ async function readClusterWideLists(
 ): Promise<{ resources: Resources; ha: HaSnapshot | undefined }> {
   const { checksVisibility, readsHa, haEntries, listing } = listOptions
   const resourceClient = checksVisibility ? withHiddenLists(proxmox, () => {}) : proxmox
+  // The caller's `listing` is only reusable if it came from a node with quorum. The `0` means at any time so far.
   const isListedWithQuorum = hasQuorum(mainPartition) && proxmox.nodeReadWithoutQuorum?.(0) === undefined
   const needsHa = readsHa && hasQuorum(mainPartition) && listAbsentNodes(mainPartition.members).length > 0
 

@@ -49,6 +49,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
   if (followsGuests(next) && haveObstaclesChanged) next = { ...next, cephOutage, haGap, deadLrmNodes }
 
   if (seenAt !== undefined) {
+    // Update the guests and nodes from the reading. Never date a change before the incident's newest event.
     const at = later(seenAt, next.lastAt)
     next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)
     next = updateNodeList(next, 'cutOffNodes', isUnseen ? [] : observation.cutOffNodes)

@@ -83,6 +83,7 @@ export function separateExpected(
       expected.push({ of: expectation, event })
       pending.push(...listPending(event, expectation))
     }
+    // An expected event goes no further, unless it also ends a problem that an incident is tracking.
     if (expectation && !problems.some(isEnded)) continue
 
     // Don't attribute an event to a job if it continues an open problem, such as the fencing of a lost node.
@@ -90,6 +91,7 @@ export function separateExpected(
     unexpected.push(expectation || continuesProblem ? event : markDuringJob(event, newestFirst))
   }
 
+  // Finally, turn the pending problems that have lasted too long into unexpected events.
   const late = pending.filter(({ job, event }) => isLate(event, byJob.get(job), now))
   return {
     expected,
@@ -161,6 +163,7 @@ function isExpected(event: ClusterEvent, expectation: Expectation, { pending, ha
   if (changes.length === 0 || beganAt < expectation.from) return false
   if (seenAt < expectation.until) return true
 
+  // `remains` marks a problem that is the job's purpose, such as a node that is shut down and stays off.
   const isLasting = changes.some((change) => change.remains)
   if (seenAt < expectation.overBy) {
     // A migration that the job requested belongs to it, whatever else is wrong.
@@ -248,6 +251,7 @@ export function expectNodeLoss({ node, kind, predictions }: Impact, options: Los
   if (kind === 'storage') return [{ kinds: ['storage.lost', 'storage.back'], nodes: [node], storages, interrupts: [] }]
 
   const nodeChange: ExpectedChange = { kinds: isOnlyWayIn ? [...nodeKinds, ...clusterKinds] : nodeKinds, nodes: [node] }
+  // `interrupts` lists the guests that stop with the node. It only lets replies about those guests mention the job.
   nodeChange.interrupts = predictions.filter(({ outcome }) => outcome !== 'off').map(({ sid }) => sid)
   if (staysOff) nodeChange.remains = true
 

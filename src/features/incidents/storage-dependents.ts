@@ -47,6 +47,7 @@ export async function addStorageDependents(
     const guests = runningGuests.filter((guest) => guest.node === node)
     return {
       neighbours: listStoragesOfSameServer(sections, storage),
+      // The volume groups that may be on this array, although their configuration doesn't refer to it.
       assumedGroups: listGroupsPerhapsOn(storage, sections).map((section) => section.storage),
       guests: guests.filter(({ vmid }) => storagesByVmid.get(vmid)?.includes(storage)).map(({ name }) => name),
       hasUnreadGuests: !resources || guests.some(({ vmid }) => !storagesByVmid.has(vmid)),

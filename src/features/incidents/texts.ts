@@ -353,6 +353,7 @@ export const incidentsEn = {
   failingBack: 'HA may move guests back to {node} within 2 minutes.',
   stillBooting: '{node} is still booting.',
   waitForBoot: 'Wait until the boot has ended: this card then offers to start what is still stopped.',
+  /** What became of the guests, for the card of a resolved incident. */
   outcome: {
     answers: ['{guests} answers again.', '{guests} answer again.'],
     agentSilent: [

@@ -25,6 +25,7 @@ export interface AppendOptions {
   sharesLine?: boolean
 }
 
+/** Returns the incident with the entry appended. `left` counts the entries that were dropped from the middle. */
 export function appendToTimeline(incident: Incident, entry: NewEntry, options: AppendOptions = {}): Incident {
   const { timeline } = incident
   const seq = (timeline.at(-1)?.seq ?? 0) + 1

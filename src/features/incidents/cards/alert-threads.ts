@@ -76,6 +76,7 @@ export class AlertThreads {
         ...problems.flatMap(({ key }) => /\b(?:vm|ct):\d+$/.exec(key)?.[0] ?? []),
       ]
       const vmids = [...new Set(sids.map(vmidOfSid))]
+      // `seenAtSeconds` identifies these guests if a VMID is reused later. `ageMs` is the time since the last alert.
       return { cluster, node, vmids, seenAtSeconds: Date.parse(openedAt) / 1000, ageMs: now() - Date.parse(alertedAt) }
     })
   }
