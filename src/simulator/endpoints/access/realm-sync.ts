@@ -46,6 +46,7 @@ export function readDirectory(sim: SimCluster, { options, password }: Realm): Di
   const isPortOpen = options.port === undefined || DIRECTORY_PORTS.includes(Number(options.port))
   if (!directory || !isPortOpen) throw fail('Connection refused')
 
+  // `mode` is `ldap` for an unencrypted connection. If it isn't set, the older `secure` option decides.
   const isEncrypted = options.mode === undefined ? Number(options.secure) === 1 : options.mode !== 'ldap'
   // `hasOwnAuthority` means that the certificate was issued by a CA that the nodes don't trust.
   if (isEncrypted && Number(options.verify) === 1 && directory.hasOwnAuthority) {
@@ -188,6 +189,7 @@ function syncUsers(task: TaskHandle, access: AccessConfig, realm: string, direct
     existing: [...access.users.keys()].filter((userid) => userid.endsWith(`@${realm}`)),
     wanted: [...directoryUsers.keys()],
     write(userid) {
+      // `personal` is what remains: the names and the email address.
       const { name: _, groups: __, ...personal } = directoryUsers.get(userid)!
       const existingUser = access.users.get(userid)
       const newUser: User = { userid, enable: options.enable, expire: 0, groups: [], tokens: new Map() }

@@ -119,6 +119,7 @@ function createRealm(ctx: Context) {
     // `readDirectory` throws if the connection or the login fails.
     if (ctx.flag('check-connection')) readDirectory(ctx.sim, realm)
 
+    // Only one realm can be the default.
     if (realm.default) for (const other of realms.values()) delete other.default
     realms.set(name, realm)
   })
@@ -157,6 +158,7 @@ function checkConnectionParam(ctx: Context, type: string) {
   throw fail("'check-connection' parameter can only be set for realms of type 'ldap' or 'ad'")
 }
 
+/** Throws if the request has an option that this type of realm doesn't support. */
 function checkProperties(type: string, params: Params) {
   const { required, optional } = OPTIONS_BY_TYPE[type]!
   const supported = new Set([...required, ...optional])
@@ -164,6 +166,7 @@ function checkProperties(type: string, params: Params) {
   if (unsupported !== undefined) throw fail(`unexpected property '${unsupported}'`)
 }
 
+/** Copies the request's settings into `realm`. */
 function applyParams(ctx: Context, realm: Realm) {
   for (const [name, value] of Object.entries(ctx.params)) {
     if (NON_OPTION_PARAMS.has(name) || value === undefined) continue

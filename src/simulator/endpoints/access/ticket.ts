@@ -41,6 +41,7 @@ async function createTicket(ctx: Context) {
   // Only a password login needs the second factor. A ticket that is being renewed has already passed it.
   if (user.tfa && isPassword(ctx.node, user, password)) return partialTicket(ctx, userid)
 
+  // `pri` is the syslog priority, where 6 means "info".
   const entry = { node: ctx.node.name, time: Math.floor(ctx.now), pri: 6, tag: 'pvedaemon', pid: 100 }
   // `frozen` is set while the node has no quorum. In that case, don't write to the cluster log.
   if (!ctx.node.frozen) {
@@ -74,6 +75,7 @@ function verifyCredential(ctx: Context, user: User, credential: string): boolean
   if (challenge === undefined) {
     return isPassword(ctx.node, user, credential) || userOfTicket(ctx.config, credential, ctx.now) === user.userid
   }
+  // Proxmox VE 7.2 only accepts a TFA response if the request has `new-format`.
   if (ctx.sim.pve.version === '7.2' && !ctx.flag('new-format')) return false
   return isTfaChallenge(ctx.config, user.userid, challenge, ctx.now) && (user.tfaResponses?.delete(credential) ?? false)
 }

@@ -47,6 +47,7 @@ function requireJob(ctx: Context): Job {
 }
 
 const showJob = (ctx: Context, id: string) => {
+  // `prune-backups` is stored as a string such as `keep-last=3`, but returned as an object.
   const { 'prune-backups': prune, ...job } = ctx.config.backupJobs.get(id) ?? requireJob(ctx)
   return { id, type: 'vzdump', ...job, 'prune-backups': prune && parseProperties(String(prune)) }
 }
@@ -60,6 +61,7 @@ function changeJobs(ctx: Context, apply: () => void) {
 
 /** Reads the job's settings from the request. `dow=sat` and `starttime=02:00` become the schedule `sat 02:00`. */
 function readJobKeys({ params }: Context): Job {
+  // `id` and `delete` are parameters of the request rather than settings, so drop them.
   const { id: _, delete: __, starttime, dow, ...keys } = params as Params & Job
   const schedule = starttime === undefined ? {} : { schedule: [dow, starttime].filter(Boolean).join(' ') }
   return { ...keys, ...schedule }

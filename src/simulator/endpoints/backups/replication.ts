@@ -47,6 +47,7 @@ function listStates(ctx: Context): Json {
     .filter(([, job]) => config.guests.get(job.guest)?.node === node.name)
     .map(([id, { guest, target, error, hasNeverSynced, isDisabled, pid, stalledAt, requestedAt = 0 }]) => {
       const failCount = error === undefined ? 0 : 1
+      // Runs happen on the quarter hour or on request. A stalled job keeps the time at which it got stuck.
       const lastTry = stalledAt ?? Math.max(startOfInterval(now), requestedAt)
       return {
         id,

@@ -78,6 +78,7 @@ const SUFFIX_BY_COMPRESSION: Record<string, string> = { zstd: '.zst', gzip: '.gz
 /** Simulates copying the volumes, and adds the archive to the storage once that has succeeded. */
 async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, storage: string, volumes: Volume[]) {
   const entry = requireEnabledStorage(ctx, storage)
+  // `backing` is the disk space behind the storage, which holds its volumes.
   const backing = activate(ctx, entry)
 
   const usedBytes = volumes.reduce((sum, { size, used = size }) => sum + used, 0)
@@ -164,6 +165,7 @@ async function simulateDiskCopy(ctx: Context, task: TaskHandle, volumes: Volume[
   }
   task.log('INFO: starting backup via QMP command')
   task.log(`INFO: started backup task '${ctx.sim.random.uuid()}'`)
+  // Log the progress in steps of at least three seconds.
   await waitInSteps(task, seconds, logProgress, 3)
 
   const zeroBytes = totalBytes - usedBytes

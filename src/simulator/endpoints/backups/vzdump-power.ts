@@ -49,6 +49,7 @@ async function backUpStoppingContainer({ place, task, guest: { vmid }, write }: 
   try {
     await write()
   } finally {
+    // Restart the container even if the backup failed, unless the node has lost power.
     if (canCleanUp(task)) {
       task.log('INFO: restarting vm')
       launch(place, findGuest(place, vmid, 'lxc'))

@@ -113,8 +113,8 @@ async function runJob(ctx: Context, task: TaskHandle, vmids: number[], storage: 
 
   let hasErrors = false
   for (const vmid of vmids) {
-    const outcome = await tryBackUp(ctx, task, vmid, storage)
-    if (outcome === 'failed') hasErrors = true
+    const result = await tryBackUp(ctx, task, vmid, storage)
+    if (result === 'failed') hasErrors = true
   }
 
   task.log(`INFO: Backup job finished ${hasErrors ? 'with errors' : 'successfully'}`)

@@ -103,6 +103,7 @@ async function changeFlag(ctx: Context, flag: string, action: 'set' | 'unset'): 
 }
 
 function setFlags(ctx: Context): string {
+  // Only called to fail the request early if Ceph isn't set up.
   configuredCeph(ctx)
   return ctx.task('cephsetflags', '', async (task) => {
     const { flags } = await connect(ctx)

@@ -72,6 +72,7 @@ async function createMonitor(ctx: Context): Promise<string> {
 
     await withCfsLock(ctx, 'file-ceph_conf', '', () => {
       checkIsNew(ceph, monitor)
+      // If another monitor has appeared since the check above, this one has lost the race.
       if (isFirst) monitor.membership = ceph.monitors.length === 0 ? 'member' : 'split'
       ceph.monitors.push(monitor)
     })
@@ -192,6 +193,7 @@ function controlService(ctx: Context, verb: 'start' | 'stop' | 'restart'): strin
     }
 
     for (const daemon of daemons) {
+      // Starting a daemon that is already running does nothing. For the others, record the command for `updateCeph`.
       if (verb === 'start' && isAnswering(ctx.sim, daemon)) continue
       daemon.command = verb === 'stop' ? 'stop' : 'start'
       daemon.commandAt = ctx.sim.clock.now()
