@@ -46,6 +46,7 @@ export function createCrm(env: HaEnvironment): Crm {
 
   /** Runs one round as master, and steps down if there has been nothing to do for `IDLE_ROUNDS`. */
   function manage() {
+    // Once HA is fully disarmed, even the master closes its watchdog, so that losing quorum doesn't reset its node.
     if (env.config().manager.disarm?.state === 'disarmed') env.closeWatchdog('crm')
     else env.touchWatchdog('crm')
 

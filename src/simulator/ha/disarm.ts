@@ -49,6 +49,7 @@ export function continueDisarming(round: Round) {
   if (round.nodes.online().every((node) => round.modes.get(node) === 'disarm')) manager.disarm.state = 'disarmed'
 }
 
+/** Clears the service's pending command and the results of its earlier starts. */
 function forgetRequests(service: HaService) {
   delete service.running
   delete service.cmd

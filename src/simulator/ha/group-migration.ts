@@ -34,6 +34,7 @@ export function withGroupsAsRules({ rules, groups, resources }: HaConfig): Map<s
   return allRules
 }
 
+/** Replaces all groups in `config` with rules, and turns a group's `nofailback` into `failback=0` on its guests. */
 export function migrateGroups(config: HaConfig): void {
   config.rules = withGroupsAsRules(config)
   for (const { keys } of config.resources.values()) {

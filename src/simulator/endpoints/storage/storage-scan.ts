@@ -66,6 +66,7 @@ function listVolumeGroups(sim: SimCluster, node: SimNode, config: ClusterConfig)
   const lunGroups = luns.flatMap(({ holds, size }, i) =>
     holds?.vg === undefined ? [] : [{ name: holds.vg, device: deviceOfLun(i), size }],
   )
+  // A group's usable size is that of its device minus 1 MiB for LVM's metadata, rounded down to whole extents.
   return [...systemGroups, ...lunGroups].map((group) => ({
     ...group,
     size: Math.floor((group.size - MIB) / EXTENT_BYTES) * EXTENT_BYTES,

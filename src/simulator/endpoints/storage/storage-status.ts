@@ -42,6 +42,7 @@ function list(ctx: Context): Json {
   const contentFilter = ctx.list('content')
   const storageFilter = ctx.optStr('storage')
   const target = ctx.optStr('target')
+  // Throws if the requested storage doesn't exist.
   if (storageFilter !== undefined) findStorage(ctx.config, storageFilter)
   return [...ctx.config.storages.values()]
     .filter((entry) => storageFilter === undefined || entry.storage === storageFilter)
@@ -65,6 +66,7 @@ function getFormatFields(ctx: Context, entry: StorageEntry) {
   const supported = imageFormats(entry)
   return {
     formats: { supported: [...supported], default: supported[0] ?? 'raw' },
+    // Disks can't be allocated on iSCSI, so a client has to pick one of the existing LUNs.
     select_existing: getLayout(entry) === 'iscsi' ? 1 : undefined,
   }
 }

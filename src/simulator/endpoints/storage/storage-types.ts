@@ -295,11 +295,13 @@ export function hasFeature(
   const needsQcow2ForSnapshots = layout === 'file' || layout === 'lvm'
   const canSnapshot = !needsQcow2ForSnapshots || volume.format === 'qcow2'
 
+  // From a snapshot, only thin LVM and Ceph can make a linked clone, and ZFS can't make a full copy.
   if (snapname !== undefined) {
     if (feature === 'clone') return layout === 'lvmthin' || layout === 'rbd'
     return canSnapshot && (feature !== 'copy' || layout !== 'zfs')
   }
 
+  // Any volume can be copied. Apart from that, a base image only supports linked clones. Thick LVM has no base images.
   if (feature === 'copy') return true
   if (feature === 'clone') return isBase && layout !== 'lvm'
   if (isBase) return false

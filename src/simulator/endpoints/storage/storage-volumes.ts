@@ -280,6 +280,7 @@ export function linkVolume(place: NodeContext, found: FoundVolume, vmid: number,
     content: volume.content,
     format: layout === 'file' ? 'qcow2' : volume.format,
     size: volume.size,
+    // A new qcow2 file takes up 516 KiB for its metadata.
     used: layout === 'file' ? 528_384 : 0,
     vmid,
     ctime: Math.floor(place.sim.clock.now()),
