@@ -54,6 +54,7 @@ export function adviseOnDownGuests(
   const nodeAdvice = nodeOutlooks.map(({ action }) => action).filter((action) => action !== nothingToDo)
   const tokenAdvice = incident.hiddenGuests && nodeAdvice.length === 0 ? checkToken : ''
   const advice = joinSentences([troubleAdvice, ...nodeAdvice, tokenAdvice])
+  // If there is no specific advice, fall back to waiting for the boot, then to `why`, and then to "nothing to do".
   if (advice !== '') return advice
 
   if (starting.length > 0) return waitForBoot

@@ -31,6 +31,7 @@ export function findFirstLine(entry: TimelineEntry, timeline: readonly TimelineE
   if (!step) return undefined
   if (!step.isEnd) return entry.line
 
+  // Find the previous entry about the same guest or, for fencing, about the same process. It must be the beginning.
   const guest = entry.event?.guest
   const isRelated = (other: TimelineEntry): boolean =>
     guest === undefined ? findUnsharedStep(other)?.subject === step.subject : other.event?.guest === guest

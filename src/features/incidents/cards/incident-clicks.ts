@@ -40,6 +40,7 @@ export function channelsOf(
   incident: string,
   posts: readonly Target[],
 ): Target[] {
+  // The key of a direct message begins with the incident's ID and ends with its recipient, such as `.slack.U123`.
   const isOwnDirectMessage = card.startsWith(`${incident}.`) && card.endsWith(`.${identity.replace(':', '.')}`)
   return isOwnDirectMessage ? [target, ...posts] : [target]
 }
@@ -76,6 +77,8 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
   }
 
   return {
+    // `line` is the equivalent command, and `take` carries out the click. `isRepeatable` marks the buttons that only
+    // run a command, which is safe to do twice.
     line: ownershipCommand ?? command ?? `${toCommandPath(action)} ${id}`,
     isRepeatable: command !== undefined || action === handOverAction,
     async take() {

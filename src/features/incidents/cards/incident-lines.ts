@@ -97,6 +97,7 @@ function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[],
   if (!event) return message
   Object.assign(message, toMessageEvent(event))
 
+  // A reply that many events share shows their count, and lists them in its log.
   const count = entries.at(-1)?.crowd ?? 1
   if (count > 1) {
     message.title = describeSharedLine(event, count, incident, context)
@@ -117,6 +118,7 @@ function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[],
 export const causeText = (event: IncidentEvent | undefined, { strings }: RenderContext): string | undefined =>
   (strings.incidents.causes as Record<string, string>)[event?.cause ?? '']
 
+/** Returns whether an `info` event is good news. For Ceph, we take every `info` event to be the end of a problem. */
 const endsProblem = ({ kind }: IncidentEvent) =>
   kind.startsWith('ceph.') || /\.(back|booted|answers|running|seen|armed|error-cleared|off)$/.test(kind)
 
@@ -261,6 +263,7 @@ function describeAct({ kind, by, from, to = '', handover, text, until }: Act, co
   const who = by === undefined ? '' : context.nameOf(by)
   if (kind === 'offer') return interpolate(acts.offer, { who, to })
   if (handover === 'withdrawn') return interpolate(acts.withdrawn, { who, until: formatIsoTime(until!, context) })
+  // An acknowledgement with `from` has taken the incident over from that user.
   if (from !== undefined) {
     const values = { who, from: context.nameOf(from), until: formatIsoTime(until!, context) }
     return interpolate(handover === 'accepted' ? acts.accepted : acts.take, values)

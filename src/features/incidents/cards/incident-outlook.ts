@@ -27,6 +27,7 @@ import { getEventTemplateValues, plural, type RenderContext } from './incident-l
 import { listScreenCommands } from './screen-buttons.ts'
 import { describeStorageLoss } from './storage-loss.ts'
 
+/** How much sooner HA can recover the guests of a node that was shut down than those of one that failed. */
 const fencingWaitSeconds = 60
 
 /** What an incident means for users. The parts are shown in this order, and empty ones are left out. */
@@ -93,6 +94,7 @@ export function describeFailedNode(incident: Incident): OutlookNode {
   // A node that was shut down releases its HA lock, which saves the minute that fencing would wait for it.
   const wasShutDown = lost?.planned === true
   const savedSeconds = wasShutDown ? fencingWaitSeconds : 0
+  // Infinity makes the forecast say that the recovery is overdue.
   const offlineSeconds = overdue ? Number.POSITIVE_INFINITY : seconds + savedSeconds
 
   return { name: node!, state, offlineSeconds, isOff: wasShutDown, isCutOff: incident.cutOffNodes?.includes(node!) }
@@ -112,6 +114,7 @@ function describeNodeFailure(incident: Incident, context: RenderContext): Incide
     const { next, action } = incidents.advice['node.boot-stalled']
     return { ...outlook, next: interpolate(next, values), action: interpolate(action, values) }
   }
+  // Once the node has booted and all guests are running, mention that HA may move some back to it (their `home`).
   if (incident.awaitedBoots) return outlook
 
   const isAllRunning = isOnline && guestsStillDown(incident).length === 0
@@ -159,6 +162,7 @@ function describeNodes(
   context: RenderContext,
 ) {
   const { haGap, deadLrmNodes, manualPowerNodes, awaitedBoots = [] } = incident
+  // If HA is disarmed or has no manager (`haGap`), it protects none of the guests.
   const protection = haGap && ({ verdict: 'unprotected', gap: haGap } as const)
   const nodeNames = new Set([...offline.map(({ name }) => name), ...waiting.map(lastKnownNode)])
 
@@ -202,6 +206,7 @@ function describeUnreachableCluster(incident: Incident, context: RenderContext):
   const { advice, errors, outage } = context.strings.incidents
   const { next, action } = advice['cluster.unseen']
 
+  // If the event has one of these causes, the nodes do respond, but our token or their certificate is the problem.
   const { cause = '', values } = newestEvent(incident, 'cluster.unseen') ?? {}
   if (cause === 'token-refused' && values?.token !== undefined) {
     return { broken: '', next, action: describeTokenRepair(String(values.token), context.language), commands: [] }
@@ -277,6 +282,7 @@ function createButton(line: string, { affected }: Incident, { strings }: RenderC
 /** Builds the outlook for any other incident, using the standard advice for the kind of its first event. */
 function describeStandardAdvice(incident: Incident, context: RenderContext): IncidentOutlook {
   const event = mainEvent(incident)
+  // A lost QDevice has separate advice for each cause, such as `qdevice-ended`.
   const topic = (event?.kind === 'qdevice.lost' && event.cause) || incident.kind
   const advice = (context.strings.incidents.advice as Record<string, { next: string; action: string }>)[topic]
   if (!event || !advice) return { broken: '', next: '', action: '', commands: [] }

@@ -45,6 +45,7 @@ export function titleForPager(incident: Incident, context: RenderContext): strin
 
 const listRecovered = ({ affected }: Incident): AffectedGuest[] => affected.filter(({ state }) => state === 'running')
 
+/** Picks the title for the incident's type and state. `recoveredText` is how a node's title counts recovered guests. */
 function buildTitle(incident: Incident, recoveredText: string, context: RenderContext): string {
   const { more } = context.strings.incidents
   const event = mainEvent(incident)
