@@ -65,6 +65,7 @@ const showOsd = ({ sim }: Context, ceph: Ceph, osd: Osd): Record<string, Json> =
   status: osd.isUp ? 'up' : 'down',
   in: bit(isIn(osd)),
   reweight: bit(isIn(osd)),
+  // A CRUSH weight is the disk's size in TiB.
   crush_weight: osd.sizeBytes / (1024 * GIB),
   device_class: osd.deviceClass,
   osdtype: 'bluestore',
@@ -150,6 +151,7 @@ function checkOneDevice({ params }: Context): void {
   const unsupported = ['db_dev', 'wal_dev', 'osds-per-device'].find((name) => name in params)
   if (unsupported === undefined) return
 
+  // Proxmox itself rejects this combination. Any other use is valid, but gets a 501 because we don't simulate it.
   if (unsupported !== 'osds-per-device' && 'osds-per-device' in params)
     throw badParams({ [unsupported]: `cannot use 'osds-per-device' parameter with '${unsupported}'` })
   throw new PveFault(501, `'${unsupported}' is not simulated`)

@@ -87,6 +87,7 @@ async function createPool(ctx: Context): Promise<string> {
 function newPool(ctx: Context, ceph: Ceph): CephPool {
   const groupCount = ctx.optNum('pg_num') ?? DEFAULTS.pg_num
   const groupCopyCount = groupCount * ceph.defaultSize + sum(ceph.pools.map(({ groups, size }) => groups.length * size))
+  // Count at least three OSDs, so that a pool can be created before they all exist.
   const osdCount = Math.max(3, ceph.osds.filter(isIn).length)
   const limit = MAX_GROUPS_PER_OSD * osdCount
 
@@ -104,6 +105,7 @@ function addStorage(ctx: Context, pool: CephPool): Promise<void> {
   return withCfsLock(ctx, 'file-storage_cfg', prefix, () => {
     if (ctx.config.storages.has(pool.name)) throw fail(`storage ID '${pool.name}' already defined`)
     ctx.config.storages.set(pool.name, storageFor(pool))
+    // The new storage has no statistics until each node has reported it.
     markStorageUnreported(ctx.sim, clusterNodes(ctx.sim, ctx.node), pool.name)
   })
 }
@@ -140,6 +142,7 @@ function applySetting(pool: CephPool, key: string, value: string): void {
   if (key === 'application') pool.application = value
   if (key === 'pg_autoscale_mode') pool.autoscaleMode = value
   if (key === 'pg_num') setGroupCount(pool, Number(value))
+  // Lowering `size` also lowers `minSize` if necessary.
   pool.minSize = Math.min(pool.minSize, pool.size)
 }
 

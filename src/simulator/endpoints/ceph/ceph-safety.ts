@@ -56,6 +56,7 @@ function checkOsdDestroy(ceph: Ceph, id: string): Verdict {
   const mapped = groups.filter(({ group }) => osd?.isUp && (group.holders.includes(osd) || group.targets.includes(osd)))
   if (mapped.length > 0)
     return { safe: false, status: `OSD(s) ${id} have ${mapped.length} pgs currently mapped to them. ` }
+  // An OSD that is down may have the last copy of some data, so it is only safe once no group lacks a copy.
   if (osd && !osd.isUp && groups.some(({ pool, group }) => missingCopyCount(pool, group) > 0)) {
     return {
       safe: false,

@@ -72,6 +72,7 @@ function renderUserData(vmid: number, keys: ConfigKeys): string {
     for (const publicKey of publicKeys.split('\n')) lines.push(`  - ${publicKey}`)
   }
   lines.push('chpasswd:', '  expire: False', 'users:', '  - default')
+  // Upgrading is the default, so only an explicit `ciupgrade: 0` turns it off.
   if (ciupgrade !== 0) lines.push('package_upgrade: true')
 
   return `${lines.join('\n')}\n`

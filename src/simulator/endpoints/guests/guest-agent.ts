@@ -47,6 +47,7 @@ const READ_COMMANDS: Record<string, Command> = {
     'kernel-release': '6.12.48+deb13-amd64',
     'kernel-version': '#1 SMP PREEMPT_DYNAMIC Debian 6.12.48-1',
   }),
+  // The agent reports the time in nanoseconds.
   'get-time': ({ now }) => Math.round(now * 1e9),
   'get-timezone': () => ({ zone: 'UTC', offset: 0 }),
   'get-users': () => [],
@@ -118,6 +119,7 @@ async function requireAgent(ctx: Context): Promise<GuestProcess> {
   const process = ctx.node.processes.get(vmid)
   if (!process) throw fail(`VM ${vmid} is not running`)
 
+  // Only a VM with an operating system reacts to a shutdown request, and so has a `shutdownSeconds`.
   const hasOperatingSystem = process.shutdownSeconds !== undefined
   const hasBooted = hasOperatingSystem && getSystemState(process, ctx.now, BOOT_SECONDS) === 'up'
   const isAgentRunning = hasBooted && process.trouble !== 'agent-stopped'
@@ -194,6 +196,7 @@ const showInterface = (
 /** Derives the IPv6 link-local address (EUI-64): `bc:24:11:37:f2:c5` becomes `fe80::be24:11ff:fe37:f2c5`. */
 function linkLocalAddress(mac: string) {
   const [a = 0, b = 0, c = 0, d = 0, e = 0, f = 0] = mac.split(':').map((byte) => Number.parseInt(byte, 16))
+  // Flip the first byte's second-lowest bit, and insert `ff:fe` between the two halves of the MAC address.
   const groups = [((a ^ 2) << 8) | b, (c << 8) | 0xff, 0xfe00 | d, (e << 8) | f]
   return `fe80::${groups.map((group) => group.toString(16)).join(':')}`
 }

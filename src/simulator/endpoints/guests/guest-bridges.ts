@@ -11,6 +11,7 @@ export function findPlugError({ interfaces, vnets = [] }: SimNode, card: string)
   const { bridge, tag, trunks } = parseProperties(card)
   if (bridge === undefined) return undefined
 
+  // A vnet is a virtual network from Proxmox's software-defined networking (SDN), which is used like a bridge.
   const vnet = vnets.find(({ name }) => name === bridge)
   if (vnet) return (tag || trunks) && !vnet.isVlanAware ? `vm vlans are not allowed on vnet ${bridge}` : undefined
 

@@ -79,6 +79,7 @@ export function checkWritable(context: NodeContext, vmid: number) {
 
 /** Calls `change` on the guest's configuration. Throws if the guest isn't on this node or `/etc/pve` is read-only. */
 export function editGuest<T>(context: NodeContext, vmid: number, change: (guest: GuestConfig) => T): T {
+  // Pass the guest's own type, so that this works for both VMs and containers.
   const guest = findGuest(context, vmid, findGuestOnNode(context, vmid)?.type)
   checkWritable(context, vmid)
 

@@ -107,6 +107,7 @@ function purge({ config, vmid }: Context, guest: GuestConfig, task: TaskHandle) 
   }
   for (const [id, job] of config.replication ?? []) if (job.guest === vmid) config.replication?.delete(id)
 
+  // The rest only applies if the guest was under HA.
   if (!config.ha.resources.delete(formatSid(guest))) return
   dropFromRules(config.ha, formatSid(guest))
   task.log(`NOTE: removed ${name} from HA resource configuration.`)

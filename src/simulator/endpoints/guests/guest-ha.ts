@@ -35,6 +35,7 @@ export function haStop(ctx: Context, sid: string, timeoutSeconds: number) {
     'hastop',
     `stop for ${guestName(sid)}`,
     `ha-manager crm-command ${command}`,
+    // `commands` is the queue that the HA manager reads in its next round.
     ({ commands }) => {
       commands.push(command)
     },

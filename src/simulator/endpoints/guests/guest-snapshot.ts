@@ -105,6 +105,7 @@ async function createSnapshot(ctx: Context, guest: GuestConfig, task: TaskHandle
   }
 
   await whileLocked(ctx, vmid, 'snapshot', async () => {
+    // Record the snapshot first. Its `snapstate` marks it as unfinished until the memory and the disks are saved.
     editGuest(ctx, vmid, ({ snapshots }) => snapshots.push(snapshot))
     try {
       if (vmstate) {
@@ -146,6 +147,8 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
     }
 
     editGuest(ctx, vmid, (edited) => {
+      // Restore the settings, but keep the current description. A new `vmgenid` tells the guest that it was rolled
+      // back.
       const keys = withoutSavedState(snapshot.keys)
       if (edited.keys.description !== undefined) keys.description = edited.keys.description
       if (keys.vmgenid !== undefined) keys.vmgenid = ctx.sim.random.uuid()

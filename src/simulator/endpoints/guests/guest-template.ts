@@ -56,7 +56,9 @@ const startConversion = (ctx: Context, type: GuestType, disk?: string) =>
         for (const { key, drive } of listDisks(guest.keys)) {
           if (isCloudinit(drive)) continue
           const found = requireVolume(ctx, drive.file)
+          // Skip all but the requested disk, if there is one, and disks whose storage doesn't support base images.
           if ((disk ?? key) !== key || !hasFeature(found.entry, found.volume, 'template')) continue
+          // `makeBase` renames the volume and returns its new name, which the disk's setting must now refer to.
           guest.keys[key] = driveValue(`${found.entry.storage}:${makeBase(found)}`, found.volume.size, drive)
         }
       })
