@@ -73,6 +73,7 @@ export async function findAwayGuests(
     recoveryNodesBySid: groupRecoveryNodes(allDisplacements),
   }
 
+  // Keep one record per guest, drop the guests that are back home, and check that the others are still the same guests.
   const displacements = selectLatest(chosen, cluster).filter((displacement) => !isOnOriginalNode(displacement, cluster))
   const unreplacedSids = await findSameGuests(proxmox, displacements)
   return displacements.map((displacement) => toAwayGuest(displacement, cluster, unreplacedSids))
@@ -144,6 +145,7 @@ function selectLatest(displacements: readonly Displacement[], cluster: CurrentCl
     if (ageSeconds > sameEventSeconds) break
 
     const sid = displacement.guest.guest
+    // We go back in time, so an older record replaces a newer one, unless the guest was migrated or deleted since.
     if (!bySid.has(sid) || isUnchanged(displacement)) bySid.set(sid, displacement)
   }
   return [...bySid.values()].sort((a, b) => vmidOfSid(a.guest.guest) - vmidOfSid(b.guest.guest))

@@ -77,6 +77,7 @@ function findOomKills(lines: readonly LogLine[]): DeathEvidence[] {
     const guest = findKilledGuest(group, task)
     if (guest === undefined) return []
 
+    // `CONSTRAINT_MEMCG` means that a control group has reached its own limit, and not that the node has run out.
     const code = constraint === 'CONSTRAINT_MEMCG' ? 'memory-limit' : 'node-out-of-memory'
     const kill = killsByPid.get(pid)
     return [{ guest, atSeconds: line.atSeconds, cause: { code, lines: formatLines(kill ? [line, kill] : [line]) } }]

@@ -40,6 +40,7 @@ export async function diagnoseFaults(
   // Limit the total time, because the page for a dead guest waits for its diagnosis.
   const signal = AbortSignal.any([stopSignal, proxmox.pace.signal('usual')])
   const options = { signal, wait: 'usual' } as const
+  // Only search the log for deaths that have no cause yet. A failed start comes with its own error.
   const deaths = problems.filter((problem) => isDeath(problem) && !getReportedCause(problem.fault))
 
   const [configs, deathCauses, storages] = await Promise.all([
@@ -118,6 +119,7 @@ async function readCausesOnNode(
   })
 }
 
+/** The start of the period in which the guest can have died. `at` is only when we noticed it. */
 const earliestSeconds = ({ at, fault }: FaultProblem): number =>
   Math.floor((fault.notBeforeMs ?? Date.parse(at)) / 1000)
 

@@ -54,6 +54,7 @@ export async function explainFault(
   const isOfGuest = (problem: FaultProblem): boolean => problem.fault.guest === sid && isOfKind(problem)
   const incident = incidents.find((candidate) => activeFaultsOf(candidate).some(isOfGuest))
   const recorded = incident && activeFaultsOf(incident).find(isOfGuest)
+  // A stopped guest is explained by its incident. Without one, the result is `undefined`.
   if (!isFrozen) {
     const card =
       recorded && describeFault(recorded, describeGuestFaults([recorded], incident, context), incident, context)

@@ -224,6 +224,7 @@ function describeUrgency(incident: Incident, context: RenderContext): string {
 
   const guests = listGuests(activeFaultsOf(incident))
   const withOnboot = (value: keyof typeof onboot) => guests.filter(({ diagnosis }) => diagnosis?.onboot === value)
+  // Give the first reason why it is urgent: a guest starts at boot, HA manages it, or we couldn't find out.
   if (escalationSeverity(incident) === 'critical') {
     return (
       formatGuestSentence(onboot.yes, withOnboot('yes'), context) ||
@@ -312,6 +313,7 @@ export function listFaultEvidence(incident: Incident): string[] {
 
 /**
  * Returns when the guest's downtime began, following the chain of any earlier faults that this one directly replaced.
+ * For example, a VM that froze at 10:00 and died at 10:05 has been down since 10:00.
  */
 function findDowntimeStart({ fault: { guest }, at }: FaultProblem, incident: Incident): string {
   return faultsOf(incident)
@@ -323,6 +325,7 @@ function findDowntimeStart({ fault: { guest }, at }: FaultProblem, incident: Inc
 export function describeFaultOutcome(incident: Incident, context: RenderContext): string {
   const { leftDown, outcome } = context.strings.incidents
   const { stopped, downtimes } = faultTexts[context.language]
+  // Each guest's last event says how its fault ended: it runs again, answers again, was stopped or was deleted.
   const lastKinds = new Map(incident.timeline.map(({ event }) => [event?.guest, event?.kind]))
   const ended = keepNewestPerGuest(faultsOf(incident)).filter(({ over }) => over !== undefined)
   const listEndedBy = (kind: string) => ended.filter(({ fault }) => lastKinds.get(fault.guest) === kind)
@@ -339,6 +342,7 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
     )
 
   return joinSentences([
+    // `leftDown` has the same text for one guest and for several.
     formatGuestSentence([leftDown, leftDown], listGuests(activeFaultsOf(incident)), context),
     formatGuestSentence(outcome.running, listGuests(running), context),
     formatGuestSentence(outcome.answers, listGuests(answering), context),

@@ -95,6 +95,7 @@ const en = {
   agentWakesNobody: 'An agent can stop on its own, so nobody is paged.',
   staysHalted: 'Proxmox restarts nothing in this state.',
   staysFrozen: ['It stays frozen until somebody resumes it.', 'They stay frozen until somebody resumes them.'],
+  /** Why the fault does or doesn't page anyone, keyed by whether the guest starts at boot (`FaultDiagnosis.onboot`). */
   onboot: {
     yes: [
       '{guests} is set to start at boot, so this is urgent.',

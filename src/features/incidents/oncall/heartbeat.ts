@@ -73,7 +73,8 @@ export class Heartbeat {
     await this.#sendProbe()
     if (!(await this.isWell())) return false
 
-    // Reserve this period. First shorten the key's expiry in case a clock change has made it too long.
+    // Reserve this period. First shorten the key's expiry in case a clock change has made it too long. The key expires
+    // 50 ms early, so that it is gone when the next heartbeat is due.
     await capExpiry(redis, `${prefix}:heartbeat`, intervalMs)
     const reserved = await redis.set(`${prefix}:heartbeat`, '1', 'PX', Math.max(1, intervalMs - 50), 'NX')
     if (reserved !== 'OK') return false
