@@ -37,6 +37,7 @@ export function createLrm(env: HaEnvironment): Lrm {
   let mode: LrmMode = 'active'
   let exitReason: ExitReason | undefined
   let idleRounds = 0
+  // The queue of starts, stops and moves. `work.open()` is the number that are waiting or running.
   const work = createWork(env, () => writeStatus())
 
   const allServices = () => Object.entries(env.config().manager.service_status ?? {})
@@ -74,6 +75,7 @@ export function createLrm(env: HaEnvironment): Lrm {
 
   /** Acquires, renews or releases the agent lock, and processes the services if the lock is held. */
   function updateState() {
+    // Without the lock, try to acquire it only if there are services to manage.
     if (state === 'wait_for_agent_lock' || state === 'lost_agent_lock') {
       const wantsLock = mayWork() && mode !== 'disarm' && hasServices()
       if (!wantsLock || !env.takeAgentLock(env.node)) return
@@ -86,6 +88,7 @@ export function createLrm(env: HaEnvironment): Lrm {
       return mode === 'maintenance' ? releaseLock() : releaseAndWait()
     }
 
+    // Renew the lock. That fails without quorum, or once the master has begun to fence this node.
     if (!mayWork() || !env.takeAgentLock(env.node)) return enter('lost_agent_lock')
     if (state === 'maintenance' && mode !== 'maintenance') enter('active')
     processServices()
@@ -151,6 +154,7 @@ export function createLrm(env: HaEnvironment): Lrm {
       const stopsServices = reason !== 'restart' && mode !== 'maintenance'
       if (stopsServices) for (const [sid] of localServices()) work.stop(sid)
 
+      // Publish the new mode right away instead of in the next round.
       const status = env.config().lrm.get(env.node)
       if (env.quorate() && status) env.config().lrm.set(env.node, { ...status, mode })
     },

@@ -122,6 +122,7 @@ function fenceNodes(round: Round): boolean {
     if (nodes.state(node) === 'fence' && !servicesByLostNode.has(node)) servicesByLostNode.set(node, [])
   }
 
+  // `nodes.fence` advances the fencing of a node, and returns `true` once it is confirmed dead.
   const recoverableSids = [...servicesByLostNode]
     .filter(([node]) => nodes.fence(node))
     .flatMap(([, sids]) => sids.sort())

@@ -47,6 +47,7 @@ export function createNodeStatus(env: HaEnvironment): NodeStatus {
   function updateOnline(node: string, mode: string | undefined) {
     lastOnline.set(node, env.now())
     const current = state(node)
+    // Once fencing has begun, it continues even if the node comes back. Only `fence` ends that state.
     if (current === 'fence') return
 
     if (current === undefined || current === 'unknown' || current === 'gone') setState(node, 'online')
@@ -81,6 +82,7 @@ export function createNodeStatus(env: HaEnvironment): NodeStatus {
 
       const since = lastOnline.get(node)
       if (since !== undefined) return env.now() - since >= FENCE_DELAY_SECONDS
+      // This master has never seen the node online, so start counting now.
       lastOnline.set(node, env.now())
       return false
     },

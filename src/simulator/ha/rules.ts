@@ -41,6 +41,7 @@ export function readRules(config: HaConfig): Rules {
   const faults = ruleFaults(config.rules.values(), clusterNodes)
   const rules = [...config.rules.values()].filter(({ rule, keys }) => !isOn(keys.disable) && !faults.has(rule))
 
+  // Collect each service's node affinity. A rule overrides a group.
   const affinities = new Map<string, NodeAffinity>()
   for (const [group, keys] of config.groups) addGroup(affinities, config, group, keys)
   for (const { type, keys } of rules) {
@@ -50,6 +51,7 @@ export function readRules(config: HaConfig): Rules {
     }
   }
 
+  // Merge the positive rules that share a service, and derive what they imply for the other rules.
   const positive = groupOverlappingRules(resourceRules(rules, 'positive')).map(mergeRules)
   const negative = resourceRules(rules, 'negative')
   for (const { resources } of positive) shareAffinity(affinities, resources)

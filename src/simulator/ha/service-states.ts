@@ -109,6 +109,10 @@ function executeMove(round: Round, sid: string, service: HaService): boolean {
   return true
 }
 
+/**
+ * Begins a requested stop, if any, and returns whether it did. Also changes the resource's configured state to
+ * `stopped`, so that HA doesn't start the guest again.
+ */
 function executeStop(round: Round, sid: string, service: HaService): boolean {
   const [command, timeout] = service.cmd ?? []
   if (command !== 'stop') return false
@@ -168,6 +172,7 @@ const handleMoving: Transition = (round, sid, service, resource) => {
 }
 
 const stopped: Transition = (round, sid, service, resource) => {
+  // A disabled service isn't fenced or recovered when its node fails, but a merely stopped one is.
   if (requestedState(resource) !== 'disabled' && waitForOfflineNode(round, sid, service)) return
   if (executeMove(round, sid, service)) return
 
@@ -281,6 +286,7 @@ const handleError: Transition = (round, sid, service, resource) => {
   enterState(round, sid, 'stopped')
 }
 
+/** A frozen service waits until its node's LRM is back in `active` mode. */
 const handleFrozen: Transition = (round, sid, service, resource) => {
   if (round.modes.get(service.node) === 'active') resume(round, sid, resource)
 }
@@ -310,6 +316,7 @@ export function processService(round: Round, sid: string): boolean {
   TRANSITIONS[state]?.(round, sid, service, round.config.resources.get(sid))
 
   const current = round.services[sid]
+  // In `restart` mode the node is expected back, so freeze the service instead of recovering it elsewhere.
   if (current && FREEZABLE.has(current.state) && round.modes.get(current.node) === 'restart') {
     enterState(round, sid, 'freeze')
   }

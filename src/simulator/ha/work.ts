@@ -90,6 +90,7 @@ export function createWork(env: HaEnvironment, onEnd: () => void): Work {
       if (isForShutdown && ++stopsInRound > maxWorkers * STARTS_PER_WORKER) return
 
       waiting.delete(sid)
+      // A shutdown stop is simply dropped if the guest is already off.
       if (!isForShutdown || env.isRunning(sid)) void execute(request)
     }
   }

@@ -107,6 +107,7 @@ function tokenLoss({ sim, node }: NodeContext, failed: SimNode[]): LogMessage[] 
 }
 
 function newMembership({ sim }: NodeContext, members: SimNode[], joined: SimNode[], left: SimNode[]): LogMessage {
+  // Real corosync increments this number for each membership. We derive it from the time instead.
   const ringNumber = Math.floor(sim.clock.now()) % 0x10000
   let text = `A new membership (${members[0]?.nodeid}.${ringNumber.toString(16)}) was formed. Members`
   if (joined.length > 0) text += ` joined: ${ids(joined)}`

@@ -70,6 +70,7 @@ export function guestEndMessages(
   const port = bridgePortMessages(process, 'disabled')
   if (process.type === 'lxc') return [...port, ...unitMessages]
 
+  // The cleanup runs in a process of its own, so make up a PID for it.
   const cleanup = { program: 'qmeventd', pid: process.pid + 40_000 }
   return [
     ...port,

@@ -95,6 +95,7 @@ export function beginBoot(node: SimNode): Journal {
 
 function insert(node: SimNode, journal: Journal, { program, text, pid, unit }: LogMessage, time: number): void {
   const { entries } = journal
+  // Entries are dated by the node's own clock, which may differ from the simulated time.
   const nodeTime = time + (node.clockAhead ?? 0)
   const previousIndex = entries.findLastIndex((entry) => entry.time <= nodeTime)
   // A message that is backdated to before this boot gets the boot ID of the entry that precedes it.

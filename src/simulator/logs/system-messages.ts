@@ -46,6 +46,7 @@ export const unitEnded = (sim: SimCluster, unit: string): LogMessage =>
 
 export function unitOutOfMemory(sim: SimCluster, unit: string): LogMessage[] {
   const killed = aboutUnit(unit, 'A process of this unit has been killed by the OOM killer.')
+  // The old systemd logs a scope, in which a VM runs, as successful even after an out-of-memory kill.
   const cannotFail = hasOldSystemd(sim) && unit.endsWith('.scope')
   return [killed, cannotFail ? unitEnded(sim, unit) : aboutUnit(unit, "Failed with result 'oom-kill'.")]
 }
@@ -101,6 +102,7 @@ export function logShutdownRequest(place: NodeContext, command: ShutdownCommand,
 }
 
 function rootLogin({ sim, node }: NodeContext): LogMessage[] {
+  // Make up the admin's address, in the node's own subnet.
   const address = node.ip.replace(/\d+$/, '50')
   // Since OpenSSH 9.8, a separate program handles each connection.
   const sshd = { program: isPve9(sim) ? 'sshd-session' : 'sshd', unit: 'ssh.service', pid: node.nextPid }

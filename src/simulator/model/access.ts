@@ -12,6 +12,7 @@ export interface User {
   email?: string
   firstname?: string
   lastname?: string
+  /** Proxmox's legacy field for two-factor keys. */
   keys?: string
   password?: string
   /** Whether the user has a second factor, so that a password alone isn't enough to log in. */
