@@ -175,6 +175,7 @@ export class OncallNotifier {
     await redis.multi().sadd(sentPagesKey, page).expire(sentPagesKey, keepPagesSeconds).exec()
   }
 
+  /** Queues a push notification for each of the person's services, and a direct message unless they only have push. */
   async #notifyPerson(page: string, person: string, incident: Incident): Promise<void> {
     const { accountsOf, push, oncall } = this.#options
     const { id, alerts } = incident
@@ -230,7 +231,7 @@ export class OncallNotifier {
 
   /**
    * Follows up on a pending page. Stops tracking it once it is delivered, a day old or unreadable. Otherwise tries the
-   * person's next account when the previous one has timed out.
+   * person's next account when the previous one has timed out: the second after 30 s, the third after 60 s, and so on.
    */
   async #checkPage(page: string, sealed: string): Promise<void> {
     const { redis, recordCrypto, oncall, incidents } = this.#options

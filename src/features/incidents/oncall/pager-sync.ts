@@ -89,6 +89,7 @@ export function pagerDue(
   const step = listSteps(incident, context.plan).find(({ notify }) => notify.includes('pager'))
   if (start === undefined || !step || start + step.afterMs > context.now) return undefined
 
+  // Start a new pager alert if the last one was acknowledged. Otherwise trigger the same one again.
   const key = pagerState?.state === 'acknowledged' ? newestKey + 1 : newestKey
   const nextState: PagerState = { alerts, state: 'triggered' }
   if (key > 1) nextState.keys = key
@@ -219,6 +220,7 @@ const clockToleranceMs = 5000
 export const applyPagerAction =
   (storage: Keyspace, incidents: Incidents) =>
   async ({ kind, key, by, at }: PagerUserAction): Promise<void> => {
+    // A key such as `quorum-i-4f2a9c01#2` has the incident's ID and the number of the pager alert.
     const [, id = '', number = '1'] = dedupKeyPattern.exec(key) ?? []
     const incident = await incidents.get(id)
     if (!incident || incident.state === 'resolved' || at < Date.parse(incident.alertedAt) - clockToleranceMs) return

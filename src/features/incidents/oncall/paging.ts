@@ -113,6 +113,7 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
 
   /** The index in `people` of the last person whom a step has paged. */
   let lastPagedIndex = 0
+  // Collect the pages of each step that is due. `pager` is missing here, because `pager-sync.ts` handles it.
   for (const [i, { afterMs, notify }] of steps.entries()) {
     if (start + afterMs > now) continue
     const isAlreadyPosted = afterMs === 0 && isKnownInChannels(incident)
@@ -133,6 +134,7 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   const lastStepMs = steps.at(-1)!.afterMs
   const intervalMs = Math.max(minReminderIntervalMs, lastStepMs - (steps.at(-2)?.afterMs ?? 0))
   const reminderNumber = Math.floor((now - start - lastStepMs) / intervalMs)
+  // For example, with `person` at 0 and `next` at 10 minutes, reminder 1 goes to the third person at 20 minutes.
   if (reminderNumber >= 1) pagePerson(`again${reminderNumber}`, lastPagedIndex + reminderNumber)
   return pages
 }

@@ -107,6 +107,7 @@ export async function readRotation(
     if (role === 'viewer') viewers.push(participant)
   }
 
+  // If only the handoff changes, keep the people, starting with whoever's week it is now.
   const keepsPeople = people.trim() === '' && typedHandoff !== undefined
   const everyone = keepsPeople ? listEscalationOrder(now, plan, []) : names
   if (everyone.length === 0) throw rotationError('no-people')

@@ -27,6 +27,7 @@ export async function listOperatorAccounts(
   const operators: Identity[] = []
   for (const account of pages.reachOf(person).accounts) {
     const roles = await Promise.all(
+      // An account's ID is also the target of its direct messages.
       [channel, account].map((place) => access.roleOf(account, { cluster, channel: place })),
     )
     if (roles.some((role) => isRoleAtLeast(role, 'operator'))) operators.push(account)

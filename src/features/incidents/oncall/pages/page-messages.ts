@@ -90,6 +90,7 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
   ]
 
   const hasFailed = results.every(({ result }) => result?.result === 'failed' && !result.problem?.isRetried)
+  // A handover has its own title and state, unless it is still pending and couldn't be delivered.
   if (request.isHandover && (page.outcome || !hasFailed)) return { ...headStatusCard(page, context.language), fields }
 
   if (ack && !request.isHandover) {
