@@ -28,6 +28,7 @@ export interface ImpactSummary {
   node: string
   state: ReturnType<typeof rateSurvival>
   text: string
+  /** The predicted outcome for each guest, such as `{ sid: 'vm:100', outcome: 'down' }`. */
   guests: { sid: string; outcome: string }[]
 }
 
@@ -50,6 +51,7 @@ export interface CheckReport {
 /** In `terminal` mode, findings with the same cause are merged, and predictions use the chat's shorter wording. */
 export type OutputMode = 'program' | 'terminal'
 
+/** Builds the report from the collected data. `version` is the Proxmox VE version. */
 export function judgeCluster(survey: ClusterSurvey, version: string, locale: Locale, mode: OutputMode): CheckReport {
   const { health, resources, losses } = survey
   const lineContext = { ...locale, checkedAtMs: health.checkedAtMs }
@@ -116,12 +118,14 @@ function isHiddenFromAuditor({ check, reason, detail }: Summary['unknowns'][numb
 function describeLosses(losses: readonly PredictedLoss[], { language }: Locale, mode: OutputMode): ImpactSummary[] {
   if (losses.length === 0) return []
 
+  // Reuse the chat's impact card, which has one field per node, worst first.
   const card = anyNodeImpactCard(losses, { language, strings: chatTexts[language] })
   const { fields = [] } = mode === 'terminal' ? card.abridged! : card
   return fields.map(({ name: node, value: text }) => {
     const { stop, facts } = losses.find((loss) => loss.stop.impact.node === node)!
     const guests = stop.impact.predictions.map(({ sid, outcome }) => ({ sid, outcome }))
     const state = rateSurvival(stop, facts)
+    // The nodes that we couldn't query, but that the prediction assumes to have the QDevice's vote.
     const { assumedNodes } = stop.impact.after
     // Add a note if keeping quorum depends on a QDevice vote on a node that we couldn't query.
     if (!assumedNodes || !stop.objections.includes('quorum-unknown')) return { node, state, text, guests }
@@ -166,7 +170,10 @@ function listUnreadLosses({ health, losses }: ClusterSurvey, locale: Locale): st
   return [interpolate(strings.unreadImpact, values)]
 }
 
-/** Returns whether a prediction depends on something that we couldn't read: quorum, Ceph or a guest's outcome. */
+/**
+ * Returns whether a prediction depends on something that we couldn't read: quorum, Ceph or a guest's outcome. A QDevice
+ * vote that we had to assume doesn't count, because `describeLosses` adds a note for it.
+ */
 const isUncertain = ({ stop: { impact, cephLoss, objections } }: PredictedLoss): boolean =>
   (objections.includes('quorum-unknown') && !impact.after.assumedNodes) ||
   cephLoss.verdict === 'unknown' ||

@@ -41,6 +41,8 @@ export async function runCheck(address: string | undefined, flags: CheckFlags): 
     return exitCodes[result.result]
   } catch (error) {
     const cause = error instanceof Error ? error.message : String(error)
+    // Without `--fingerprint` or `--ca`, show the certificate's details too, since the user may need them to confirm
+    // it.
     const hasNoTrustFlag = !flags.fingerprint && !flags.ca
     const messages = hasNoTrustFlag ? [...notes, cause] : [cause]
     console.error(toTerminalText(messages.flatMap((text) => text.split('\n'))))
@@ -57,6 +59,7 @@ async function checkCluster(
   { flags, translate }: AccessContext & { flags: CheckFlags },
 ): Promise<CheckReport> {
   const { language, json } = flags
+  // A `catch` handler that rethrows a failed request as a `CliError`.
   const explain = refuseWith(translate, 'proxmoxFailed')
   const note = process.stderr.isTTY ? setTimeout(() => console.error(texts[language].waiting), noteAfterMs) : undefined
   const version = await proxmox
@@ -102,5 +105,6 @@ async function formatAsText(result: CheckReport, language: Language): Promise<st
     import('../runtime.ts'),
     import('../../syntax/spell-message.ts'),
   ])
+  // `spellMessage` only takes chat messages, so wrap the text in one.
   return spellMessage({ title: '', state: 'info', text: lines }, language, await loadCatalogue()).text ?? lines
 }

@@ -27,6 +27,7 @@ import type { Seat } from './seat.ts'
 /** How many events a student can have queued. Any more would take up the other students' slots in the class inbox. */
 const maxWaitingEvents = 15
 
+/** Returns the event ID for a message that we redirect to the student's own conversation. */
 const toMovedEvent = (event: string): string => `${event}:moved`
 
 export class ClassDispatch {
@@ -40,6 +41,7 @@ export class ClassDispatch {
 
     // Accept teachers' commands outside the configured channels too, since results are best requested in private.
     const channels = { ...services.channels, taken: () => undefined }
+    // Make `class cut` go ahead after a countdown, instead of waiting for a confirmation.
     const countdowns = { paths: ['class cut'], clickLater: inbox.clickLater.bind(inbox) }
     this.#teachers = new Dispatch({ ...services, channels, countdowns, teaching: registry })
   }
@@ -65,6 +67,7 @@ export class ClassDispatch {
     const { thread: _thread, ...line } = {
       ...typed,
       event,
+      // `follows` lists the earlier lines of a pasted block. If this line was redirected, so were they.
       follows: event === typed.event ? typed.follows : typed.follows?.map(toMovedEvent),
       // Expand short replies such as "done" into commands, and normalize a fault report.
       text: arrangeReport(expandReply(typed.text)),

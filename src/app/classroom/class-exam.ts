@@ -43,6 +43,10 @@ interface Seats {
   /** Runs `work` for every student, and returns the names of those for whom it failed. */
   forEach(work: (seat: Seat) => Promise<void>): Promise<string[]>
   find(identity: Identity): Seat | undefined
+  /**
+   * Posts a message to a student. `write` builds it in their language, and `act` identifies the teacher's command, so
+   * that repeating it posts no duplicate.
+   */
   post(student: StudentRecord, write: TeacherCard, act: TeacherAct): Promise<void>
 }
 
@@ -100,6 +104,7 @@ async function endCountedExam(seat: Seat): Promise<'handed-in' | 'had-none'> {
   if (!isInCountedExam(progress) && !progress.mayRetake) return 'had-none'
 
   return seat.use(async ({ student, services }) => {
+    // Save the progress without `mayRetake`, which withdraws the retake.
     const { mayRetake: _withdrawn, ...current } = student.progress()
     await student.saveProgress(current)
     if (!isInCountedExam(current)) return 'had-none'

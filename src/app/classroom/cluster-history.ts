@@ -27,6 +27,7 @@ export function recordHistory(cluster: ClusterWithHistory): void {
 function describeEvent(event: Extract<SimEvent, { kind: 'guest' }>, { nodes }: SimCluster): StudentClusterEvent {
   const { vmid, change } = event
   const node = event.node.name
+  // For a start, also record which nodes were down or cut off at that moment.
   if (change !== 'started') return { kind: `guest-${change}`, vmid, node }
 
   const offlineNodes = nodes.filter((other) => !isRunning(other) || other.network === 'cut').map(({ name }) => name)

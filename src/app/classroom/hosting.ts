@@ -47,6 +47,7 @@ export async function hostClass(
 
   async function syncWithLease(): Promise<void> {
     const isHolder = (await requestRedis.eval(holdScript, 1, leaseKey, holder, takeoverMs)) === 1
+    // `registry.isOpen` tells whether we are hosting now, so there is only work to do if the two differ.
     if (isHolder === registry.isOpen) return
     if (!isHolder) return stopHosting()
 

@@ -92,6 +92,7 @@ export async function startInstallation(options: Options): Promise<StudentInstal
   // Use the host's hash function, because that is how the chats find the card that replies to an event. Modify the
   // object in place, since the worker uses it for planning too.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
+  // Poll the student's waiting commands. When a wait ends, queue that as a click in the bot's inbox, with no delay.
   runtime.loops.start(
     waitLoop,
     watchWaitingOrders(services, async (end) => host.services.clickLater?.(end, 0)),
@@ -182,6 +183,7 @@ function buildConfig({ host, record, sim, language }: Options, ca: string): Conf
     channels: [{ cluster: practiceCluster, post: [conversationOf(identity)], language }],
     people: [{ name, ids: [identity] }],
     roles: [{ role: 'admin', who: [identity] }],
+    // The student is alone, so nothing needs another person's approval.
     approvals: { drill: 0, destroys: 0, endangers: 0, access: 0, soloMs: undefined },
     oncall: { ...defaults.oncall, tz: host.runtime.access.person(identity)?.tz ?? host.runtime.config.oncall.tz },
     redis: { prefix: studentPrefix(host, clusterId) },

@@ -115,6 +115,7 @@ async function isMetAtStart(task: LessonTask): Promise<boolean> {
   const { endpoints, readToken, ca } = sim
   const proxmox = createProxmox({ cluster: 'trial', endpoints, auth: { token: readToken }, tls: { ca } })
   try {
+    // Stand in for a student with no history and no results. `checkGoal` returns the problems that remain.
     const cluster = { proxmox: () => proxmox, nodes: () => sim.cluster.nodes.map(switchesOf), history: () => [] }
     return (await checkGoal(task, { cluster, progress: () => ({ results: {} }) })).length === 0
   } finally {

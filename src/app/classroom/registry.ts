@@ -250,6 +250,7 @@ export class Registry implements Teaching {
   #noteRecoveries(): void {
     for (const { record, runningLab } of this.#seats.values()) {
       const { classCut } = record
+      // Only a running cluster that hasn't been reset since the cut can recover from it.
       if (!classCut || !runningLab || runningLab.isReplaced || judgeRecovery(record) !== 'down') continue
 
       const backNodes = runningLab.state().nodes.filter(({ online, network }) => online && network === 'up')

@@ -110,6 +110,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
       if (card?.student !== undefined) return classInbox.clicked(clicked)
 
       const line = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
+      // A button that runs a class command is forwarded as if the user had typed that command.
       if (line !== undefined && isClassLine(line)) return classInbox.said({ ...clicked, text: line })
 
       if (await isClassQuestion(clicked.card)) return classInbox.clicked(clicked)

@@ -63,6 +63,7 @@ function fillWithBackup(cluster: SimCluster, { node: nodeName, storage, vmid, no
   if (!backing) throw new Error(`${nodeName} reaches no storage ${storage}`)
 
   const ctime = Math.floor(cluster.clock.now())
+  // Name the file as `vzdump` does, with a time such as `2026_03_01-09_30_00`.
   const time = logTime(node, ctime).replace(/[-:]/g, '_').replace(' ', '-')
   const name = `backup/vzdump-qemu-${vmid}-${time}.vma`
   backing.volumes.push({ name, content: 'backup', format: 'vma', size: getFreeBytes(backing), vmid, notes, ctime })

@@ -20,6 +20,7 @@ export class StepFailed extends Error {
  * @throws StepFailed
  */
 export async function startSimulation({ scenario, steps }: StartingState): Promise<RunningSim> {
+  // Give Quorum's token the privileges that `quorum setup --screens` grants.
   const sim = await startSim({ ...(await createSharedSimOptions()), scenario, grant: 'setup-with-screens' })
 
   for (const [stepIndex, step] of steps.entries()) {

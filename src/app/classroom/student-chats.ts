@@ -53,6 +53,7 @@ export class StudentChats {
       await outbox.put({ key, target: identity, language, student: identity, message, order: CardStage.final })
     }
 
+    // Pass the text through `redact`, in case the student typed a secret.
     const message = { title: redact(shortTitle(text)), state: 'info' } as const
     await this.#log.write(channel, { id: `m-${recordCrypto.name(event)}`, author: identity, message })
   }
