@@ -108,6 +108,7 @@ export class StudentLab {
 
   state = (): LabState => labState(this.#sim.cluster)
 
+  /** Creates the interface through which the course's commands read and change this student's progress and cluster. */
   #createStudent(): Student {
     return {
       lessons: this.#host.lessons,
@@ -203,6 +204,7 @@ export class StudentLab {
 
   /** Adds a command to the record's list of the student's most recent changes to the cluster. */
   async #recordChange({ path, line }: Order, { kind, title, explain }: ChangePlan): Promise<void> {
+    // An `act` is a small action without a job. Of those, only record the ones that change the simulated hardware.
     if (kind === 'act' && !hardwareCommands.includes(path)) return
 
     const { changes = [] } = this.#record
@@ -217,6 +219,7 @@ export class StudentLab {
     await this.#sim.close()
   }
 
+  /** Saves the change to the student's file, and only then applies it to the record in memory, which `Seat` shares. */
   async #update(change: Partial<StudentRecord>): Promise<void> {
     await this.#files.saveRecord({ ...this.#record, ...change })
     Object.assign(this.#record, change)
@@ -279,6 +282,7 @@ export class StudentLab {
       services: {
         student: this.student,
         preferences: this.#preferences,
+        // During an exam, add a warning to the commands that can cost the student points.
         amendPlan: (plan, order, command) => withPrice(plan, order, command, this.student),
         observeChange: (order, plan) => this.#recordChange(order, plan),
       },

@@ -139,6 +139,7 @@ function describeGradebook(registry: Registry, language: Language): Gradebook {
     const { challenge: _challenge, ...marks } = entry
     return {
       ...marks,
+      // The grade, or a symbol for the student's stage if there is no grade yet.
       sign: abbreviateEntry(entry),
       stageText: gradebookStrings[language].stages[entry.stage],
       isPassed: entry.grade === undefined ? undefined : isPassing(entry.grade),

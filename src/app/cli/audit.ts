@@ -42,6 +42,8 @@ export function configure(command: Command): void {
     .action((filter: EntryFilter) =>
       withAudit(async ({ trail }) => {
         for await (const entry of trail.entries()) {
+          // An entry without `record` has failed verification. Export it whatever the filter, since we can't tell what
+          // it was about.
           if (!entry.record || matchesEntry(entry.record, filter)) console.log(toJson(entry))
         }
       }),

@@ -96,6 +96,7 @@ export async function prepareStudents(
   const unloaded = listUnloadedLessons(records, lessons)
   if (unloaded.length > 0) console.error(interpolate(strings.unloaded, { names: unloaded.join(', ') }))
 
+  // The teacher may have a record too, from trying out a lesson, but doesn't count as a student.
   const stored = records.filter(({ identity }) => identity !== teacherIdentity)
   const students = list ? await storeList(list, stored, files, language) : stored
   if (!hasClassList(students)) return size ?? classSizes.usual

@@ -133,8 +133,8 @@ async function runClass(options: Options): Promise<void> {
   const { lessons, faults } = await loadAndReport(options)
   if (faults.length > 0) console.error(strings.leftOut)
 
-  const shell = readEnvironment()
-  const dataDir = join(shell.dataDir, 'class')
+  const shellEnvironment = readEnvironment()
+  const dataDir = join(shellEnvironment.dataDir, 'class')
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
 
   // Always start a separate Redis server, because `REDIS_URL` may point to a real installation.
@@ -150,7 +150,12 @@ async function runClass(options: Options): Promise<void> {
   if (list || (process.stdin.isTTY && process.stdout.isTTY)) closeExamOfNewClass(dataDir)
   const size = await prepareStudents(dataDir, { ...options, list, lessons })
 
-  const environment = { dataDir, redis: parseRedisUrl(redis.url), logLevel: 'error', color: shell.color } as const
+  const environment = {
+    dataDir,
+    redis: parseRedisUrl(redis.url),
+    logLevel: 'error',
+    color: shellEnvironment.color,
+  } as const
   const url = `http://${address}:${port}`
   const running = await startClass({
     environment,
@@ -179,6 +184,7 @@ function listLocalAddresses(): string[] {
   const interfaces = Object.entries(networkInterfaces()).flatMap(([name, entries = []]) =>
     entries.filter(({ family, internal }) => family === 'IPv4' && !internal).map(({ address }) => ({ name, address })),
   )
+  // Ethernet and Wi-Fi interfaces have names such as `eth0`, `en0` or `wlp2s0`.
   const likely = interfaces.filter(({ name, address }) => /^(?:en|eth|wl)/.test(name) && !isLinkLocal(address))
   return [...new Set([...likely, ...interfaces].map(({ address }) => address)), '127.0.0.1']
 }

@@ -87,6 +87,7 @@ function formatReport(checks: readonly DoctorCheck[], { language, all }: Options
 
 /** Creates the checks for `quorum doctor`. They use whatever can be loaded, and report the parts that can't. */
 export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Promise<void> }> {
+  // Load whatever we can. From here on, each value is missing or an error if something that it needs has failed.
   const environment = catchConfigFaults(() => readEnvironment(env))
   const config = catchConfigFaults(() => loadConfig({ role: 'tool', env }))
   const hasFaults = config instanceof ConfigFaults || environment instanceof ConfigFaults
@@ -95,10 +96,12 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
   // Wait until Redis is ready before reading anything, because this kind of connection rejects commands until then.
   const redisAddress = environment instanceof ConfigFaults ? undefined : environment.redis
   const redis = redisAddress && connect(redisAddress, 'request', () => {})
+  // `redisError` is `undefined` if Redis is ready.
   const redisError = redis ? await requireReady(redis).catch((error: Error) => error) : new Error('REDIS_URL')
 
   const key = settings && findKey(settings.environment.dataDir, env)
   const stored = redis && key && settings && (await openStoredData(redis, key, settings.config))
+  // We can't create a client for a cluster whose CA file is unreadable.
   const unopenedClusters = settings?.config.clusters.filter(hasUnreadableCa).map(({ name }) => name) ?? []
   const clusters =
     settings?.config.clusters
@@ -154,6 +157,7 @@ async function openStoredData(
   key: Buffer,
   config: Config,
 ): Promise<{
+  /** The workers' reports on their tokens' privileges. */
   board: RightsReportStore
   shutdowns: ShutdownStore
   oncall: WindowSource

@@ -41,6 +41,7 @@ async function startRedis(): Promise<void> {
 
 /**
  * The levels of preparation that a subcommand can need before it reads its settings. Each includes the previous one.
+ * `env-file` has nothing to do here, because `prepareEnvironment` always loads the env files.
  */
 const preparations = {
   'env-file': async (): Promise<void> => {},

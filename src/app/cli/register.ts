@@ -184,6 +184,7 @@ async function registerCommands(texts: Texts, options: RegistrationOptions): Pro
   const { registerDiscord: register } = await import('../../chat/discord/discord.ts')
   const { loadCatalogue } = await import('../runtime.ts')
 
+  // `everywhere` stands for the global commands, which aren't tied to one server.
   const describeServer = (id = 'everywhere') => (id === 'everywhere' ? texts.everywhere : id)
   const log = {
     info: () => {},

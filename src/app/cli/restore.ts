@@ -105,6 +105,7 @@ async function restore(store: StoreLocation, path: string, { replace, language }
     await rename(join(dataDir, 'key'), `${copyPath}.key`)
     console.log(interpolate(strings.keySaved, { path: `${copyPath}.key` }))
   }
+  // Write the key file if there was no key, or if we have just moved a different one away.
   if (!currentKey?.equals(key)) {
     await writeFile(join(dataDir, 'key'), `${key.toString('hex')}\n`, { mode: 0o600, flush: true })
   }
