@@ -56,10 +56,12 @@ async function listNodeReferences(services: DispatchServices, cluster: string): 
     references.push({ node, forget: () => drains.delete(cluster, node) })
 
   for (const schedule of await drills.schedules(cluster)) {
+    // End the schedule in the name of `watcherIdentity`, which the audit trail shows for Quorum's automatic changes.
     references.push({ node: schedule.order.node, forget: () => drills.endSchedule(schedule, watcherIdentity) })
   }
 
   for (const draft of await drafts.list(cluster)) {
+    // A draft is an HA group that we keep in Redis. Remove the node from it, and delete it if no node is left.
     const forget = (members: readonly string[]): Promise<void> => {
       const nodes = draft.nodes.filter(({ node }) => members.includes(node))
       return nodes.length > 0 ? drafts.keep(cluster, { ...draft, nodes }) : drafts.forget(cluster, draft.name)

@@ -114,6 +114,7 @@ export function startScheduler<S extends Schedule>(
 ): ScheduleManager<S> {
   const { audit, report, runs, recordCrypto } = runtime
   const oncall = openOncall(runtime)
+  // Read-only clients whose results include what the cluster watcher knows, such as lost storages.
   const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
 
   const actions: ScheduleActions<S> = {
@@ -178,6 +179,7 @@ export function startScheduler<S extends Schedule>(
       path: `${kind.group} schedule`,
       values: {},
       askedAt: at,
+      // The current time in seconds on the clock of the job's node.
       since: await views.get(cluster).nodeTime(planned.node),
       startBy: at + schedule.withinMs + maxLockWaitMs,
     }
@@ -186,6 +188,7 @@ export function startScheduler<S extends Schedule>(
     const scheduleField = { name: strings[language].schedules.id, value: `${schedule.id}: ${schedule.when}` }
     job.shows = nameClusterInFields([scheduleField, ...planned.shows], job, { clusterNames: views.names, strings })
 
+    // Check that the requester and the approvers still have their roles.
     const refusal = await findJobRefusal({ ...runtime, proxmox: views }, job)
     return refusal ? skipped('rights-removed') : { type: 'started', job }
   }

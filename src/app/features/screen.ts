@@ -23,6 +23,7 @@ declare module '../../core/services.ts' {
   }
 }
 
+/** The request queue's settings. The bot waits 1.5 seconds longer than a visit may take. */
 const topic: Topic = { queue: 'screens', freshMs: 60_000, waitMs: visitTimeoutMs + 1500, checkIntervalMs: 50 }
 
 /** Limits memory use: reading a screen at the maximum size takes about 60 MB. */

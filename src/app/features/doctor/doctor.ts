@@ -118,6 +118,7 @@ export function openClusterInspector(
     return client
   }
 
+  // One client per token that can fail over between nodes, and one read client per endpoint that can't.
   const ownClients = { read: openClient('read', { endpoints, nodes }), act: openClient('act', { endpoints, nodes }) }
   const clientsByEndpoint = new Map(
     endpoints.map((endpoint) => [endpoint, openClient('read', { endpoints: [endpoint] })]),
@@ -142,6 +143,7 @@ export function openClusterInspector(
         (await bestEffort(board.read<TokenInspection>(name, kind), 'a missing report is shown as unknown')) ?? 'nobody'
       )
     },
+    // A worker only stores a `root` report if it has the root password for every node.
     hasRoot: async () => (await board?.read(name, 'root')) !== undefined,
     ups: async () => ({ reading: await readUpsOf(cluster), rule: cluster.ups?.shutdown }),
     close: async () => void (await Promise.all(clients.map((client) => client.close()))),

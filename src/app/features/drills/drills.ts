@@ -47,6 +47,7 @@ export function openDrills(
   const { incidents, posts } = openIncidents(runtime, lab)
   const eventLogs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
   const onlyCluster = nameOnlyCluster(config)
+  // Decides which probes belong to the cluster. This scope treats the other clusters' guests as unknown.
   const guestScope = createScope(onlyCluster, [...eventLogs.keys()], () => 'unknown')
 
   return {
@@ -63,7 +64,7 @@ export function openDrills(
     ...openReportStore(queueRedis, runtime.prefix, recordCrypto),
     ...openScheduleServices<NewSchedule>(runtime, drillScheduleKind),
 
-    // Lets the drill reuse the cluster watcher's latest poll, if it is recent enough.
+    // Lets the drill reuse the cluster watcher's latest poll, if it is no older than two polling rounds plus a second.
     async watcherSnapshot(cluster) {
       const shared = await eventLogs.get(cluster)?.sharedSnapshot<ClusterSnapshot>()
       if (!shared) return undefined
@@ -98,6 +99,7 @@ export function openDrills(
 
     // Announces the start or end of a drill in the job's thread and in the cluster's other channels.
     async postEvent({ kind, node, drill, at }) {
+      // `drill` may be the ID of one part of a job, such as `j-1.002`, and `at` is in seconds.
       const record = await runs.record(wholeJobId(drill))
       if (!record) throw new Error(`${drill} is not a job of this installation`)
 
@@ -122,13 +124,16 @@ export function openDrills(
     // Returns the incidents with events that the drill didn't predict, and how long each took to be acknowledged.
     async incidentsOf(cluster, drill) {
       const recentIncidents = await incidents.list({ cluster, limit: maxIncidentsToSearch })
-      return recentIncidents
-        .filter(({ timeline }) => timeline.some(({ event }) => event?.beyond?.job === wholeJobId(drill)))
-        .map(({ id, learntAt, firstAckAt }) => {
-          if (!firstAckAt) return { incident: id }
-          const waitedSeconds = Math.round((Date.parse(firstAckAt) - Date.parse(learntAt)) / 1000)
-          return { incident: id, ackSeconds: Math.max(0, waitedSeconds) }
-        })
+      return (
+        recentIncidents
+          // `beyond` marks an event that a running job didn't predict, and names that job.
+          .filter(({ timeline }) => timeline.some(({ event }) => event?.beyond?.job === wholeJobId(drill)))
+          .map(({ id, learntAt, firstAckAt }) => {
+            if (!firstAckAt) return { incident: id }
+            const waitedSeconds = Math.round((Date.parse(firstAckAt) - Date.parse(learntAt)) / 1000)
+            return { incident: id, ackSeconds: Math.max(0, waitedSeconds) }
+          })
+      )
     },
   }
 }

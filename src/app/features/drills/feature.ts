@@ -25,6 +25,7 @@ declare module '../../../core/worker.ts' {
 }
 
 export const drillsFeature = {
+  // `nextSteps` adds a button for the next missing setup step to other commands' cards.
   services: ({ runtime, environment }) => ({ drills: openDrills(runtime, environment), nextSteps }),
 
   jobServices: ({ runtime, environment, lab }) => ({
