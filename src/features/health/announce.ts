@@ -67,6 +67,7 @@ export async function announceFindings(
   }
   const summary = { ...fullSummary, active: current.filter(({ id }) => !(id in heldSinceMsById)) }
 
+  // Post the new findings in each channel. `topic` is a check's ID, or `all` for a combined message.
   for (const channel of channels) {
     const { target, language } = channel
     for (const [topic, message] of buildCardsByTopic(summary, announced, channel)) {
@@ -83,7 +84,8 @@ export async function announceFindings(
     }
   }
 
-  // Remember what has been announced, and forget the findings that we haven't seen for `forgetAfterMs`.
+  // Remember what has been announced, and forget the findings that we haven't seen for `forgetAfterMs`. `postedEarlier`
+  // keeps a finding that is merely held back or wasn't reread from being forgotten and posted again.
   const postedEarlier = fullSummary.active.filter(({ id }) => id in announced.lastSeenAtMsById)
   const lastSeenAtMsById = Object.fromEntries(
     Object.entries(announced.lastSeenAtMsById).filter(([, seenAtMs]) => nowMs - seenAtMs < forgetAfterMs),
@@ -106,6 +108,7 @@ async function removeEndedSnoozes(
   lastSeenAtMsById: Announced['lastSeenAtMsById'],
 ): Promise<void> {
   const activeIds = new Set(active.map(({ id }) => id))
+  // The keys of `ofGuests` start with the VMID, so this is the set of guests that still exist.
   const vmids = new Set(Object.keys(ofGuests).map((key) => key.split(' ')[0]))
   function hasEnded([id, untilMs]: [string, number]): boolean {
     const wasChangedMeanwhile = untilMs !== snoozes[id]
@@ -152,6 +155,7 @@ function buildCardsByTopic(summary: Summary, announced: Announced, locale: Local
     ...card,
     title: interpolate(strings.titleOfNew, { title: card.title }),
   })
+  // Show only the new findings, without the notes on what was snoozed or couldn't be checked.
   const summaryOfNewFindings = {
     ...summary,
     active: newFindings,

@@ -44,6 +44,7 @@ export async function checkInBackground(
     )
 
   const beganAtMs = services.health.now()
+  // The health store's clock may be a simulated one, so also note the real time.
   const start = { atMs: beganAtMs, realAtMs: Date.now() }
   const endedBefore = await listEndedJobIds(services, cluster)
   let report = await runRound()

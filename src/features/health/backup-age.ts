@@ -9,6 +9,10 @@ export type BackupJob = Awaited<ReturnType<Proxmox['backupJobs']>>[number]
 
 const maxAgeDaysWithoutJob = 7
 
+/**
+ * Returns whether an enabled job backs up the guest. A job selects all guests with some exceptions, a pool, or a list
+ * of VMIDs, and can be limited to one node.
+ */
 export function includesGuest(job: BackupJob, { vmid, node, pool }: Guest): boolean {
   if (!job.enabled || (job.node ?? node) !== node) return false
   if (job.all) return !job.exclude.includes(String(vmid))

@@ -55,6 +55,7 @@ export function judgeCoverage(guest: Guest, { jobs, backups, storages, permissio
   const values = { guest: guestTitle(guest), name }
   if (guestJobs.length === 0) return [finding(backupKinds.noJob, vmid, values)]
 
+  // All of its jobs write to local storages. That's still fine if it has a backup somewhere else.
   const hasBackupElsewhere = backups.some(({ storage }) => storage.node !== node || !isLocal(storage))
   if (hasBackupElsewhere) return []
 

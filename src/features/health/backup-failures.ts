@@ -75,6 +75,7 @@ export async function readBackupFailures(context: CheckContext): Promise<BackupF
   }
 
   const guestFailures = listOpenFailures(context, history).map(({ vmid, task, error, nodes }): GuestFailure => {
+    // A later success could be in a log that we haven't read, or on a node whose tasks we couldn't list (`?? true`).
     const mayHaveEnded = nodes.some(
       (node) => history.unreadJobsByNode.get(node)?.some((job) => isLater(job, task)) ?? true,
     )
@@ -100,6 +101,7 @@ async function readNodeTasks(context: CheckContext, history: History, node: stri
   // Ignore the tasks that a user stopped through Quorum, which Proxmox lists as failed.
   const attempts = await withoutStoppedTasks(tasks, { work: installation?.work, cluster })
   const ended = attempts.filter(({ exit }) => exit !== undefined)
+  // The tasks are listed newest first.
   const lastJob = ended.find(isJob)
   const tasksToRead = ended
     .filter((task) => !hasSucceeded(task))
@@ -132,6 +134,7 @@ async function readLaterJobs(context: CheckContext, history: History, node: stri
 }
 
 async function readResults(proxmox: Proxmox, { upid }: Task): Promise<BackupResult[]> {
+  // A `limit` of 0 returns the whole log.
   const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 0 })
   return lines.flatMap(parseBackupLine)
 }

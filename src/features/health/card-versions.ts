@@ -108,6 +108,7 @@ function describeCoverage({ guestReadings, checkedAtMs }: Summary, locale: Local
   const olderTimes = guestReadings.map(({ readAtMs }) => readAtMs).filter((readAtMs) => readAtMs < checkedAtMs)
   if (olderTimes.length === 0) return []
 
+  // A `readAtMs` of 0 means that the guest has never been read.
   const earlierTimes = olderTimes.filter((readAtMs) => readAtMs > 0)
   const neverCount = olderTimes.length - earlierTimes.length
   const nowCount = guestReadings.length - olderTimes.length

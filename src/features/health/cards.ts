@@ -80,7 +80,8 @@ export async function summarize(
     health.signals?.(cluster),
   ])
 
-  // Token faults aren't stored in the report, because tokens are tested far more often. Add them here.
+  // Token faults and unresponsive guests aren't stored in the report, because both are tested far more often. Add them
+  // here, as if they were the readings of two more checks.
   const ofTokens = { ...neverRead, readAtMs: report.checkedAtMs, findings: faults.map(toTokenFinding) }
   const ofSignals = { ...ofTokens, findings: findSilentGuests(signals, cluster) }
   const findings = listFindings({ ...report, ofChecks: { ...report.ofChecks, ofTokens, ofSignals } })
@@ -122,6 +123,7 @@ export function describeFindingCount(
   const count = counted.length
   const criticalCount = counted.filter(({ severity }) => severity === 'critical').length
 
+  // Pick the text for zero, one or several findings.
   let findings = interpolate([strings.none, strings.one][count] ?? strings.many, { count })
   if (criticalCount > 0) findings = interpolate(strings.critical, { findings, count: criticalCount })
   return isComplete ? findings : interpolate(strings.partlyUnknown, { findings })
@@ -156,6 +158,8 @@ export async function readHealthLine(
 
   const summary = await summarize(health, cluster, report)
   const storedCount = summary.active.length
+  // The report may be hours old, so drop the findings that `status` checks afresh and those whose problem has ended
+  // since.
   summary.active = await withoutOutdatedFindings(summary.active, report, { incidents, cluster, quorumState })
 
   const count = describeCount(summary, locale)
@@ -220,6 +224,8 @@ const mergeButtons = (forPrograms: readonly Action[], shown: readonly Action[]):
 /** Builds the card for one check, which also has buttons to snooze its findings. */
 export function checkCard(fullSummary: Summary, check: Check, locale: Locale): Message {
   const strings = texts[locale.language]
+  // Narrow the summary down to this check. Keep the unknowns of `visibility`, since what our token can't see affects
+  // every check.
   const summary: Summary = {
     ...fullSummary,
     active: fullSummary.active.filter((listed) => listed.check === check),
@@ -241,6 +247,7 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
 
   // Don't show green if part of this check's own subject couldn't be read, as that would claim it is fine.
   if (card.state === 'ok' && (hasGaps || summary.unknowns.length > 0)) card.state = 'info'
+  // This check only covers the guests that are monitored for responses, so say which those are.
   if (check === silentGuests) {
     card.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
     abridged.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
@@ -248,6 +255,7 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   }
   if (summary.active.length === 0) return card
 
+  // Add the snooze buttons. Only findings that may be intended can be hidden for good.
   const snooze = writeSnoozeLine(check, summary.active)
   const buttons = [
     commandButton(`${snooze} for:7d`, strings.snoozeWeek),

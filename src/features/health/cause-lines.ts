@@ -53,6 +53,7 @@ export function showCauses(
   scope: CardScope,
   context: LineContext,
 ): { fields: Field[]; actions: Action[]; omittedCount: number; longestCount: number } {
+  // Choose the lines that fit, taking turns between the kinds of finding, and then give each line its button.
   const causesByKind = groupFindings(findings, 'kind').map((ofKind) => listCauses(ofKind, scope, context))
   const lines = chooseLines(
     causesByKind.map((causes) =>

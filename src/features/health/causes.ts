@@ -27,12 +27,14 @@ function identifyCause({ id, kind, finding, readAtMs }: ListedFinding, { checked
   if (readAtMs < checkedAtMs) return id
 
   const { says, advice = '' } = kind.en
+  // Without a fix command, the line shows the advice, so the values in the advice must match too.
   const text = finding.fix === undefined ? `${says} ${advice}` : says
   const filled = text.replace(/\{(\w+)\}/g, (_, name: string) => {
     if (name !== 'day') return incidentalValues.has(name) ? '' : String(finding.values[name])
     // The day only matters if the kind has no text for several findings, since the first one's date is then shown.
     return kind.en.saysOfMany ? '' : String(Math.floor(Number(finding.values.atSeconds) / daySeconds))
   })
+  // `omittedDiskCount` is the "and 3 more" after a list of disks, which is shown without being a placeholder.
   return `${kind.id} ${filled} ${finding.values.omittedDiskCount ?? 0}`
 }
 
@@ -58,6 +60,7 @@ export function findSharedFix(findings: readonly ListedFinding[]): { line: strin
 export const needsSeparateFixes = (findings: readonly ListedFinding[]): boolean =>
   findings[0]!.finding.fix !== undefined && !findSharedFix(findings)
 
+/** Returns the name under which a finding's guest or node is listed, such as `web1` or `web1 (scsi0)`. */
 function formatSubject({ finding: { subject, values } }: ListedFinding): string {
   const name = values.name ?? values.node ?? subject
   return String(values.label ?? (values.key === undefined ? name : `${name} (${values.key})`))

@@ -97,6 +97,7 @@ async function findActs(context: Context, { reading, offlineNodes }: CephFacts):
   return { byNode, byOsdId, byFlag: await readFlags(context, jobs), setup, power: jobs.find(isPowerJob), incidents }
 }
 
+/** The job types that may set the `noout` flag, which keeps Ceph from rebuilding the copies of a node that is down. */
 const nooutWorkers = ['drill', 'node-power', 'node-update', 'blueprint-validate']
 
 /**
@@ -153,6 +154,7 @@ function findJob(problem: CephProblem, acts: CephActs, facts: CephFacts): OwnJob
   const { code } = problem
   const { reading } = facts
   if (code === 'OSDMAP_FLAGS' && reading.state === 'running') return findFlagJob(reading.status, acts)
+  // Ceph raises these two warnings while it is still being set up.
   if (code === 'TOO_FEW_OSDS' || code === 'POOL_APP_NOT_ENABLED') return acts.setup
   return followsFromOutage(code) ? findOutageJob(problem, acts, facts) : undefined
 }
@@ -172,6 +174,7 @@ function findOutageJob({ code, severity }: CephProblem, acts: CephActs, facts: C
   if (severity === 'critical' || reading.state !== 'running') return undefined
 
   if (code === 'MON_DOWN') return findDownMonitorsJob(reading.status, acts)
+  // Codes about OSDs, placement groups and objects come from disks being down. Put any other down to offline nodes.
   const isAboutOsds = /^(?:OSD|PG|OBJECT)_/.test(code)
   return isAboutOsds ? findDownOsdsJob(reading.status, acts, facts) : findOfflineNodesJob(acts, facts)
 }

@@ -104,6 +104,7 @@ export function schedulesCard(schedules: readonly DrillSchedule[], context: Rend
   const rows = schedules.map((schedule) => {
     const { id, order, when, runs } = schedule
     const next = nextOpenRun(schedule, now)
+    // `runs` is sorted newest first. Skip a future run that has been cancelled in advance.
     const last = runs.find(({ at, outcome }) => outcome && at <= now)?.outcome
     return [
       id,
@@ -149,10 +150,13 @@ export const drillClicks: CardClicks = async (clicked, caller, services) => {
 
   const { access, clusters, drills } = services
   return {
+    // `line` is the equivalent command, which the error message quotes if the click is rejected. `take` performs the
+    // click.
     line: `drill skip ${run.id}`,
     async take() {
       const schedules = await Promise.all(clusters.names.map((cluster) => drills.schedules(cluster)))
       const schedule = schedules.flat().find(({ id }) => id === run.id)
+      // The schedule has ended since the card was posted.
       if (!schedule) throw new UserError('drill-decided')
       if (clicked.action !== 'reject') throw new UserError('not-a-decision')
 
