@@ -66,6 +66,7 @@ export async function startLabSite(simulator: SimOptions): Promise<LabSite> {
       access: sim.accessToken,
       ca,
       ups: { address: ups.address, name: ups.name, shutdown: upsRule },
+      // The `pair` scenario pretends that Quorum itself runs in one of its containers.
       runsQuorumOn: simulator.scenario === 'pair' ? { guest: QUORUM_GUEST } : undefined,
     },
     hosts: sim.cluster.nodes.map(({ name }, i) => ({ name, endpoint: sim.endpoints[i]! })),

@@ -47,6 +47,7 @@ export function startDrillSchedules(runtime: Runtime, options: DrillScheduleOpti
     const powerDevices = openPowerDevices(runtime, environment, cluster)
     const services = { ...factSources, drills: clusterDrills, powerDevices }
     const facts = await readDrillFacts(views.get(cluster), { ...order, services, cluster, signal })
+    // `look` is the state of the cluster that the prediction is based on.
     const { nodes } = facts.look.ha
     // Throw if the node has left the cluster.
     findNode(nodes, order.node, cluster)
@@ -59,6 +60,7 @@ export function startDrillSchedules(runtime: Runtime, options: DrillScheduleOpti
     return {
       worker: 'drill',
       payload: order,
+      // The nodes and guests that other jobs must leave alone during the drill.
       drilled: listDrillTargets([plan]),
       // The job is timed by this node's clock, so prefer a node that stays up.
       node: findOtherNode(nodes, order.node),

@@ -37,6 +37,7 @@ export const incidentsFeature = {
       labControl: environment.labControl,
       restMs,
     })
+    // A "verdict" is the explanation of why a node went down.
     const verdictPosters = startVerdictPosters(runtime, readers, lab)
 
     return {

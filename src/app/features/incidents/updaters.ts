@@ -94,6 +94,7 @@ export function createIncidentUpdater(
       // Rank a step's end higher, so that a start that is posted again after a crash can't replace it.
       const order = step?.isEnd ? CardStage.final + 1 : CardStage.final
       const key = `${card}.${job}.${makeId(event.key)}`
+      // On Slack and Discord, `routeReply` makes the replies of one topic share a message, and drops those for scripts.
       const routed = routeReply({ ...place, key, order, message: reply })
       if (routed) await outbox.put(routed)
     },
@@ -109,6 +110,8 @@ export function createIncidentUpdater(
       listManualNodes: (nodes) => devices.listUnwakeableNodes(cluster, nodes),
     },
     makeId,
+    // There are three clocks because they differ in the lab: real time, the time on incidents, and the simulator's
+    // time.
     now: Date.now,
     incidentNow: runtime.now,
     clusterTime: runtime.labTime,

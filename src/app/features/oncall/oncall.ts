@@ -90,6 +90,8 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
       if (listBrokenLoops(await processReports.list()).some(isCritical)) return skip()
 
       const isSent = await heartbeat.sendIfDue()
+      // A heartbeat that isn't due yet is fine. One that is withheld because polls or deliveries are late is skipped
+      // too.
       if (!isSent && !(await heartbeat.isWell())) skip()
     }
     running.push(loops.start({ name: 'heartbeat', intervalMs: heartbeat.checkIntervalMs }, sendIfAlertsWork))

@@ -46,8 +46,8 @@ export function startUpsMonitors(runtime: Runtime, options: Options): { close():
     const monitor = openMonitor(runtime, { ...options, cluster, store })
     running.push(loops.start({ name: 'ups', cluster, intervalMs: pollIntervalMs }, () => monitor.poll()))
 
-    // Resolve a stored pager alert once its outage is over. This gets its own loop because the pager is often
-    // unreachable during a power cut.
+    // Resolve a pager alert that an older release opened for a power cut, once that outage is over. This gets its own
+    // loop because the pager is often unreachable during a power cut.
     const send = openPagerClient(runtime)
     if (!send) continue
 
@@ -148,6 +148,7 @@ function openCardClock(runtime: Runtime): (ms: number) => number {
   const labTimes = labTimesByRuntime.get(runtime) ?? new Map<number, number>()
   labTimesByRuntime.set(runtime, labTimes)
   return (ms) => {
+    // Shift the timestamp by the current offset between the simulated and the real clock.
     const labMs = labTimes.get(ms) ?? Math.round(ms + labTime() - Date.now())
     labTimes.set(ms, labMs)
     return labMs

@@ -80,6 +80,7 @@ async function findDueAttempt(
   { job, upid }: Pick<NotedCopy, 'job' | 'upid'>,
 ): Promise<string | undefined> {
   let previous = await jobs.get(job)
+  // Attempts have predictable job IDs, so the first ID without a job is the next attempt.
   for (const [attempt, delayMs] of attemptDelaysMs.entries()) {
     const id = runtime.recordCrypto.name(['restore-test-copy', cluster, upid, attempt])
     const existing = await jobs.get(`j-${id}`)

@@ -71,7 +71,7 @@ export function startSignalMonitor(
   return monitor
 }
 
-/** Returns whether `watch.except` lists the guest, either by its ID (`sid`) alone or as `cluster/sid`. */
+/** Returns whether `watch.except` lists the guest, either by its ID (`vm:100`) or with its cluster (`main/vm:100`). */
 export const isLeftOut = ({ watch: { except } }: Config, cluster: string, sid: string): boolean =>
   except.includes(sid) || except.includes(`${cluster}/${sid}`)
 
@@ -84,6 +84,7 @@ function openWatchedProbes(
   cluster: string,
 ): MonitorOptions['probes'] {
   const guestsWithProbe = listNamesInCluster(listEntries(config.probes), cluster)
+  // In the lab, every guest counts as having a probe.
   const hasLabProbes = runtime.labTime !== undefined && labControl !== undefined
   const scope = { cluster, read: () => readScopeOfGuests(readers, cluster) }
 

@@ -31,6 +31,7 @@ export async function reportUnwatched(runtime: Runtime, cluster: string, period:
   const shutdown = await openPower(runtime).readShutdown(cluster)
   const beganAtMs = shutdown?.beganAtMs
   const isRecent = beganAtMs !== undefined && period.fromMs - beganAtMs < offAfterShutdownMs
+  // Also attribute the gap to an older shutdown if the cluster hasn't been started again since.
   const shutdownAtMs = isRecent || isUnfinished(shutdown) ? beganAtMs : undefined
 
   for (const { target, renderContext } of openIncidents(runtime, false).posts(cluster)) {

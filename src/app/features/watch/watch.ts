@@ -69,6 +69,7 @@ export function createWatcher(parts: {
   work?: OwnWork
 }): Watcher {
   const { cluster, clusterTime, clock, warn } = parts
+  // In the lab we know the simulator's clock, so set the skew (its time minus ours) directly.
   const withClockSkew = (state: WatchState | undefined) =>
     state && clusterTime ? { ...state, clockSkewMs: Math.round(clusterTime() - clock.now()) } : state
 
@@ -112,6 +113,7 @@ export function startWatchers(
     createWatcher({
       cluster: name,
       log: openEventLog(runtime, name),
+      // Save what the polls fetch anyway: the HA status for urgent alerts, and the usage counters for `top`.
       proxmox: runtime.polledHa.record(name, withSavedCounters(runtime, name, clusters.get(name))),
       pollMs,
       holder: runtime.process,
