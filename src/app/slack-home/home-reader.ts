@@ -128,6 +128,7 @@ export class HomeReader {
     // Add urgent notices (`withLead`) after the cache, so that a power cut shows up immediately.
     const status = await this.#readCachedStatus(order, locale)
     const message = await withLead(status.message, order, services)
+    // Show the state as the chat would. For example, `ok` becomes `info` if part of the status is unknown.
     return { ...status, message: { ...message, state: forPeople(message).state } }
   }
 
@@ -138,6 +139,7 @@ export class HomeReader {
   async #readCachedStatus(order: Order, locale: Locale): Promise<Status> {
     const services = this.#services
     const { cluster } = order
+    // The output depends on the user's rights, so only users with the same rights and locale share a cache entry.
     const rights = await requesterRights(order, services)
     const key = JSON.stringify([cluster, locale, rights])
     const statusPromise = this.#statuses.get(key, () => this.#runStatusCommand(order))

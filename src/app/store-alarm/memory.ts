@@ -24,7 +24,7 @@ import type { Runtime } from '../runtime.ts'
 const contactSchema = z.object({ person: z.string(), accounts: z.array(z.string()), language: z.enum(languages) })
 export type Contact = z.output<typeof contactSchema>
 
-const factsSchema = z.object({
+const alarmDataSchema = z.object({
   outageId: z.string(),
   rotation: z.custom<WeeklyRotation>().optional(),
   swaps: z.array(z.custom<Swap>()),
@@ -32,8 +32,8 @@ const factsSchema = z.object({
   /** The alerts that have been raised and not yet resolved. */
   alerts: z.array(z.object({ id: z.string(), contact: contactSchema.optional() })),
 })
-type Facts = z.output<typeof factsSchema>
-export type OpenAlert = Facts['alerts'][number]
+type AlarmData = z.output<typeof alarmDataSchema>
+export type OpenAlert = AlarmData['alerts'][number]
 
 /**
  * The TTL of the shared outage ID. It expires during any outage that lasts long enough to be announced, so the next
@@ -68,7 +68,7 @@ export class AlarmMemory {
   readonly #path: string | undefined
   readonly #oncall: ReturnType<typeof openOncall>
   readonly #recipients: ReturnType<typeof openRecipients>
-  #facts: Facts
+  #facts: AlarmData
   #savedJson = ''
   /** The ID of the last outage that ended, which must not be used again. */
   #usedId = ''
@@ -84,7 +84,7 @@ export class AlarmMemory {
     this.#recipients = openRecipients(failFastRuntime)
 
     const { rotation } = runtime.config.oncall
-    this.#facts = readFacts(path) ?? { outageId: randomUUID(), rotation, swaps: [], contacts: [], alerts: [] }
+    this.#facts = readAlarmData(path) ?? { outageId: randomUUID(), rotation, swaps: [], contacts: [], alerts: [] }
   }
 
   get outageId(): string {
@@ -99,6 +99,7 @@ export class AlarmMemory {
     this.#update({ alerts })
   }
 
+  /** Retires the outage's ID and picks a new one, so that the next outage's notices aren't taken for duplicates. */
   endOutage(): void {
     this.#usedId = this.outageId
     this.#update({ outageId: randomUUID() })
@@ -151,7 +152,7 @@ export class AlarmMemory {
   }
 
   /** Applies the change and saves the file if anything differs. A failure to save is only logged. */
-  #update(change: Partial<Facts>): void {
+  #update(change: Partial<AlarmData>): void {
     this.#facts = { ...this.#facts, ...change }
     const json = JSON.stringify(this.#facts)
     if (this.#path === undefined || json === this.#savedJson) return
@@ -168,11 +169,11 @@ export class AlarmMemory {
   }
 }
 
-function readFacts(path: string | undefined): Facts | undefined {
+function readAlarmData(path: string | undefined): AlarmData | undefined {
   if (path === undefined) return undefined
 
   try {
-    return factsSchema.parse(JSON.parse(readFileSync(path, 'utf8')))
+    return alarmDataSchema.parse(JSON.parse(readFileSync(path, 'utf8')))
   } catch {
     // If the file is missing or invalid, the caller falls back to the rotation in `quorum.yaml`.
     return undefined

@@ -113,7 +113,7 @@ const texts = defineTexts({
  *
  * HA guests are stopped first, because a node that loses quorum while running one is reset. `stopHa` picks the active
  * services from `ha-manager status`, which prints lines like `service vm:100 (pve1, started)`, and saves their IDs in
- * `/root/ha-stopped` for `restoreHa`.
+ * `/root/ha-stopped` for `restoreHa`. The `noout` flag keeps Ceph from rebalancing while the nodes are off.
  */
 const shellLines: Record<keyof typeof en.steps, string> = {
   stopHa:

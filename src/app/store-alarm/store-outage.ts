@@ -33,6 +33,7 @@ interface Supply {
   status: UpsStatus
   /** How many consecutive readings have had the same `isOnBattery` result. */
   steadyRounds: number
+  /** The number of power cuts announced so far. */
   cut: number
   /** Whether the last thing that we announced for this cluster was `on-battery`. */
   isAnnounced: boolean
@@ -95,6 +96,7 @@ export class StoreOutage {
     supply.status = status
     this.#supplies.set(cluster, supply)
 
+    // Only announce a steady power source that differs from the one that we last announced.
     const hasChanged = supply.steadyRounds >= readingsUntilSteady && isOnBattery(status) !== supply.isAnnounced
     if (this.state !== 'announced' || !hasChanged) return []
 

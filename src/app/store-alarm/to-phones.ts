@@ -71,6 +71,7 @@ function listPagerDeliveries(announcement: Announcement, { oncall: { pager, poli
     class: 'quorum.cannot-store',
   }
 
+  // Trigger one pager alert for this notice, or resolve each of the alerts that it ends.
   const alerts = announcement.isAlert ? [announcement] : announcement.ended
   return alerts.map(({ id }) => ({ to: 'pager', send: () => send({ ...event, dedupKey: `quorum-store-${id}` }) }))
 }

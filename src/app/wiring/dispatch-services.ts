@@ -92,7 +92,8 @@ export function createDispatchServices(parts: {
     outbox: runtime.outbox,
     conversations: new RedisConversations(queueRedis, prefix, recordCrypto),
     threadBelow: (card) => findThreadBelow(card, runtime),
-    // Applies a change unless its request has already finished, and then records the request as finished.
+    // Applies a change that isn't a job, unless its request (`about.card`) has already finished. It is only recorded as
+    // finished afterwards, so a crash in between repeats the change.
     async once(about, change) {
       if (await hasEnded(about.card)) return
 

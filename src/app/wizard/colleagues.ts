@@ -48,6 +48,7 @@ export async function askForSolo(people: People | 'keep', { dialog, flags, trans
   if (flags.solo) return flags.solo
 
   const hasSecondAdmin = people !== 'keep' && people.colleagues.some(({ role }) => role === 'admin')
+  // Two admins can approve each other's requests, so use the default without asking.
   if (hasSecondAdmin) return '5m'
 
   return dialog.choose(translate('solo'), [
@@ -62,6 +63,7 @@ async function readPeople(typed: string, find: FindAccount, translate: WizardTra
     return { admin: await find(readNameOrId(typed)), colleagues: [] }
   } catch (error) {
     const [admin, ...others] = splitList(typed)
+    // The whole answer doesn't identify an account. If it is a list, read it as the admin followed by colleagues.
     if (!(error instanceof CliError) || admin === undefined || !typed.includes(',')) throw error
     return { admin: await find(readNameOrId(admin)), colleagues: await readColleagues(others, find, translate) }
   }

@@ -29,6 +29,7 @@ export function draftCluster(draft: ConfigDraft, cluster: ClusterNodes, trust: T
   if (!configured) draft.append(['clusters'], { name })
   if (configured?.endpoints.join() !== endpoints.join()) draft.set([...path, 'endpoints'], endpoints)
 
+  // Trust the system's CAs, pinned fingerprints or a specific CA. For `unchanged`, we leave `tls` as it is.
   if (trust.kind === 'system') draft.delete([...path, 'tls'])
   if (trust.kind === 'pins') draft.set([...path, 'tls'], { fingerprints: trust.fingerprints })
   if (trust.kind === 'authority') {
@@ -50,6 +51,7 @@ export function draftTokens(draft: ConfigDraft, cluster: ClusterNodes, tokens: T
   for (const kind of ['read', 'act'] as const) {
     if (tokens[kind] === cluster.configured?.tokens[kind]) continue
 
+    // Separate `tokens` replace the single `token` setting.
     draft.delete([...path, 'token'])
     draft.set([...path, 'tokens', kind], { id: tokens[kind].id })
     draft.setSecret(
@@ -92,6 +94,7 @@ export function draftChat(draft: ConfigDraft, chat: ChatAnswers, clusterName: st
 export function draftFirstSettings(draft: ConfigDraft, solo: Solo, { translate }: SetupContext): void {
   draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')
   draft.set(['approvals', 'solo'], solo)
+  // `daily` gives Discord a short menu of the everyday slash commands.
   if (draft.has(['chat', 'discord'])) draft.set(['chat', 'discord', 'commands'], 'daily')
 
   for (const section of ['clusters', 'channels', 'roles', 'oncall', 'approvals'] as const) {

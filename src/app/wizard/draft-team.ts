@@ -46,6 +46,7 @@ function draftRotation(
 ): void {
   const current = installation.config.oncall.rotation?.everyone ?? []
   const hasColleagues = responders.length > 1
+  // Leave an existing rotation alone if the admin is the only responder in this run.
   if (current.length > 0 && !hasColleagues) return
 
   const everyone = [...new Set([...current, ...responders])]
