@@ -66,6 +66,7 @@ export function compareTasks(
   const old = before.tasks
   const handled = new Draft(old.handled)
   const failing = new Draft(old.failing)
+  // `failing` has each guest's last failure per task type, keyed like `vm:100 qmstart`, until a success clears it.
   const inventory = new TableDraft<KnownGuest>(before.inventory ?? emptyTable)
   const context = { failing, inventory, services, collector, startErrors, isCephUnavailable: isCephUnavailable(before) }
 
@@ -75,6 +76,7 @@ export function compareTasks(
   }
   if (!tasks) return failing.value === old.failing ? old : { ...old, failing: failing.value }
 
+  // Go through the finished tasks in the order in which they ended, so that a later success clears a failure.
   for (const task of tasks.toSorted((a, b) => (a.endtime ?? 0) - (b.endtime ?? 0))) {
     if (task.endtime === undefined || handled.get(task.upid) !== undefined) continue
 
@@ -87,6 +89,7 @@ export function compareTasks(
       continue
     }
 
+    // Remember failures, and backups whose log we have read, so that later polls don't handle them again.
     if (!hasSucceeded(task) || task.upid in backups) handled.set(task.upid, task.node)
     if (task.endtime < before.startedAt || wasSeenBefore(task, before) || stoppedBackups.includes(task.upid)) continue
 
@@ -94,6 +97,7 @@ export function compareTasks(
     else if (hasSucceeded(task)) reportSuccess(task, guest!, context)
     else if (isByHa(task) && !hasFailedOnBusyGuest(task, tasks)) reportHaFailure(task, guest!, context)
   }
+  // Update the rest of the state, and keep the old object if nothing has changed.
   forgetUnlisted(handled, tasks)
 
   const migrating = listMigratingGuests(tasks, services)

@@ -52,6 +52,7 @@ export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod
   const sentences = [
     interpolate(strings.period, { from: timestampMarkup(fromMs, locale), until: timestampMarkup(untilMs, locale) }),
   ]
+  // `restarts` is `pending` or `unknown` until we have read the uptimes.
   if (typeof restarts === 'string') return [...sentences, strings.unknown]
 
   const addSentence = (
@@ -87,6 +88,7 @@ export function unwatchedCard(
   if (shutdownAtMs !== undefined)
     lines.splice(1, 0, interpolate(strings.shutdown, { time: timestampMarkup(shutdownAtMs, locale) }))
 
+  // Cut the time to whole minutes, as in `2026-03-01T14:05Z`.
   const since = `${new Date(period.fromMs).toISOString().slice(0, 16)}Z`
   return {
     title: interpolate(strings.title, { cluster, duration: formatDuration((period.untilMs - period.fromMs) / 1000) }),

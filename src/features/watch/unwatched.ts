@@ -65,6 +65,7 @@ export function noteUnwatched(
   return { fromMs, untilMs: nowMs, since: watchedMs, restarts: 'pending' }
 }
 
+/** Returns whether we have yet to read any uptimes after the period, so that `restarts` is `pending` or `unknown`. */
 export const awaitsFirstList = ({ restarts }: UnwatchedPeriod): boolean => typeof restarts === 'string'
 
 /** Adds the restarts that the snapshot reveals, reading each node once. Returns the same object if nothing is new. */
@@ -78,6 +79,7 @@ export function findRestarts(
   const awaitsNodes = restartsSoFar.unreadNodes.length > 0 && nowMs - restartsSoFar.listedAtMs < lateNodesTimeoutMs
   if (!awaitsFirstList(period) && !awaitsNodes) return period
 
+  // Find the nodes that we haven't read yet and that now report an uptime.
   const { nodes = [], guests = [] } = resources ?? {}
   const unread = nodes.filter(({ name }) => !restartsSoFar.readNodes.includes(name))
   const readable = unread.filter((node) => isUp(node) && node.uptime > 0)
@@ -86,6 +88,7 @@ export function findRestarts(
     return isOverdue ? { ...period, restarts: 'unknown' } : period
   }
 
+  // A node or guest has restarted if its uptime began after the period did.
   const getStartMs = ({ uptime }: { uptime: number }): number => nowMs - uptime * 1000
   const names = readable.map(({ name }) => name)
   const boots = readable.map((node) => ({ name: node.name, atMs: getStartMs(node) }))

@@ -19,6 +19,7 @@ export function compareVotes(before: WatchState, snapshot: ClusterSnapshot, coll
   const next = { ...before.votes }
   if (snapshot.votes) next.votes = snapshot.votes
   if (snapshot.status) compareMargin(next, snapshot, collector)
+  // A running `stopall` task means that its node is shutting down, and may lose the QDevice's vote without a fault.
   if (snapshot.tasks && next.qdevice !== undefined) {
     const bulkStops = snapshot.tasks.filter(({ type, endtime }) => type === 'stopall' && endtime === undefined)
     next.stoppingNodes = bulkStops.map(({ node }) => node)

@@ -33,8 +33,9 @@ export function withLostStorages(
         bestEffort(readPoll(), "no watcher runs without Redis, and the list is then Proxmox's own"),
       ])
 
-      const isNewerThanList = poll !== undefined && now() - poll.at < staleStorageMs
-      const corrected = isNewerThanList
+      // After five minutes, Proxmox's own list has caught up with anything that the poll could tell us.
+      const isPollRecent = poll !== undefined && now() - poll.at < staleStorageMs
+      const corrected = isPollRecent
         ? markTemplates(markLostStorages(resources, poll.lostStorages ?? []), poll.templateVmids)
         : resources
       listedStorages = corrected.storages

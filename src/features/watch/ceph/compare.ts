@@ -36,6 +36,7 @@ export function compareCeph(
     const findings = findProblems(kind, snapshot, (node) => nodes[node]?.isOnline === false)
     if (findings === 'unknown') continue
 
+    // End the problems of this kind that are gone, and then start or report those that are present.
     for (const [key, previous] of Object.entries(ceph)) {
       const hasEnded = previous.kind === kind && !findings.some(({ item }) => item === previous.item)
       if (!hasEnded) continue

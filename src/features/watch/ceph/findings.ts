@@ -106,6 +106,7 @@ export function findProblems(
   if (reading.state !== 'running') return 'unknown'
 
   const { status } = reading
+  // `redundancy` says whether the data has all its copies (`whole`), lacks some, or is `unavailable`.
   const redundancy = judgeRedundancy(status)
   switch (kind) {
     case 'ceph.unavailable': {
@@ -149,7 +150,7 @@ function needsAttention(check: CephCheck): boolean {
 
 function findLackOfSpace(status: CephStatus, storages: CephSnapshot['storages']): Findings {
   // Prefer Ceph's own checks to our forecast, which would only repeat that Ceph is full, or repeat a warning that
-  // someone has muted.
+  // someone has muted. `status.checks` includes muted warnings, while `hasCheck` skips them.
   if (status.checks.some(({ code }) => fullCodes.includes(code)))
     return [{ item: '', graceMs: cephGraceMs, isMinor: true }]
   if (hasCheck(status, nearlyFullCodes)) return [{ item: '', graceMs: cephGraceMs }]

@@ -12,6 +12,7 @@ const en = {
     'ceph.full-cleared': 'Ceph no longer reports that it is full',
     'ceph.degraded': 'Data on Ceph is degraded: copies are missing',
     'ceph.recovered': 'Ceph redundancy is whole again',
+    // A pair has one text for a single OSD and one for several.
     'ceph.osd-down': ['Ceph {item} on {node} is down', '{count} Ceph OSDs are down'],
     'ceph.osd-up': ['Ceph no longer lists {item} as down', 'Ceph no longer lists {count} OSDs as down'],
     'ceph.mon-down': 'Ceph monitor {item} is down',

@@ -45,6 +45,7 @@ export class AgentAsker {
       return
     }
 
+    // `since` is the first major version of Proxmox VE (9) in which our token may ping agents.
     const verdict = Number.parseInt(version.value, 10) >= guestAgentPermission.since ? 'supported' : 'old-proxmox'
     this.#supportByNode.set(node, { verdict, validUntilMs: nowMs + versionMaxAgeMs })
   }

@@ -43,6 +43,7 @@ export function compareSilence(
   const reported = new Draft(before.guests)
   const context: Context = { reported, faults: new TableDraft(state.faults.guests), collector }
 
+  // Only look at the guests that have a verdict or were reported as silent.
   const sids = new Set([...Object.keys(before.guests), ...Object.keys(verdicts)])
   if (resources && sids.size > 0) {
     const rows = resources.guests.filter((row) => sids.has(getCachedSid(row)))
@@ -75,6 +76,8 @@ function compareGuest(row: ListedGuest, verdict: SignalVerdict | undefined, cont
   if (condition === 'answers') reportEnd('guest.answers', sid, context, row.node)
   if (condition === 'silent' || condition === 'agent-silent') reportSilence(row, condition, verdict!, context)
 
+  // A pending stop (`fault.stop`) may yet turn out to be a crash, and a lock or HA may mean that the guest will be
+  // started again.
   const isStoppedOnPurpose = condition === 'stopped' && !fault?.stop && !row.lock && !isWantedByHa(row)
   if (isStoppedOnPurpose) reportEnd('guest.off', sid, context, row.node)
 }
