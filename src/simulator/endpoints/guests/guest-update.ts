@@ -42,13 +42,18 @@ export async function changeConfig(context: NodeContext, vmid: number, change: C
   await checkBridges(context, guest, worker)
 }
 
-/** Updates the configuration and its pending changes. Returns the IDs of the volumes that the caller has to delete. */
+/**
+ * Updates the configuration and its pending changes. Returns the IDs of the volumes that the caller has to delete.
+ *
+ * `guest.keys` holds the settings in effect, and `guest.pending` those that are still waiting.
+ */
 function recordChange(context: NodeContext, guest: GuestConfig, change: ConfigChange, worker: Worker): string[] {
   const removedKeys: string[] = []
   for (const key of change.remove) {
     if (isSet(guest, key)) removedKeys.push(key)
     else worker.log(`cannot delete '${key}' - not set in current configuration!`)
   }
+  // Note these before the keys are gone. Only removing an `unusedN` key, or a disk with `force`, deletes a volume.
   const volidsToDelete = removedKeys
     .filter((key) => isUnusedKey(key) || (change.force && isVolumeKey(key)))
     .map((key) => parseDrive(String(guest.keys[key])).file)
@@ -65,6 +70,7 @@ const isSet = (guest: GuestConfig, key: string) =>
   key === 'lock' || guest.keys[key] !== undefined || guest.pending[key] !== undefined
 
 function setKey(context: NodeContext, guest: GuestConfig, key: string, value: string | number) {
+  // `lock` and `template` are stored in fields of their own, and are never pending.
   if (key === 'lock') guest.lock = String(value)
   else if (key === 'template') guest.template = value === 1
   else {
@@ -90,6 +96,7 @@ function removeKey(guest: GuestConfig, key: string) {
   const order = bootOrder(guest)
   if (order.includes(key)) guest.pending.boot = printBootOrder(order.filter((device) => device !== key))
 
+  // A key that was only pending is simply dropped. Otherwise, `null` schedules its removal.
   if (guest.keys[key] === undefined) delete guest.pending[key]
   else guest.pending[key] = null
 }
@@ -178,6 +185,7 @@ function canApplyLive({ type, keys }: GuestConfig, key: string, value: PendingVa
 export function applyPending(context: NodeContext, guest: GuestConfig) {
   const process = context.node.processes.get(guest.vmid)
   for (const [key, value] of Object.entries(guest.pending)) {
+    // On a running guest, a change stays pending if it can't be hotplugged, or if its network card can't be connected.
     const changesRunningGuest = process !== undefined && guest.keys[key] !== value
     if (changesRunningGuest && !(canApplyLive(guest, key, value) && hasBridge(context, key, value))) continue
 

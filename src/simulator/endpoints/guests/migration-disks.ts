@@ -50,6 +50,7 @@ async function createCopy(migration: Migration, disk: LocalDisk, log = migration
   const request = { entry, vmid: migration.vmid, size, format, content, name: isFree ? name : undefined }
   disk.copy = await createVolume(targetContext, { log, sleep: migration.sleep }, request)
 
+  // If the target storage tracks how much of a volume is used, carry that amount over.
   if (disk.copy.volume.used !== undefined) disk.copy.volume.used = used
   return disk.copy
 }
@@ -61,6 +62,7 @@ export async function copyOffline(migration: Migration, disks: LocalDisk[]) {
   for (const disk of disks) {
     await migration.sleep(1)
     const { volid, volume } = await createCopy(migration, disk)
+    // A `subvol` is a container's directory tree rather than a disk image, so there is no `dd` copy to imitate.
     if (volume.format !== 'subvol') await copyWithDd(migration, volume.size)
     migration.log(`successfully imported '${volid}'`)
     logTarget(migration, disk)
@@ -109,6 +111,7 @@ export async function mirrorOnline(migration: Migration, disks: LocalDisk[]) {
   task.log(`all 'mirror' jobs are ready`)
 }
 
+/** Logs the end of the mirror jobs that `mirrorOnline` started. */
 export function endMirrors({ log, task }: Migration, disks: LocalDisk[]) {
   task.log(`all 'mirror' jobs are ready`)
   for (const { key } of disks) logMirrorEnd(task, key)
@@ -124,6 +127,7 @@ export function useCopies({ place, vmid, running }: Migration, disks: LocalDisk[
         const { file, options } = parseDrive(String(value))
         const copy = copies.get(file)
         if (copy === undefined) continue
+        // After a live migration, a drive's setting also states the format of its copy.
         const format = running && isDriveKey(key) ? { format: copy.volume.format } : {}
         values[key] = printDrive({ file: copy.volid, options: { ...options, ...format } })
       }

@@ -51,6 +51,7 @@ interface StopOptions {
 
 function startAll(ctx: Context): Json {
   const vmids = readAuthorizedVmids(ctx)
+  // Without `force`, only the guests that are set to start at boot are started.
   const scope = ctx.flag('force') ? 'all' : 'onboot'
   return ctx.task('startall', '', (task) => startInOrder({ place: ctx, task, owner: ownerOf(ctx), vmids }, scope))
 }
@@ -183,6 +184,7 @@ function chooseShutdown(place: NodeContext, { type, vmid }: GuestConfig, options
   if (type === 'lxc') return containerShutdown(place, vmid, options)
 
   const isPaused = place.node.processes.get(vmid)?.qmpstatus === 'paused'
+  // A paused VM can't react to a shutdown request, so stop it immediately if that is allowed.
   return isPaused && options.force ? stopWorker(place, vmid) : shutdownWorker(place, vmid, options)
 }
 

@@ -118,11 +118,13 @@ function lrmEntry(ctx: Context, node: string) {
   return { ...base, status, timestamp: lrm.timestamp }
 }
 
+/** Returns an LRM's state for display. Its `mode` is shown unless that is `active`, in which case its `state` is. */
 function lrmState(ctx: Context, lrm: HaLrmStatus, node: string) {
   const hidesAge = lrm.mode === 'maintenance' || (lrm.mode === 'disarm' && runsPve9(ctx))
   if (hidesAge) return `${lrm.mode} mode`
   if (lrm.mode !== 'active') return describeAge(ctx, lrm.timestamp, { fresh: `${lrm.mode} mode`, stale: STALE_TEXT })
 
+  // An LRM without services doesn't take its lock, so waiting for the lock means that it is idle.
   const isIdle = lrm.state === 'wait_for_agent_lock' && !hasServices(ctx, node)
   return describeAge(ctx, lrm.timestamp, { fresh: isIdle ? 'idle' : lrm.state, stale: STALE_TEXT })
 }
@@ -184,6 +186,7 @@ function verboseState(ctx: Context, sid: string, resource: HaResource | undefine
 
   if (service.state === 'stopped' && requested === 'started') return 'starting'
   if (service.state === 'stopped' && requested === 'disabled') return 'disabled'
+  // The manager sets `running` once the node's LRM has confirmed the start.
   if (service.state === 'started' && service.running !== 1) return 'starting'
   if (service.state === 'started' && (requested === 'stopped' || requested === 'disabled')) return 'stopping'
   if (service.state === 'error' && requested === 'disabled') return 'clearing error flag'

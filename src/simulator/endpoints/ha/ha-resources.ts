@@ -88,6 +88,7 @@ function createResource(ctx: Context) {
 function readNewResource(ctx: Context): HaResource {
   const { sid, type, name } = sidParam(ctx)
   if ((ctx.optStr('type') ?? type) !== type) throw fail('types does not match')
+  // Reject `group` if groups have been replaced by rules. Unlike an update, this accepts a group that doesn't exist.
   if (hasOnlyRules(ctx)) checkGroup(ctx)
   if (type !== 'vm' && type !== 'ct') throw fail(`unknown section type '${type}'`)
   if (!/^[1-9]\d+$/.test(name)) throw fail('invalid VMID')
@@ -158,6 +159,7 @@ function affectedResources({ config: { ha } }: Context, sid: string, node: strin
 
   const isOnNode = (other: string) => {
     const service = services[other]
+    // `target` is set while a service is being moved. One that is leaving the node doesn't block the move.
     return service?.node === node && (service.target === undefined || service.target === node)
   }
   const isOnline = ha.manager.node_status[node] === 'online'

@@ -150,6 +150,7 @@ function startMove(ctx: Context): Json {
     }
 
     const created: CreatedDrives = { keys: {}, volids: [] }
+    // Request a new volume of the same size, with a value such as `local-lvm:8`. Making the copy only takes time.
     const newMount = printDrive({ ...mount, file: `${storage}:${sizeOfDrive(mount) / GIB}` })
     await makeMounts(ctx, vmid, { [key]: newMount }, task, created)
     await task.sleep(copySeconds(sizeOfDrive(mount)))

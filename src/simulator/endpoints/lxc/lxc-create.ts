@@ -46,6 +46,7 @@ function startCreation(ctx: Context): Json {
   if (ctx.node.processes.has(vmid)) throw fail(`can't overwrite running container`)
 
   const storage = ctx.optStr('storage') ?? 'local'
+  // The default storage only matters if `rootfs` doesn't name its own.
   if (ctx.params.storage !== undefined || ctx.params.rootfs === undefined) checkContainerStorage(ctx, storage)
   const requestedKeys = readConfigKeys(ctx, 'lxc')
   const hasMounts = Object.keys(requestedKeys).some(isMountKey)
@@ -89,6 +90,7 @@ async function installContainer(
     task.log(isRestore ? 'merging backed-up and given configuration..' : 'Detected container architecture: amd64')
     if (!ctx.isRoot) dropRawLxcOptions(task, keys)
 
+    // When a restore overwrites a container, its old volumes are only deleted now that the new ones are complete.
     const replacedVolids = listDisks(overwrittenKeys ?? {}).map(({ drive }) => drive.file)
     discardVolumes(ctx, replacedVolids, task.log)
     editGuest(ctx, vmid, (guest) => {
@@ -152,6 +154,7 @@ function archivedMounts(ctx: Context, archived: ConfigKeys, storage: string): [s
     })
 }
 
+/** Removes the raw `lxc.*` lines from `keys`, and logs them so that root can restore them by hand. */
 function dropRawLxcOptions(task: TaskHandle, keys: ConfigKeys): void {
   if (keys.lxc === undefined) return
   const separator = '-'.repeat(32)
