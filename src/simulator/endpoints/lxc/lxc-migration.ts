@@ -109,6 +109,7 @@ async function moveContainer(migration: Migration, shutdownSeconds = 0) {
   const { place, vmid, target, running, task, log } = migration
   const disks: LocalDisk[] = []
   try {
+    // Stop the container, lock it, and copy its local volumes.
     if (running) {
       log(`shutdown CT ${vmid}`)
       await powerDown(place, vmid, task, shutdownSeconds)
@@ -127,12 +128,14 @@ async function moveContainer(migration: Migration, shutdownSeconds = 0) {
     )
 
     await migration.sleep(1)
+    // Switch the configuration over to the copies and to the target node.
     useCopies(migration, disks)
     editGuest(place, vmid, (guest) => {
       delete guest.lock
       moveGuest(place.sim, place.node.config, guest, target.name)
     })
   } catch (error) {
+    // Undo our changes, unless the node has lost power.
     if (!canCleanUp(task)) throw error
     deleteCopies(migration, disks)
     unlock(place, vmid)

@@ -41,6 +41,7 @@ export const containerStart =
 
       applyPending(context, guest)
       await waitForCeph(context, guest, task)
+      // These calls throw if a storage is unavailable or a volume is missing.
       for (const storage of listUsedStorages(guest.keys)) activate(context, requireEnabledStorage(context, storage))
       for (const { drive } of listDisks(guest.keys)) requireVolume(context, drive.file)
 

@@ -43,6 +43,7 @@ export async function makeMounts(
     }
 
     const requested = newDisk(mount)
+    // The value names an existing volume, so only fill in its size.
     if (!requested) {
       created.keys[key] = driveValue(mount.file, requireVolume(context, mount.file).volume.size, mount)
       continue
@@ -51,6 +52,7 @@ export async function makeMounts(
     const entry = requireEnabledStorage(context, requested.storage)
     // A size of 0 requests a directory without a size limit.
     const format = requested.gib === 0 || getLayout(entry) === 'zfs' ? 'subvol' : 'raw'
+    // Convert GiB to bytes, rounded up to a whole KiB.
     const size = Math.ceil(requested.gib * MIB) * KIB
 
     const newVolume = { entry, vmid, size, format, content: 'rootdir' as const }

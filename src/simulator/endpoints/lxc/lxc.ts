@@ -24,6 +24,7 @@ export const routes: Routes = {
 }
 
 function showContainer(ctx: Context, guest: GuestConfig) {
+  // `memhost` is the memory use of a QEMU process, which containers don't have.
   const { maxcpu, memhost: _, ...figures } = localGuestFigures(ctx.sim, ctx.node, guest)
   return {
     vmid: guest.vmid,

@@ -38,6 +38,7 @@ function addRepository(ctx: Context): null {
   return null
 }
 
+/** Enables or disables a repository, which the request identifies by its file (`path`) and its `index` in that file. */
 function changeRepository(ctx: Context): null {
   const handles = listFiles(ctx).get(ctx.str('path'))
   if (!handles) throw fail(`invalid path - ${ctx.str('path')}`)

@@ -63,6 +63,7 @@ function showCertificate(filename: string, { pem, fingerprint, sans, notBefore, 
   }
 }
 
+/** The names of QEMU's CPU models by vendor, separated by spaces. */
 const CPU_MODELS: Record<string, string> = {
   AuthenticAMD:
     'EPYC EPYC-Genoa EPYC-Genoa-v2 EPYC-IBPB EPYC-Milan EPYC-Milan-v2 EPYC-Milan-v3 EPYC-Rome EPYC-Rome-v2 EPYC-Rome-v3 EPYC-Rome-v4 EPYC-Rome-v5 EPYC-Turin EPYC-v3 EPYC-v4 EPYC-v5 Opteron_G1 Opteron_G2 Opteron_G3 Opteron_G4 Opteron_G5 athlon phenom',

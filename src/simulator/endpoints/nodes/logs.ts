@@ -38,6 +38,7 @@ function readSyslog(ctx: Context): Reply {
   const start = ctx.optNum('start') ?? 0
   const page = lines.slice(start, start + (ctx.optNum('limit') || DEFAULT_LIMIT))
   return new Reply(
+    // Proxmox returns each line as `{ n, t }`: its number and its text.
     page.map((t, index) => ({ n: start + index + 1, t })),
     { total: lines.length },
   )

@@ -30,12 +30,12 @@ const isBridge = ({ type }: NetworkInterface) => type === 'bridge' || type === '
 function listInterfaces(ctx: Context) {
   const type = ctx.optStr('type')
   const { interfaces, pendingInterfaces: pending } = ctx.node
-  const shown = (pending ?? interfaces)
+  const listed = (pending ?? interfaces)
     .filter((iface) => type === undefined || matchesType(iface, type))
     .filter((iface) => !isBridge(iface) || maySeeBridge(ctx, iface.iface))
     .map((iface) => (iface.type === 'vlan' ? { exists: null, ...iface } : { ...iface }))
-  if (type === 'any_bridge' || type === 'include_sdn' || type === 'vnet') shown.push(...listVnets(ctx))
-  return pending ? new Reply(shown, { changes: renderChanges(interfaces, pending) }) : shown
+  if (type === 'any_bridge' || type === 'include_sdn' || type === 'vnet') listed.push(...listVnets(ctx))
+  return pending ? new Reply(listed, { changes: renderChanges(interfaces, pending) }) : listed
 }
 
 /** Lists the node's SDN virtual networks that the caller may see, like `get_local_vnets` in pve-network. */
@@ -87,6 +87,7 @@ function createInterface(ctx: Context) {
   if (interfaces.some(({ iface }) => iface === ctx.str('iface'))) throw badParams({ iface: 'interface already exists' })
   checkConflicts(ctx)
 
+  // `priority` is the interface's position in the file, so a new one goes last.
   const priority = 1 + Math.max(2, ...interfaces.map((other) => Number(other.priority)))
   const defaults = ctx.str('type') === 'bridge' ? { bridge_ports: '', bridge_stp: 'off', bridge_fd: '0' } : {}
   ctx.node.pendingInterfaces = [...interfaces, withImpliedOptions({ ...defaults, ...readInterface(ctx), priority })]
@@ -205,6 +206,7 @@ function applyChanges(ctx: Context) {
     const ports = node.pendingInterfaces.flatMap(listPorts)
     const isUnusedCard = ({ type, iface, autostart }: NetworkInterface): boolean =>
       type === 'eth' && !autostart && !ports.includes(iface)
+    // Bring up every interface, except network cards that neither start automatically nor serve as a port.
     node.interfaces = node.pendingInterfaces.map((iface) => (isUnusedCard(iface) ? iface : { ...iface, active: 1 }))
     delete node.pendingInterfaces
 

@@ -67,6 +67,7 @@ function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
   delete node.isProxyStopped
   for (const vmid of node.processes.keys()) emit(sim, { kind: 'guest', node, vmid, change: 'lost-with-node' })
   node.processes.clear()
+  // Release anything that is stuck: blocked LVM commands, and an upgrade that is waiting at a question.
   if (node.lvmHang) node.lvmHang.until = 0
   endAbandonedDpkg(node)
   killTasks(sim, node)
@@ -110,6 +111,7 @@ export function powerOn(sim: SimCluster, node: SimNode) {
   node.power = 'booting'
   delete node.offBy
   node.bootedAt = sim.clock.now()
+  // Reset what a reboot fixes: stopped services, and a QDevice service that has exited.
   node.services.clear()
   if (node.qdeviceFault === 'ended') delete node.qdeviceFault
   // chrony corrects the clock when it starts.
@@ -132,6 +134,9 @@ interface BootStep {
 /**
  * Returns the steps of a boot: the system starts, joins the cluster (`vote`), and then starts its API, its HA daemon
  * and its guests. The gaps between these stages can be overridden per node or per cluster.
+ *
+ * By default, the node joins 12 seconds after power-on, and the next stages follow after 17, 8 and 6 more seconds.
+ * Meanwhile, `node.bootAwaits` names the stage that comes next.
  */
 function listBootSteps(sim: SimCluster, node: SimNode): BootStep[] {
   const gap = (stage: keyof BootGaps): number =>
@@ -143,6 +148,7 @@ function listBootSteps(sim: SimCluster, node: SimNode): BootStep[] {
     node.bootAwaits = 'api'
     logServicesStart({ sim, node }, sim.clock.now())
     if (node.config.corosync && node.network === 'cut') freeze(sim, node)
+    // A cluster's node counts as isolated until the next step lets it join.
     node.isolated = node.config.corosync !== undefined
     emit(sim, { kind: 'power', node })
   }

@@ -55,6 +55,7 @@ function readFilter(ctx: Context): (task: TaskRecord) => boolean {
 
   return (task) =>
     [
+      // `source` is `active` for running tasks, `archive` for finished ones, or `all`.
       source === 'all' || (source === 'active') === isTaskRunning(task),
       canSeeAll || isOwner(ctx, task),
       vmid === undefined || task.id === String(vmid),
@@ -126,6 +127,7 @@ function readLines(ctx: Context, lines: string[]) {
   const limit = ctx.optNum('limit') ?? DEFAULT_LIMIT
   const page = lines.slice(start, limit === 0 ? undefined : start + limit)
   return new Reply(
+    // Proxmox returns each line as `{ n, t }`: its number and its text.
     page.map((t, i) => ({ n: start + i + 1, t })),
     { total: lines.length },
   )

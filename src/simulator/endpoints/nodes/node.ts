@@ -89,6 +89,7 @@ function showStatus({ sim, node, now }: Context) {
   }
 }
 
+/** Makes up the 1, 5 and 15 minute load averages: the number of busy CPUs, give or take 20%. */
 const loadAverages = (node: SimNode, cpu: number, now: number) =>
   [1, 5, 15].map((minutes) => (cpu * node.hardware.cpus * (0.8 + 0.4 * noise(`l${minutes}`, now))).toFixed(2))
 

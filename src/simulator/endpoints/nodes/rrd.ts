@@ -135,6 +135,7 @@ function nodeHistory(ctx: Context): Json {
     return Object.assign(figures, pressure, { memavailable: maxmem - mem, arcsize: 0 })
   }
 
+  // `reporting` is false until the node has sent its first statistics. Until then, all rows are empty.
   const since = node.reporting ? node.bootedAt : Number.POSITIVE_INFINITY
   return buildHistory(ctx, since, (to, from) => ({ ...sizes, ...consolidate(ctx, from, to, figuresAt) }))
 }
@@ -156,6 +157,7 @@ function guestHistory(ctx: Context): Json {
   const load = measureNode(host)
   const figuresAt = (time: number): Figures => {
     const use = guestUse(guest, process, time, () => load)
+    // `memhost` is undefined before Proxmox VE 9, which also has no pressure statistics.
     const memhost = hostMemory(sim, guest, use)
     if (memhost === undefined) return use
 
@@ -168,6 +170,7 @@ function guestHistory(ctx: Context): Json {
     if (to <= process.startedAt) return sizes
 
     const from = Math.max(stepStart, process.startedAt)
+    // Convert the disk and network bytes of this interval to bytes per second.
     const rates = Object.entries(countTraffic(guest, from, to)).map(([key, bytes]) => [key, bytes / (to - from)])
     return { ...sizes, ...consolidate(ctx, from, to, figuresAt), ...Object.fromEntries(rates) }
   })
