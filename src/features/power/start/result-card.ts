@@ -28,7 +28,7 @@ export function describeReport(report: StartReport, context: TextContext): Outco
 
   const outcome: Outcome & { title: string } = {
     verified: known(report.running.length),
-    title: describeVerdict(report, context),
+    title: buildTitle(report, context),
     fields: [
       ...describeRestored(report, context),
       ...optionalField(translate('stoppedAgain'), joinGuestNames(report.stoppedAgain, strings)),
@@ -44,7 +44,7 @@ export function describeReport(report: StartReport, context: TextContext): Outco
   return outcome
 }
 
-function describeVerdict(report: StartReport, { translate, job }: TextContext): string {
+function buildTitle(report: StartReport, { translate, job }: TextContext): string {
   const { running, notRunning, missingNodes } = report
   const total = running.length + notRunning.length
   const values = { cluster: job.cluster, count: running.length, total, nodes: missingNodes.join(', ') }
@@ -79,6 +79,7 @@ function listGuestWarnings(
       case 'failed':
         return obstacle.why
       default:
+        // Nothing stopped us from starting the guest, so go by the state in which we last saw it.
         if (!seen || seen.condition === 'stopped') return translate('notRunningAfterStart')
         if (seen.condition === 'start-failed' || seen.condition === 'starting') return translate('startOpen')
         return translate('otherStatus', { status: seen.status })

@@ -35,6 +35,7 @@ export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord
   // A cluster member briefly responds like a standalone node after booting, so only trust that if it is one.
   const isQuorate = status.cluster?.quorate ?? record.nodes.length === 1
   const upNodes = listUpNodes(status.members)
+  // With quorum, the member list is reliable, so leave out any node that has been removed from the cluster.
   const members = record.nodes.filter(({ name }) => !isQuorate || status.members.some((member) => member.name === name))
 
   const nodes = await requestEach(members, async (node) => {

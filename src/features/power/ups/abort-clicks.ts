@@ -3,8 +3,8 @@
  *
  * The button appears on the incident's message, on the direct messages to the people on call, and on the countdown
  * notice. Each of them identifies its outage by start time, so a button from an earlier outage can't abort the current
- * one. The user must have the `operator` role. For an incident's message, having it in any of the incident's channels
- * is enough.
+ * one. The user must have the `operator` role. For a click in their own direct message, having it in any of the
+ * incident's channels is enough.
  */
 
 import { replyCardKey } from '../../../core/cards/card-keys.ts'
@@ -25,6 +25,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
   const cluster = (await services.outbox.find(clicked.card))?.cluster
   if (cluster === undefined) return undefined
 
+  // Carries out the click: checks the role, aborts the countdown, and replies in the message's thread.
   const take = async (): Promise<void> => {
     const { identity, target, card, event } = clicked
     const incident = parseIncidentId(card)
@@ -40,6 +41,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
     const key = replyCardKey(services.hash(event))
     await services.outbox.put({ key, target, thread: card, cluster, language, message, order: CardStage.final })
   }
+  // Running `take` twice is safe, since a second abort only reports that it was already aborted.
   return { line: 'cancel', isRepeatable: true, take }
 }
 
@@ -47,5 +49,6 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
 async function findOutageOfCard({ card }: Click, { incidents }: DispatchServices): Promise<number | undefined> {
   const incident = await incidents.ofCard(card)
   const cut = incident && newestEvent(incident, 'ups.on-battery')
+  // An incident's `ups.on-battery` event stores the outage's start time. A notice has it in its key instead.
   return cut ? Number(cut.values?.outage) : parseOutageCard(card)
 }

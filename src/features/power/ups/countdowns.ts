@@ -72,6 +72,7 @@ async function abortCountdown(
   let { result } = abort(state, beganAtMs, who)
 
   if (result === 'aborted') {
+    // In the audit trail, `rejected` is the user's abort, and `refused` below means that it had no effect.
     await audit({ kind: 'rejected', ...entry })
     // Check again atomically, because the countdown may have ended since we read it.
     state = await store.update(cluster, (current) => {

@@ -34,10 +34,12 @@ export function decideOnBattery(outage: Outage, poll: UpsPoll): OutageStage {
 
   const obstacle = findObstacle(outage, poll)
   const hasShutDown = outage.tryCount > 0 && poll.record?.phase === 'down' && hasSucceeded(outage.order)
+  // With the cluster down, this reading must not cause another shutdown later, when the power may be back.
   if (obstacle === 'down' || hasShutDown) outage.isStatusOutdated = true
 
   if (obstacle || !rule) {
     pauseCountdown(outage, nowMs)
+    // If a user shut the cluster down, starting it again is up to them.
     if (obstacle === 'down' && poll.record?.orderedBy === 'person') outage.owesStart = false
     if (obstacle === 'shutdown-failed') outage.notices['shutdown-failed'] ??= { atMs: nowMs }
     return obstacle ?? 'no-rule'
@@ -111,12 +113,14 @@ function followRule(outage: Outage, rule: UpsRule, poll: UpsPoll): OutageStage {
     return 'watching'
   }
 
+  // The battery is critical. Wait for a second reading to confirm that, unless the UPS or NUT leaves no doubt.
   outage.criticalSinceMs ??= nowMs
   const waitingStage = failedAtMs === undefined ? 'watching' : 'shutdown-retry'
   const isUrgent = hasNoTimeLeft(outage, poll)
   const isConfirmed = isUrgent || outage.isOrderedOnMains || nowMs - outage.criticalSinceMs >= confirmMs
   if (!isConfirmed) return outage.countdown?.state === 'running' ? 'counting' : waitingStage
 
+  // Begin or continue the countdown.
   const endsAtMs = isUrgent ? nowMs : findCountdownEnd(outage, rule, poll)
   if (nowMs < endsAtMs) {
     outage.countdown = { state: 'running', endsAtMs }
@@ -124,6 +128,7 @@ function followRule(outage: Outage, rule: UpsRule, poll: UpsPoll): OutageStage {
     return 'counting'
   }
 
+  // Time is up. Storing 0 as the time left means that a retry doesn't count down again.
   outage.countdown = { state: 'paused', leftMs: 0 }
   if (failedAtMs !== undefined && Math.abs(nowMs - failedAtMs) < retryAfterMs) return 'shutdown-retry'
 

@@ -41,6 +41,7 @@ export function decideOnMains(outage: Outage, poll: UpsPoll, flag: ForcedFlag | 
   // A job that we ordered is still pending or running.
   if (order && !order.end) return order.kind === 'start' ? 'starting' : 'awaits-job'
 
+  // `record` is that of the last shutdown. It only reaches the phase `started` once everything is restored.
   const isWorkLeft = record !== undefined && record.phase !== 'started'
   if (order?.kind === 'start' && !isWorkLeft) return 'started'
 

@@ -89,6 +89,7 @@ export function buildOutageMessage(outage: Outage, context: OutageContext, rende
   const { title, state, buttons } = silentAppearance ?? appearances[outage.stage]
   const sentences = silentAppearance ? chooseSilentSentences(outage, texts) : chooseSentences(outage, context, texts)
 
+  // Use the displayed status, which changes less often than the latest one, so that we don't edit on every poll.
   const { status } = outage.shown
   if (status.isForcedShutdown && !outage.isOrderedOnMains)
     sentences.unshift(describeUpsSource(status, renderContext.language))

@@ -100,6 +100,7 @@ export class OutageReporter {
     return (
       recent.find((incident) => coversOutage(incident, outage.beganAtMs)) ??
       recent.find(({ state }) => state !== 'resolved') ??
+      // Fall back to the ID that this outage's first event would have given its incident.
       incidents.get(deriveIncidentId({ cluster, key: buildEventKey('ups.on-battery', outage) }, hash))
     )
   }

@@ -65,19 +65,28 @@ export interface UpsSilence {
 }
 
 type BatteryStage =
+  // On battery, but quorum.yaml has no rule, so we only report it.
   | 'no-rule'
   | 'watching'
   | 'counting'
   | 'aborted'
   | 'shutting-down'
+  // A user is already running `cluster shutdown`.
   | 'person-shuts-down'
   | 'down'
   | 'shutdown-retry'
   | 'shutdown-failed'
 
+/**
+ * The stages after mains power has returned. `mains-back` is used if we don't have to start the cluster. The `awaits-…`
+ * stages delay the start for a running job, for stable power, or for the UPS to recharge.
+ */
 type MainsStage = 'mains-back' | 'awaits-job' | 'awaits-stable' | 'awaits-charge' | 'starting' | 'start-retry'
 
-/** The stages that finish an outage. `interrupted` means that the power failed again during the start. */
+/**
+ * The stages that finish an outage. `left-to-person` means that the cluster is off and we won't start it, and
+ * `interrupted` that the power failed again during the start.
+ */
 const endStages = ['over', 'left-to-person', 'started', 'start-incomplete', 'start-failed', 'interrupted'] as const
 
 export type OutageStage = BatteryStage | MainsStage | (typeof endStages)[number]
