@@ -287,6 +287,7 @@ async function handleClick(click: Click, services: DispatchServices): Promise<vo
     await rememberClick(click, attempt.locale, services)
     attempt.line = handler.line
 
+    // `once` records the click as handled when `take` has finished, so that a redelivery doesn't repeat it.
     if (handler.isRepeatable) await handler.take()
     else await services.once({ card, who: identity, target, line: handler.line, action }, handler.take)
   } catch (thrown) {
@@ -310,6 +311,7 @@ async function findClickHandler(click: Click, locale: Locale, services: Dispatch
   // Approvers in other channels click on a copy of the card, but orders and jobs are stored under the original's key.
   const clickOnOriginal = { ...click, card: originalCard(click.card) }
   const pending = await services.pendingOrders.find(clickOnOriginal.card)
+  // If no order is waiting on this card, ask each kind of button in turn whether the click belongs to it.
   if (!pending) {
     for (const findHandler of [askClicks, ...services.cardClicks, offerClicks, blockClicks, commandClicks]) {
       const handler = await findHandler(click, locale, services)
@@ -331,6 +333,7 @@ async function findClickHandler(click: Click, locale: Locale, services: Dispatch
   const jobHandler = pending.hasBegun && (await jobClicks(clickOnOriginal, locale, services))
   if (jobHandler) return jobHandler
 
+  // Otherwise the click answers the pending order, for example by confirming or cancelling it.
   const take = () => decide(clickOnOriginal, pending, locale.language, services)
   return { line: writePendingLine(pending, click.values, services), isRepeatable: true, take }
 }
@@ -361,6 +364,7 @@ async function placeWaitingNote(click: Click, { language }: Locale, services: Di
     return { key: card.key, target: card.target, language }
   }
 
+  // A reply to a private card goes to that card's channel, even if the click came from somewhere else.
   const target = card?.onlyTo === undefined ? click.target : card.target
   return { key: answerCardKey(click, services), target, thread: card && threadOfAnswer(card), language }
 }

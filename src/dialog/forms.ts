@@ -99,6 +99,7 @@ export class Forms {
     const { kind, order, nameToType } = pending
     if (nameToType !== undefined) return { ...(await this.#buildNameForm(order, nameToType)), plan }
     const { error, form } = (await this.#services.outbox.find(card))?.message ?? {}
+    // If the last submission was rejected, the card has a copy of the form with the values that were sent.
     const rejectedFields = error?.fields && form?.fields
     return kind === 'form' ? this.#buildArgumentForm(order, rejectedFields) : undefined
   }
@@ -189,6 +190,7 @@ export class Forms {
 
     const { pools } = await requesterRights(order, this.#services)
     const live = entry.command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
+    // Users who are limited to pools aren't offered the names that Quorum itself stores, such as known hosts.
     const fields =
       submittedFields ?? (await buildFormFields(entry, values, language, live, pools ? undefined : this.#services))
 

@@ -65,6 +65,7 @@ export class LineOrder {
       isBlock ? this.#arrivals.recordPaste(identifyBlock(lines, services), cards) : [],
     ])
 
+    // `arrivalsAhead[i]` lists the commands that were registered before line `i` and are still being planned.
     const verdict = isBlock ? await this.#checkBlock(lines, earlierPastes, arrivalsAhead.flat()) : 'may-run'
     if (verdict === 'may-run') {
       for (const [i, line] of lines.entries()) {

@@ -135,6 +135,7 @@ export class SignalMonitor {
     if (!this.#isWatcher()) return
 
     const roster = this.#roster ?? (await this.#load())
+    // Wait until `observe` has filled the roster from a guest list.
     if (this.#listedAtMs === 0) return
     // Without current lists we can't tell whether a miss has a harmless cause, so pause and reset the miss counts.
     if (this.#state?.freshness.state !== 'fresh' || !this.#areListsCurrent()) {
@@ -298,6 +299,7 @@ export class SignalMonitor {
    */
   async #recordMiss(roster: GuestRoster, member: RosterRow, kind: SignalKind, askedAtMs: number): Promise<void> {
     const { signals } = member
+    // The 0 accepts results of any age. `unproven` means that the signal has never answered.
     const state = judgeSignal(signals[kind], 0)
     const mayCount = state !== 'unproven' && state !== 'silent' && !(await this.#isMissExcused(roster, member, kind))
     const { count: earlierCount = 0, sinceMs = askedAtMs } = signals[kind]?.misses ?? {}
@@ -330,6 +332,7 @@ export class SignalMonitor {
    */
   async #isAnotherGuest({ row, signals, bootedAtMs }: RosterRow, kind: SignalKind): Promise<boolean> {
     const answeredAtMs = signals[kind]?.answeredAtMs ?? 0
+    // If the guest has answered since its last boot, it must still be the same one.
     if (answeredAtMs >= bootedAtMs) return false
 
     const seen = { vmids: [row.vmid], atSeconds: Math.floor(answeredAtMs / 1000) }
@@ -371,6 +374,7 @@ export class SignalMonitor {
 
   async #saveIfDue(roster: GuestRoster): Promise<void> {
     const { store, cluster, clock } = this.#options
+    // Even if nothing has changed, save once a minute, so that readers can tell that the monitoring is still running.
     const intervalsMs = { verdicts: 0, readings: roster.members.size * saveIntervalMsPerGuest, nothing: Infinity }
     if (clock.steady() - this.#savedAt < Math.min(intervalsMs[this.#unsaved], maxSaveIntervalMs)) return
 

@@ -15,10 +15,14 @@ export type SignalKind = (typeof signalKinds)[number]
 
 /** The reason why a check told us nothing about the guest. */
 export type SignalGap =
+  // Agent pings: the VM has no agent configured, its node predates Proxmox VE 9, our token may not ask, or the request
+  // failed in some other way.
   | 'no-agent'
   | 'old-proxmox'
   | 'privilege'
   | 'api-error'
+  // Probes: the TLS certificate isn't trusted, the address is loopback or link-local, the probe may be meant for
+  // another cluster's guest, or it failed in some other way, such as a DNS error.
   | 'certificate'
   | 'forbidden-address'
   | 'ambiguous'
