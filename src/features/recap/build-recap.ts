@@ -36,6 +36,7 @@ export function buildRecap(sources: Sources, typedSubject?: string): Recap {
   const history = new GuestHistory(resources.guests, changes, sources.incidents)
   const subject = findSubject(typedSubject, sources, history)
 
+  // Collect the failed backups. If one was a Quorum job, it is also among the changes, and is removed there below.
   const failures = listFailedBackups(sources, history, orderedChanges).filter(({ atMs }) => atMs >= sinceMs)
   const failedUpids = new Set(failures.map(({ upid }) => upid))
   const isFailedBackup = ({ deed, order }: Change): boolean =>
@@ -151,6 +152,7 @@ function isChangeAbout({ atMs, vmids, nodes, deed, order }: Change, subject: Rec
   if (!hadVmidAt(subject, atMs)) return false
   if (vmids.includes(subject.vmid)) return true
 
+  // If the audit entry lists its guests, then `vmids` is complete.
   if (order?.guests) return false
 
   // An audit entry of an earlier release stores no guests, and the title of a rule or schedule has only their names.

@@ -47,6 +47,7 @@ export async function readBackupLogs(
   const logs = new Map<string, BackupResult[]>()
   await requestEach(tasksToRead, async ({ upid }) => {
     const log = await bestEffort(
+      // A `limit` of 0 fetches the whole log.
       proxmox.taskLog(upid, { start: 0, limit: 0 }, { wait: 'urgent' }),
       'the task is still told as failed',
     )

@@ -87,6 +87,7 @@ export class GuestHistory {
   #findFormerGuest(typedGuest: string): RecapSubject | undefined {
     // Matches `100`, `vm:100` or `ct:100`.
     const vmid = Number(/^(?:(?:vm|ct):)?([1-9]\d{2,8})$/i.exec(typedGuest)?.[1])
+    // No guest has this VMID now, so use the last one that was deleted with it.
     if (vmid) return this.#toSubject(vmid, this.#listDeletions(vmid).at(-1) ?? Number.POSITIVE_INFINITY)
 
     const nameMatches = [...this.#namesByKey.values()].filter(

@@ -105,6 +105,7 @@ export class Handovers {
     let recap: Recap | undefined
 
     for (const { target, renderContext } of this.#options.posts(cluster)) {
+      // The key is the same in every worker, so the handover is posted only once in each channel.
       const key = `o-${hash([storedShift.person, storedShift.sinceMs, handover.to, cluster, target])}`
       if (await outbox.find(key)) continue
 

@@ -197,11 +197,13 @@ function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | un
   const typedNodes = findNodes(line, lookups)
   const titledNodes = findNodes(plan?.title, lookups)
 
+  // Work out how the job ended and which sentence describes it (its `deed`).
   const outcome = lookups.failedDrills.has(end?.job ?? '') ? 'failed' : toOutcome(end, orderedVmids)
   const deed = chooseDeed({ path, outcome, vmids, typedNodes, titledNodes })
   const hasSentNothing = orderRecord !== undefined && !records.some(({ kind }) => kind === 'effect' || kind === 'upid')
   if (deed.kind === 'guests' && outcome === 'done' && hasSentNothing) return []
 
+  // The job ends after as much time as its audit entries span, or when its last task ends if that is later.
   const atMs = findStartMs(records, startedTasks, lookups)
   const recordedEndMs = atMs + toClusterMs(records.at(-1)!, lookups) - toClusterMs(findBeginning(records), lookups)
 

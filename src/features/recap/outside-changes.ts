@@ -155,6 +155,7 @@ class TaskReader {
     if (!isSameAction || (task.starttime - request.task.starttime) * 1000 > haDelayMs) return undefined
 
     const outcome = toOutcome(task)
+    // Keep the request after a failure, because HA may try again.
     if (outcome === 'done') this.#haRequestsByVmid.delete(vmid)
     if (request.change) Object.assign(request.change, { outcome, error: task.exit, endMs: this.#actors.endMs(task) })
     return request
@@ -181,6 +182,7 @@ class TaskReader {
       endMs: this.#actors.endMs(task),
       actor,
       deed: verb ? { kind: 'guests', verb } : { kind: 'task', title: taskTitle(task) },
+      // A successful HA request only means that HA was asked. `#addToHaRequest` fills in the real outcome.
       outcome: isHaRequest(task) && outcome === 'done' ? 'unconfirmed' : outcome,
       error: task.exit,
       vmids: vmid === undefined ? [] : [vmid],

@@ -103,6 +103,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
     readSpareNodes({ proxmox, services, cluster }),
   ])
 
+  // Collect the gaps. Mark those that only concern spare nodes, which are off on purpose.
   const gaps = history.gaps.map(
     (gap): RecapGap =>
       gap.kind === 'nodes' && gap.nodes.every((node) => spares.includes(node)) ? { ...gap, areSpares: true } : gap,

@@ -55,6 +55,7 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
   const visibleSections = shorten(sections, maxTextLength - (options.opening?.length ?? 0), context)
   const isShortened = visibleSections.some(({ lines, totalCount }) => lines.length < totalCount)
 
+  // Build the text. From the top, it has the opening, any silent guests, and then the sections.
   const paragraphs = visibleSections.map((section) => formatSection(section, context))
   if (sections.length === 0) paragraphs.push(gaps.length === 0 ? strings.quiet : strings.nothingFound)
   else if (recap.openIncidents.length === 0) paragraphs.unshift(strings.nothingOpen)
@@ -62,6 +63,7 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
     paragraphs.unshift(interpolate(strings.silent, { guests: joinInSentence(silentGuests, context.language) }))
   if (options.opening !== undefined) paragraphs.unshift(options.opening)
 
+  // Add the buttons, and the notes on what is left out or unknown.
   const fullRecapCommand = `${buildRecapCommand(recap, formatSince(sinceMs))} all:true`
   const actions = listButtons(recap, sections, context)
   const notes = listNotes(recap, sections, context, options)

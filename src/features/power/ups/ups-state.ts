@@ -28,6 +28,7 @@ export function advanceUpsState(stored: UpsState, rawFacts: UpsPoll): UpsState {
   const forcedFlag = followForcedFlag(state, rawFacts)
   const facts = { ...rawFacts, reading: judgeReading(state, rawFacts) }
 
+  // Advance the outage, the silence and the warnings separately. `others` holds the fields that stay as they are.
   const { outage: outageBefore, silence: silenceBefore, alerts: alertsBefore = [], forcedFlag: _, ...others } = state
   const outage = advanceOutage(outageBefore, facts, forcedFlag)
   const silence = followSilence(silenceBefore, facts)
@@ -59,6 +60,7 @@ function advanceOutage(before: Outage | undefined, facts: UpsPoll, flag: ForcedF
   const isOnBattery = outage.status.source === 'battery'
   outage.stage = isOnBattery ? decideOnBattery(outage, facts) : decideOnMains(outage, facts, flag)
 
+  // `shown` is the status in the chat message. Updating it on every poll would cause constant edits.
   const hasChanged = outage.stage !== stage || outage.status.isBatteryLow !== status.isBatteryLow
   const isDisplayStale = Math.abs(outage.readAtMs - outage.shown.atMs) >= displayIntervalMs
   if (hasChanged || isDisplayStale) outage.shown = { status: outage.status, atMs: outage.readAtMs }
@@ -94,6 +96,7 @@ const toStatus = ({ state: _state, ...status }: UpsStatus & { state: 'read' }): 
 function resetTimersAfterGap(outage: Outage, facts: UpsPoll): void {
   const gap = judgePollGap(outage, facts)
   outage.polledAtMs = facts.nowMs
+  // Mains power only counts as stable while we keep getting readings.
   if (Math.abs(facts.nowMs - outage.readAtMs) >= silenceGraceMs) delete outage.stableSinceMs
   if (gap === 'none') return
 
@@ -103,6 +106,7 @@ function resetTimersAfterGap(outage: Outage, facts: UpsPoll): void {
   if (gap === 'long') outage.isStatusOutdated = true
 }
 
+/** Updates `outage` with the reading, and with whether mains power has failed or returned since the last one. */
 function recordReading(outage: Outage, { reading, nowMs }: UpsPoll): void {
   if (reading.state !== 'read') {
     outage.silentSinceMs ??= nowMs
@@ -140,6 +144,7 @@ function recordCause(outage: Outage): void {
 
   outage.isOrderedOnMains = isOrderedOnMains
   delete outage.abortedBy
+  // The earlier cause ended when mains power returned, so the new one gets a full countdown.
   if (outage.countdown?.state === 'paused' && outage.mainsBackAtMs !== undefined) delete outage.countdown
 }
 
