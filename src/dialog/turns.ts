@@ -86,8 +86,8 @@ const isVmid = (reference: string): boolean => /^\d+$/.test(reference)
  * may refer to any VMID, and a guest may be on any node.
  */
 export function mayDependOn(later: Arrival, earlier: Arrival): boolean {
-  // Check for overlapping subjects (what each command changes and uses). Wildcards only apply to the same user's
-  // commands.
+  // Check for overlapping subjects (what each command changes and uses, such as `guest:100`). Wildcards only apply to
+  // the same user's commands.
   const isSameUser = later.identity === earlier.identity
   const relevant = (subjects: Subjects): Subjects => (isSameUser ? subjects : withoutWildcards(subjects))
   if (matchDependencies(relevant(later.subjects))(relevant(earlier.subjects))) return true

@@ -89,6 +89,7 @@ async function claimCard({ key }: Card, { event }: Click, { conversations }: Dis
  */
 async function closeCard(card: Card, message: Message, { outbox }: DispatchServices): Promise<void> {
   const threadedMessage = card.thread === undefined ? message : { ...message, thread: card.thread }
+  // `order` is the card's stage. It must not go backwards, or the update would be dropped.
   await outbox.put({ ...card, message: threadedMessage, order: Math.max(card.order, CardStage.decided) })
 }
 
@@ -108,6 +109,7 @@ async function runLines(
   // Parse and authorize every line before claiming the card. If this user's role isn't enough, a colleague can still
   // use the button.
   const orders = await Promise.all(lines.map((line) => readOrder(line, locale, services)))
+  // Skip this check on a redelivery, since the block's own commands may have replaced a guest by then.
   if (!(await services.outbox.find(orders[0]!.card))) await refuseReplacedGuests(orders, card, services)
   await claimCard(card, click, services)
 

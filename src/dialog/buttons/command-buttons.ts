@@ -34,6 +34,7 @@ export const commandClicks: CardClicks = async (clicked, locale, services) => {
     isRepeatable: true,
     async take() {
       const order = await readButtonOrder(card, buttonLine, clicked, locale, services)
+      // Some buttons open a form for the command's arguments instead of running it right away.
       const handleOrder =
         opensForm(clicked.action) && needsForm(order, card.message, services) ? showForm : executeOrder
       await handleOrder(order, services)
@@ -82,6 +83,7 @@ export async function readButtonOrder(
   if (thread) typed.thread = thread
 
   const order = await readOrder(typed, locale, services)
+  // If Quorum chose the command's values, the user must confirm it even if it isn't risky.
   if (isProposal(action)) order.isProposed = true
   if (isSingleStep(card.message, action, order, services)) order.pressed = { card: card.key, action }
   return bindToSeenGuests(order, card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services)), services)

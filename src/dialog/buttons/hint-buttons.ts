@@ -44,6 +44,7 @@ export async function withHintButtons(
 
   const { catalogue } = services
   const refused = read && { entry: read.entry, given: readArguments(read.rest, read.entry.command).given }
+  // `repairHint` extracts the commands from the hint, and completes them from the rejected line where it can.
   const repaired = repairHint(message.error, refused, catalogue)
   const findClusterOf = ({ values }: Suggestion) =>
     findCluster(values.cluster ?? refused?.given.cluster, conversation, services)

@@ -60,6 +60,7 @@ export function amendTime(
 function replaceHour(at: string, hour: string): string {
   const isUnambiguous = Number.parseInt(hour, 10) > lastAmbiguousHour && !delayPattern.test(at)
   if (isUnambiguous) return joinTime(hour.includes(':') ? hour : `${hour}:00`, at)
+  // Replace the first number. If the old time had minutes and the new one doesn't, "10:30" becomes "11:00".
   return at.replace(/\d+(:\d\d)?/, (_, minutes) => (minutes && !hour.includes(':') ? `${hour}:00` : hour))
 }
 

@@ -87,6 +87,7 @@ export function putValues(
   const filled = reader.fill(request.path, withSourceLabels(sentence, pendingSourceLabels))
 
   const assignment = assignWords(filled, request, before, sentence, manner)
+  // The words don't fit this command, but they may select a related one, as "by force" does.
   if (assignment.kind === 'unfit') return findRelatedCommand(before, sentence, manner, reader)
 
   const { values, unplaced } = assignment
@@ -101,6 +102,7 @@ export function putValues(
   const isAlreadyCreated = !manner.isOpen && / (?:create|clone)$/.test(request.path)
   if (isAlreadyCreated && values.name === undefined) return undefined
 
+  // If we still have to ask which ISO or template is meant, drop the one that the request had.
   const mentionsSource = sources.some((name) => name in values) || unplaced.some(isSourceLabel)
   const wordsToAsk = mentionsSource ? unplaced : [...unplaced, ...pendingSourceLabels]
   const base = wordsToAsk.some(isSourceLabel) ? withoutSource(request) : request
@@ -220,6 +222,7 @@ function placeBareSize(values: Values, request: Request, { words }: Sentence): V
   if (only?.thing?.kind !== 'size' || second || !('disk' in values || 'memory' in values) || 'guest' in request.values)
     return values
 
+  // The distance is the logarithm of the ratio, so that 8G is as close to 4G as it is to 16G.
   const distanceTo = (name: string): number =>
     Math.abs(Math.log(parseSize(request.values[name] ?? '', 'G')! / parseSize(only.thing!.value, 'G')!))
   const [name] = ['memory', 'disk']
@@ -263,10 +266,12 @@ function placeName(word: Word, before: Candidate, { words }: Sentence, manner: M
   const { values, unplaced } = before.request
   const { command } = before.entry
   const { text, thing } = word
+  // First, find the argument that is waiting for this word: `name` after "called", or else one that is missing.
   const isNamed =
     words.some((word) => hasTerm(word, 'called', 'name', 'rename')) || unplaced?.includes(values.name ?? '')
   const missing = manner.isOpen && !command.phrases?.defaults ? listMissingArguments(before, command) : []
   const wanted = (isNamed ? ['name'] : missing).find((name) => command.args.shape[name]?.safeParse(text).success)
+  // Even a word that we know, such as "test" or "backup", can be a name if the message says little else.
   const mayBeName =
     (isNamed || words.every((other) => other === word || isGrammar(other.term) || /^pone?le$/i.test(other.text))) &&
     !isGrammar(word.term) &&
@@ -281,6 +286,8 @@ function placeName(word: Word, before: Candidate, { words }: Sentence, manner: M
   if (wanted !== undefined && (isUnknown(word) || (wanted === 'name' && mayBeName))) return { [wanted]: text }
   if (!isUnknown(word)) return undefined
 
+  // Nothing is waiting for this unknown word. Let it replace a value that differs only in its digits, or, after a
+  // marker such as "no", the request's name or target.
   const similar = Object.keys(values).find((name) => withoutNumber(values[name]) === withoutNumber(text))
   const isNewName =
     manner.isCorrection &&
@@ -311,6 +318,7 @@ function findRelatedCommand(
 
   const { guest, node, ...others } = request.values
   const target = content.some(isName) ? [] : (guest ?? node)?.split(',').join(' and ')
+  // For example, `vm shutdown` of web1 and the word "force" become "shutdown web1 force".
   const candidate = readComplete(
     [entry.path.replace(/^(?:vm|ct|node) /, ''), target, ...content.map(({ text }) => text)].join(' '),
     reader,

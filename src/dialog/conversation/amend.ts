@@ -50,6 +50,7 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Resol
   const asksAgain = line.endsWith('?') && !before.isChange
   if (!isMarked && !isOpen && !asksAgain) return undefined
 
+  // Take out a new time, if any, and parse the rest.
   const timed = before.isChange ? amendTime({ line, rest }, request, reader) : undefined
   const sentence = reader.read(timed?.rest ?? rest)
   // A real question or a complete command is a new request, but a bare value with a question mark ("and db?") isn't.
@@ -59,6 +60,8 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Resol
   const isWish = ['can', 'que'].includes(first?.key ?? '')
   const isQuestion =
     hasTerm(first, 'show', 'list') || (sentence.isQuestion && !isWish && sentence.words.some(isQuestionWord))
+  // A complete change stands alone if it uses the same command or names a guest, unless it is marked as an addition
+  // ("also").
   const standaloneCommand = sentence.words.some(({ form }) => form) ? readComplete(rest, reader) : undefined
   const target = standaloneCommand?.entry.command.positionals?.[0] ?? ''
   const standsAlone =
@@ -68,6 +71,7 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Resol
     !relations.has('addition')
   if (isQuestion || standsAlone || sentence.doubts.length > 0) return undefined
 
+  // It is a follow-up. "Same for" makes an additional request, and so does "also" once the previous one is closed.
   const isCorrection = !relations.has('repetition') && (isOpen || !relations.has('addition'))
   const manner: Manner = { isOpen, isMarked, isCorrection, relations, denied }
   const amended = putValues(before, sentence, manner, reader)
@@ -92,10 +96,12 @@ function isRemark(clause: string, reader: Resolver): boolean {
     looksLikeName(word) ||
     hasTerm(word, 'later', 'called', 'need') ||
     !['guest', 'node', 'host', undefined].includes(word.thing?.kind)
+  // A statement has a word such as "is" and no value, describes a state or symptom, or has several content words.
   const isStatement =
     (/\b(?:es|is|it['’]?s|was|too)\b/.test(clause) && words.length > 0 && !words.some(({ thing }) => thing)) ||
     words.some(({ term }) => term === 'be' || term === 'running' || symptomTerms.includes(term)) ||
     words.filter(({ term, thing }) => !thing && !isGrammar(term)).length > 1
+  // It may only contain a negation of the descriptive kind, as in "it isn't responding" or "it is not up".
   return (
     isStatement &&
     doubts.every((word) => /n['’]?t$/i.test(word.text) || words[words.indexOf(word) - 1]?.term === 'be') &&

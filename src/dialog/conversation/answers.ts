@@ -92,6 +92,7 @@ export async function answerError(
   const path = read?.entry.path
   await auditRefusal(attempt, { path, result: error.code }, services)
 
+  // Build the card. It is titled with the clicked button's label or the typed line.
   const strings = services.strings[locale.language]
   const errors = path === undefined ? undefined : services.catalogue.commandAt(path).text[locale.language].errors
   // The command's own error texts, and those for a deliberately shut down cluster, override the general ones.
@@ -112,6 +113,7 @@ export async function answerError(
   // Show a user's own mistake only to them. An outage or a bug concerns the whole channel.
   if (error instanceof UserError && error.code !== 'internal' && !attempt.isPublic) answer.onlyTo = identity
 
+  // Add a button for a command that would remedy the error, if we know one.
   const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
   if (thread !== undefined) typed.thread = thread
   Object.assign(answer, await services.nextSteps.addToRefusal(answer, { typed, locale, error }, services))

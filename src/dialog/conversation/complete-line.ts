@@ -100,6 +100,8 @@ function fillFromConversation(typed: string, context: TurnContext, reader: Resol
   const replacement = { source: 'amendment', isRefusal, isCorrection: true } as const
 
   const place = findPlace(typed, context, reader)
+  // With several proposed commands, the position picks one. If it matches no entry, ask which one was meant, in a
+  // sentence that has `blank` where the answer goes.
   if (place?.entry !== undefined && offered.length > 1)
     return { ...replacement, sentence: place.entry, request: reader.parseRequest(place.entry) }
   if (place && place.entry === undefined) {
@@ -112,6 +114,7 @@ function fillFromConversation(typed: string, context: TurnContext, reader: Resol
   }
 
   const text = place ? place.sentence.replace(blank, () => place.entry!) : nameOnlySnapshot(typed, subject.list)
+  // Try the message as the answer to our question, and then as an amendment.
   const answer = asked && readNames(text, asked.choices, reader)
   if (answer) return { ...replacement, sentence: asked.sentence.replaceAll(blank, () => answer) }
 

@@ -52,6 +52,7 @@ export function createReader(
     readRequest: (request) => readRequest(request, catalogue, names),
     parseRequest: (line) => parseRequest(line, catalogue),
     fill(path, sentence) {
+      // Use the base command of a variant: `file` is `vm snapshot` for `ct snapshot` too.
       const entry = catalogue.get(catalogue.get(path)!.file)!
       const isOwnWord = (word: Word): boolean =>
         !word.thing &&
