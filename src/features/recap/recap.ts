@@ -66,6 +66,7 @@ export interface Change {
   atMs: number
   endMs: number
   actor: Actor
+  /** What was done. */
   deed: ChangeAction
   outcome: Ending
   cancelledBy?: Who | undefined
@@ -107,8 +108,10 @@ export interface FailedBackup {
  * before `beforeMs`, and `unwatched` is a period when Quorum wasn't monitoring the cluster.
  */
 export type RecapGap =
+  // The cluster didn't respond, audit entries were tampered with, or we can't tell whose backups failed in a job.
   | { kind: 'cluster' | 'modifiedTrail' | 'backupLogs' }
   | { kind: 'unwatched'; period: UnwatchedPeriod }
+  // These nodes' tasks couldn't be read. `areSpares` is set if they are all powered off on purpose.
   | { kind: 'nodes'; nodes: string[]; areSpares?: true }
   | { kind: 'oldTasks'; nodes: string[]; beforeMs: number }
   | { kind: 'oldTrail' | 'oldIncidents' | 'oldUnwatched'; beforeMs: number }

@@ -161,6 +161,7 @@ export function describeOpenIncident(incident: Incident, recap: Recap, context: 
 
   let response = strings.unacknowledged
   if (incident.ack) {
+    // An acknowledgement that no longer shows in the incident's state has expired.
     const template = incident.state === 'acknowledged' ? strings.acknowledged : strings.expired
     response = interpolate(template, { who: context.nameOf(incident.ack.by) })
   }

@@ -77,6 +77,7 @@ export function followShift(
   const isClockBehind = nowMs < storedShift.seenAtMs && storedShift.seenAtMs - nowMs < maxDelayMs
   if (isClockBehind) return { shift: storedShift }
 
+  // Find the latest scheduled change since the last check, and who was on call right before it.
   const scheduledMs = listChanges(storedShift.seenAtMs, nowMs, schedule).at(-1)
   const atMs = scheduledMs ?? nowMs
   const endedShift = findEndedShift(storedShift, scheduledMs, schedule)

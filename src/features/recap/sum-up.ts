@@ -27,6 +27,7 @@ export function groupChanges(changes: readonly Change[]): NonEmpty<Change>[] {
     const keepsOrder = change.vmids.every((vmid) => (lastIndexByVmid.get(vmid) ?? -1) <= index)
 
     if (isSoonAfter && keepsOrder) group.push(change)
+    // Start a new group. `push` returns the new length, so this stores the group's index.
     else indexByKey.set(key, groups.push([change]) - 1)
 
     for (const vmid of change.vmids) lastIndexByVmid.set(vmid, indexByKey.get(key)!)
@@ -38,6 +39,7 @@ export function groupChanges(changes: readonly Change[]): NonEmpty<Change>[] {
 function getGroupKey({ actor, deed, outcome, cancelledBy, error, approvers, order, nodes }: Change): string {
   const reason = outcome === 'failed' ? error : undefined
   const quoted = deed.kind === 'command' ? (order?.title ?? order?.path) : undefined
+  // These sentences may name the node, as in "HA started web1 on pve2".
   const node = actor.kind === 'ha' || actor.kind === 'haOrRoot' || deed.kind === 'task' ? nodes[0] : undefined
   return JSON.stringify([actor, deed, outcome, cancelledBy, reason, approvers, quoted, node])
 }

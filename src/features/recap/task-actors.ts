@@ -87,6 +87,7 @@ export class TaskActors {
     }
   }
 
+  /** Remembers what the task reveals about later ones: HA membership, a bulk action or a backup job. */
   learnFrom(task: Task, vmid: number | undefined): void {
     const startMs = task.starttime * 1000
     if (vmid !== undefined && isHaRequest(task)) this.#noteUnderHa(vmid, startMs)
@@ -168,6 +169,7 @@ export class TaskActors {
     return job.atMs - roundingMs <= starttime * 1000 && starttime * 1000 <= this.#endOfJobMs(job) + afterEndMs
   }
 
+  /** Returns when the job ended. A job without a recorded result counts as still running. */
   #endOfJobMs({ outcome, endMs }: Change): number {
     return outcome === 'unconfirmed' ? this.#sources.nowMs : endMs
   }

@@ -59,6 +59,7 @@ export function parseDataBytes(log: readonly string[], { vmid, kind, volid }: Na
   if (start === -1 || end < start) return diskBytes
 
   const lines = log.slice(start, end)
+  // A VM's data is its disks minus the zeros. A container's is its files plus the file system overhead.
   if (kind === 'qemu') return Math.max(0, diskBytes - sumSizes(lines, zerosLine))
 
   const fileBytes = sumSizes(lines, filesLine)

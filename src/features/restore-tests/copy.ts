@@ -65,6 +65,7 @@ export async function deleteCopy(context: Context, copy: TestCopy, iteration: nu
 
   if (typeof state === 'object') {
     const guest = { node: state.node, kind, vmid }
+    // Wraps a request so that it checks once more, right before sending, that the guest is the copy.
     const sendIfCopy = (send: () => Promise<string>) => async (): Promise<string> => {
       if (!(await isCopy(proxmox, guest, copy))) throw new UserError('vmid-taken', { vmid })
       return send()
@@ -86,6 +87,7 @@ export async function deleteCopy(context: Context, copy: TestCopy, iteration: nu
 
 export async function readCopyState(proxmox: Proxmox, copy: TestCopy): Promise<CopyState> {
   const { vmid } = copy
+  // Given a VMID, `nextId` checks whether it is free.
   if ((await proxmox.nextId(vmid)).free) return 'gone'
 
   // Look up the current node, since the copy may have been migrated, for example when its node was drained.

@@ -105,6 +105,7 @@ export async function planScheduledTest(
   const caller = { identity, role: undefined, language, tz }
   const args = { guest: String(vmid) }
   const strings = services.strings[language]
+  // Plan as if the schedule's owner had run `backup verify VMID`. The `undefined` means that no day is chosen.
   const plan = await planRestore(
     { args, proxmox, cluster, caller, channel, path: 'backup verify', strings, services, signal },
     undefined,

@@ -30,9 +30,12 @@ export type Level = (typeof levels)[number]
 export type TestReason =
   | 'unfinished'
   | 'restore-failed'
+  // The copy wasn't started, because it would share devices with the original.
   | 'shared-devices'
   | 'start-failed'
+  // The copy started, but didn't keep running.
   | 'not-running'
+  // The copy runs, but has no guest agent, our token may not query the agent, or the agent didn't respond.
   | 'no-agent'
   | 'agent-forbidden'
   | 'agent-silent'
