@@ -83,6 +83,7 @@ export interface PlacementGroup {
 export interface CephPool {
   id: number
   name: string
+  /** The number of copies or chunks of the data. Access stalls while fewer than `minSize` are up. */
   size: number
   minSize: number
   /** Defaults to `replicated_rule`. */
@@ -113,6 +114,7 @@ export interface Ceph {
   monitors: Monitor[]
   /** The names of the monitors in the quorum. Empty if there is no majority. */
   quorum: string[]
+  /** After a change of the quorum, the monitors don't respond until this time. */
   electionEndsAt: number
   /** When the monitors regained quorum after all nodes with OSDs had been off. */
   restartedAt?: number

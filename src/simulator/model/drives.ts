@@ -21,6 +21,7 @@ export interface Drive {
 }
 
 export function parseDrive(value: string): Drive {
+  // The first value may also be named: `file=…` in a VM's drive, and `volume=…` in a container's mount point.
   const { file, volume, ...options } = parseProperties(value, 'file')
   return { file: volume ?? file ?? '', options }
 }
@@ -86,6 +87,7 @@ export const isPath = ({ file }: Drive): boolean => file.startsWith('/')
 
 export const isVolume = (drive: Drive): boolean => drive.file.includes(':') && !isPath(drive)
 
+/** Returns whether the drive has `shared=1`, the user's promise that it is available on every node. */
 export const isMarkedShared = ({ options }: Drive): boolean => /^(1|on|yes|true)$/i.test(options.shared ?? '')
 
 export const isDisk = (drive: Drive) => isVolume(drive) && (!isCdrom(drive) || isCloudinit(drive))

@@ -51,6 +51,7 @@ export const reportedDiskBytes = (guest: GuestConfig): number =>
 
 /** Sets how full the guest's first file system is, as a fraction from 0 to 1. */
 export function fillFileSystem(sim: SimCluster, vmid: number, usedShare: number): void {
+  // Standalone nodes each have their own configuration, so the VMID may match more than one guest.
   const guests = sim.nodes.flatMap(({ config }) => config.guests.get(vmid) ?? [])
   if (guests.length === 0) throw new RangeError(`no guest ${vmid}`)
 

@@ -49,6 +49,7 @@ export interface GuestSnapshot {
   description?: string | undefined
   snaptime: number
   parent?: string | undefined
+  /** Whether the snapshot includes the VM's memory. */
   vmstate: boolean
   /** Set while the task that takes the snapshot is running. */
   snapstate?: 'prepare'

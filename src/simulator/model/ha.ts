@@ -28,9 +28,13 @@ export interface HaService {
   node: string
   /** The ID of the current request to the node's LRM, under which the LRM reports its exit code. */
   uid: string
+  /** The node to which the guest is being moved. */
   target?: string
+  /** Set once the LRM has confirmed that the guest is running. */
   running?: 1
+  /** The nodes on which the guest has failed to start since it last started successfully. */
   failed_nodes?: string[]
+  /** The node that the guest left because of maintenance, and to which it returns afterwards. */
   maintenance_node?: string
   /** A command that the master hasn't carried out yet, such as `['migrate', 'pve2']`. */
   cmd?: (string | number)[]
@@ -44,6 +48,7 @@ export interface HaManagerStatus {
   timestamp?: number
   node_status: Record<string, string>
   service_status?: Record<string, HaService>
+  /** Requests by node name, such as `{ pve2: { maintenance: 1 } }`. */
   node_request?: Record<string, Record<string, number>>
   disarm?: { mode: 'freeze' | 'ignore'; state: 'disarming' | 'disarmed' }
 }

@@ -30,7 +30,9 @@ export interface DiskDevice {
   size: number
   type: 'ssd' | 'hdd' | 'nvme' | 'usb'
   rpm: number
+  /** What the disk is used for, such as `LVM`, `ZFS` or `partitions`. Empty if it is unused. */
   used: string
+  /** The percentage of an SSD's life that is left, despite the name. */
   wearout: number | 'N/A'
   health: string
   gpt: boolean

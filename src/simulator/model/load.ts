@@ -174,6 +174,7 @@ export class NodeLoad {
     const io = toPressure((diskread + diskwrite) / DISK_BYTES_PER_SECOND, 0.7)
     const memory = toPressure(memoryBytes / totalBytes, 0.9)
 
+    // `some` means that at least one process is waiting, and `full` that all are. We assume a fixed ratio between them.
     return {
       pressurecpusome: cpu,
       pressurecpufull: cpu * 0.8,
@@ -184,7 +185,7 @@ export class NodeLoad {
     }
   }
 
-  /** Returns the fraction of CPU time spent waiting for I/O, from 0 to 1. */
+  /** Returns the fraction of CPU time spent waiting for I/O. We use half of the I/O pressure, which is in percent. */
   iowait(time: number): number {
     return this.pressure(time).pressureiosome / 200
   }

@@ -346,6 +346,7 @@ export function isQuorate(sim: SimCluster, node: SimNode): boolean {
   const corosync = getVisibleConfig(node).corosync
   if (!corosync) return true
 
+  // Quorum is a strict majority of the expected votes, such as 2 of 3 or 3 of 4. Only visible nodes cast theirs.
   let votes = 0
   let seenNodeCount = 0
   let expected = countQdeviceVotes(corosync)

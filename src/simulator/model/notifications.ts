@@ -19,6 +19,7 @@ export interface Matcher {
   name: string
   comment?: string | undefined
   disable: boolean
+  /** Whether a notification has to meet all of the conditions or just one. */
   mode: 'all' | 'any'
   invert: boolean
   severities: string[]

@@ -20,6 +20,7 @@ export interface PackageUpdate {
   fault?: 'fails' | 'asks' | 'removes' | 'kept-back'
 }
 
+/** An update that dpkg has begun to install. `state` is dpkg's, and only `Installed` means that it has finished. */
 export interface UpdatedPackage extends PackageUpdate {
   state: 'UnPacked' | 'HalfConfigured' | 'Installed'
   /** Set if dpkg is waiting for an answer about this package in a terminal that has been closed. */
