@@ -30,6 +30,9 @@ export function noise(name: string, now: number): number {
   return (Math.imul(hash, 2246822519) >>> 0) / 2 ** 32
 }
 
+/**
+ * Named as in the API: `cpu` is the used fraction of `maxcpu` cores, sizes are in bytes, and `uptime` is in seconds.
+ */
 interface NodeFigures {
   cpu: number
   maxcpu: number
@@ -58,6 +61,7 @@ export function nodeFigures(
 ): NodeFigures {
   const { hardware } = node
   const { cores, memoryBytes } = load.demand(now)
+  // The node itself uses about 1.6 GiB of memory and 1 to 4% of the CPU, on top of what its guests demand.
   const hostSystemBytes = 1.6 * 1024 * MIB + noise(`${node.name}m`, now) * 64 * MIB
   return {
     cpu: Math.min(1, 0.01 + noise(node.name, now) * 0.03 + cores / hardware.cpus),
@@ -228,6 +232,7 @@ export function rememberNode(sim: SimCluster, node: SimNode, config: ClusterConf
 }
 
 export function rememberGuests(sim: SimCluster, node: SimNode, config: ClusterConfig = node.config) {
+  // A different `config` is the frozen copy of an isolated node. In that case `node` itself hasn't stopped reporting.
   if (config === node.config) node.lastReportAt = sim.clock.now()
   for (const guest of guestsOn(config, node)) config.lastSeen.set(guest.vmid, liveFigures(sim, guest, node))
 }

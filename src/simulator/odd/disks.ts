@@ -29,6 +29,7 @@ export function addOddDisks(sim: SimCluster): void {
     keys: {
       scsi0: 'Storage:vm-311-disk-0,size=1073744904K',
       scsi1: '/dev/disk/by-id/usb-Disk_0001-0:0,size=3907018584K',
+      // Another VM's volume, followed by a volume with a non-standard name.
       scsi2: 'Storage:vm-310-disk-1,size=8G',
       scsi3: 'Storage:pm-5e0c91ab_311,size=8G',
       unused0: 'Storage:vm-311-disk-1',

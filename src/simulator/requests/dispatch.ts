@@ -84,21 +84,21 @@ export async function dispatch(
     throw new PveFault(501, `Method '${call.method} ${call.path || '/'}' not implemented`)
   }
 
-  const { facts } = endpoint
+  const { facts: endpointSchema } = endpoint
   const merged = mergeParams(endpoint.pathParams, request.params)
   if (!merged.ok) throw badParams(merged.errors)
 
-  checkToken(facts, call)
-  checkRights(entry, auth, sim.clock.now(), facts, merged.given)
+  checkToken(endpointSchema, call)
+  checkRights(entry, auth, sim.clock.now(), endpointSchema, merged.given)
 
-  const node = await findTargetNode(sim, entry, facts, merged.given)
-  const verified = verifyParams(facts, merged.given, request.encoding)
+  const node = await findTargetNode(sim, entry, endpointSchema, merged.given)
+  const verified = verifyParams(endpointSchema, merged.given, request.encoding)
   if (!verified.ok) throw badParams(verified.errors)
 
   const anonymous = { userid: '' }
   const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? anonymous })
   // Simulate slow responses. A `protected` endpoint needs an API worker, and those may all be stuck in LVM commands.
-  if (facts.protected && areWorkersHeld(context)) await waitForLvm(context)
+  if (endpointSchema.protected && areWorkersHeld(context)) await waitForLvm(context)
   if (call.method === 'GET') await delaySlowRead(context, endpoint.template)
 
   const reply = toReply(await handler(request.upload ? { ...context, upload: request.upload } : context))
@@ -112,6 +112,7 @@ function checkToken(facts: EndpointFacts, { path, credentials }: Call) {
   throw forbidden(`URI '${path}' not available with API token, need proper ticket.\n`)
 }
 
+/** Throws a 403 unless the endpoint permits the caller. `auth` is `undefined` for a call that needs no login. */
 function checkRights(
   entry: SimNode,
   auth: Auth | undefined,

@@ -11,6 +11,7 @@ import { type Json, Reply } from '../base/reply.ts'
 type Row = Record<string, Json | undefined>
 type Shuffle = (data: Json, random: Random) => Json
 
+/** Shuffles a list. */
 const rows: Shuffle = (data, random) => (Array.isArray(data) ? random.shuffle(data) : data)
 
 const commaList: Shuffle = (data, random) =>
@@ -36,6 +37,7 @@ const rowsWhere =
   }
 
 const rowsOfType = (type: string): Shuffle => rowsWhere((row) => row.type === type)
+/** Shuffles a snapshot list, but leaves the entry `current`, which stands for the guest's present state, in place. */
 const snapshots = rowsWhere((row) => row.name !== 'current')
 
 /** Shuffles the order of the nodes, but keeps each node's rows together and in their original order. */

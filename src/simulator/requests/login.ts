@@ -62,6 +62,7 @@ export function userOfTicket(config: ClusterConfig, ticket: string, now: number)
  */
 export function makeTfaChallenge(config: ClusterConfig, userid: string, now: number): string {
   const plain = `PVE:!tfa!${encodeURIComponent('{"totp":true}')}:${hexTime(now)}`
+  // The user ID is signed but not included, so the challenge is only valid when presented for the same user.
   return `${plain}::${sign(config, `${plain}:${userid}`)}`
 }
 

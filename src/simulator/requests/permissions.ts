@@ -94,6 +94,7 @@ function poolPath(config: ClusterConfig, path: string): string | undefined {
   return pool && `/pool/${pool.poolid}`
 }
 
+/** Returns the privileges of all roles that the subject has on the path itself or through a pool. */
 function subjectPrivileges(config: ClusterConfig, path: string, subject: Subject): Privileges {
   let roles = rolesOn(config, path, subject)
   const pool = poolPath(config, path)
@@ -240,12 +241,14 @@ const parseOptionPairs = (pairs: unknown[]): Record<string, unknown> =>
 const resolvePath = (template: string, params: RawParams) =>
   normalizePath(template.replace(/\{(\w+)\}/g, (_, name: string) => String(params[name] ?? ''))) ?? ''
 
+/** Runs a `perm` check. Its arguments are a path template, a list of privileges, and options such as `'any', 1`. */
 function checkPath({ config, auth, now, params }: CheckScope, [template, privs, ...pairs]: unknown[]) {
   const options = parseOptionPairs(pairs)
   if (options.require_param !== undefined && params[String(options.require_param)] === undefined) throw forbidden('')
   authorise(config, auth, now, resolvePath(String(template), params), privs as string[], { any: options.any === 1 })
 }
 
+/** Runs a `perm-modify` check: may the caller change the ACL of `path`? An invalid or missing path arrives as `''`. */
 function checkAclPath({ config, auth, now }: CheckScope, path: string) {
   if (path === '') return authorise(config, auth, now, '/access', ['Permissions.Modify'])
   authorise(config, auth, now, path, privilegesToModify(path), { any: true })
