@@ -41,6 +41,7 @@ export async function waitForLvm(ctx: Context): Promise<void> {
 /** Waits as long as a GET of this path template would take. Throws a 596 if that exceeds pveproxy's timeout. */
 export async function delaySlowRead(ctx: Context, template: string): Promise<void> {
   const storages = listTriedStorages(ctx, template).filter((entry) => isStorageOnNode(entry, ctx.node.name))
+  // A request that runs LVM occupies a worker until the hang ends, even if the request itself times out first.
   if (isLvmHanging(ctx) && (DISK_READS_WITH_LVM.includes(template) || storages.some((entry) => runsLvm(ctx, entry)))) {
     ctx.node.lvmHang!.heldWorkerCount++
     await waitForLvm(ctx)

@@ -58,6 +58,7 @@ export async function readUpload(request: IncomingMessage, contentType: string):
       buffered = buffered.subarray(headersEndAt + HEADERS_END.length)
     }
 
+    // Consume the current part's content so far, so that the buffer stays small.
     if (!part) continue
     const contentLength = measureContent(buffered, delimiter)
     appendBytes(part, buffered.subarray(0, contentLength))

@@ -9,6 +9,7 @@ export type FormatCheck = (value: string) => string | undefined
 
 type ErrorText = string | ((value: string) => string)
 
+/** Builds a format check from a predicate and the error message for values that fail it. */
 export const checkBy =
   (isValid: (value: string) => boolean, error: ErrorText): FormatCheck =>
   (value) => {

@@ -33,6 +33,7 @@ const INTEGER = /^[+-]?\d+$/
 /** Validates the `given` parameters against their schemas in `keys`, and adds all errors to `scope.errors`. */
 export function checkKeys(keys: Keys, given: Readonly<Record<string, unknown>>, scope: Scope) {
   for (const [name, facts] of Object.entries(keys)) {
+    // Only indexed parameters such as `scsi[n]` have a `lastIndex`, and those are never required.
     if (!isGiven(given, name) && facts.lastIndex === undefined) checkAbsent(name, facts, given, scope)
   }
   for (const name of Object.keys(given)) checkPresent(name, findFacts(keys, name), given, scope)
@@ -76,6 +77,7 @@ const isGiven = (given: Readonly<Record<string, unknown>>, name: string) =>
 
 function checkAbsent(name: string, facts: ParamFacts, given: Readonly<Record<string, unknown>>, scope: Scope) {
   const expected = facts.variants ? variantFor(name, facts, given) : { facts, name }
+  // An alias is only another spelling of a different key, so it is never required itself.
   if (expected && !expected.facts.optional && expected.facts.alias === undefined)
     addError(scope, expected.name, MISSING)
 }
@@ -112,6 +114,7 @@ function checkValue(path: string, facts: ParamFacts, value: unknown, errors: Par
     for (const [index, item] of value.entries()) checkValue(`${path}[${index}]`, items, item, errors)
     return
   }
+  // The remaining checks only apply to strings and numbers.
   if (typeof value === 'object' || typeof value === 'boolean') return
   const text = String(value)
   const error = textError(path, facts, text) ?? rangeError(facts, text) ?? enumError(facts, text)

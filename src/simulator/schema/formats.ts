@@ -105,6 +105,7 @@ const NAMED_FORMATS: Readonly<Record<string, FormatCheck>> = {
  * string.
  */
 export function formatError(format: string, text: string): string | undefined {
+  // Split a name such as `pve-node-list` into the base format `pve-node` and the suffix `list`.
   const [, name = format, suffix] = /^(.*?)(?:-(list|opt))?$/.exec(format) ?? []
   const check = Object.hasOwn(NAMED_FORMATS, name) ? NAMED_FORMATS[name] : undefined
   if (!check) return undefined
@@ -117,6 +118,7 @@ export function formatError(format: string, text: string): string | undefined {
   return error === undefined ? undefined : `${error}\n`
 }
 
+/** Returns the values to validate: each item for `list`, and for `opt` the text itself unless it is empty. */
 function partsOf(kind: string, text: string): string[] {
   return kind === 'list' ? splitList(text) : [text].filter((part) => part !== '')
 }

@@ -30,6 +30,7 @@ interface Row {
   default?: string | number
   requires?: string
   items?: Row
+  /** The highest `n` of an indexed parameter such as `scsi[n]`. */
   last?: number
   typeProperty?: string
   variants?: Record<string, Row>

@@ -46,6 +46,8 @@ function parseKey(keys: Keys, key: string, value: string, values: Map<string, st
   if (values.has(key)) return duplicateKeyError(key)
   const facts = Object.hasOwn(keys, key) ? keys[key] : undefined
   const { alias, keyAlias } = facts ?? {}
+  // For `virtio=MAC`, `keyAlias` is `model`, which gets the value `virtio`, and `alias` is `macaddr`, which gets the
+  // MAC.
   if (keyAlias !== undefined) {
     if (values.has(keyAlias)) return `key alias '${keyAlias}' is already defined`
     values.set(keyAlias, key)

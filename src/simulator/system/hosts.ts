@@ -189,6 +189,7 @@ export function formCluster(nodes: SimNode[], name: string) {
   if (!first) return
   const corosync: Corosync = { name, version: nodes.length, nodes: [] }
   nodes.forEach((node, i) => {
+    // Keep the other nodes' cluster log entries. The rest of their own configuration is discarded.
     if (node !== first) first.config.log.push(...node.config.log)
     node.nodeid = i + 1
     node.config = first.config

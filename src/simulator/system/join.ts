@@ -117,6 +117,7 @@ interface JoinRequest {
 
 /** Runs the task for `POST /cluster/config/join` on the joining node. */
 export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHandle, request: JoinRequest) {
+  // Check the new node's own preconditions before contacting the cluster.
   const errors = findJoinErrors(node, request.links)
   if (errors.length > 0) {
     task.log('detected the following error(s):')
@@ -130,6 +131,7 @@ export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHand
     task.log(`No cluster network links passed explicitly, fallback to local node IP '${node.ip}'`)
   }
 
+  // Ask the member to add this node to `corosync.conf`.
   task.log('Request addition of this node')
   await task.sleep(STEP_SECONDS.request)
   try {
@@ -233,6 +235,7 @@ export function addMember(sim: SimCluster, member: SimNode, { links, fallbackIp,
 
   corosync.nodes.push({ ...entry, ...rings, nodeid: entry.nodeid ?? lowestFreeNodeId(corosync.nodes) })
   corosync.version += 1
+  // A new `corosync.conf` cancels any override that was set with `pvecm expected`.
   forgetExpectedVotes(sim, member)
 }
 
@@ -250,6 +253,7 @@ function lowestFreeNodeId(nodes: readonly CorosyncNode[]): number {
 async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, task: TaskHandle) {
   task.log(`backup old database to '/var/lib/pve-cluster/backup/config-${Math.floor(sim.clock.now())}.sql.gz'`)
   node.nodeid = member.config.corosync!.nodes.find(({ name }) => name === node.name)!.nodeid
+  // Restart with the cluster's configuration. Until it has quorum, the node sees no other node and rejects all logins.
   node.member = false
   node.isolated = true
   node.restarting = true
