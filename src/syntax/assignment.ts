@@ -101,6 +101,8 @@ export class Assignment {
       else if (this.#tryReadPair(token) === 'no-pair') this.#readWord(token)
     }
 
+    // Join the words that the last positional argument has collected, and separate out the arguments common to all
+    // commands.
     if (this.#isInGreedy()) {
       const argument = this.#getArgument(this.#greedyName!)
       this.#values[argument.name] = readSpanishValue(argument, cleanValue(argument, join(this.#greedyWords, ' ')))
@@ -235,7 +237,8 @@ export class Assignment {
 
   /**
    * Returns whether a positional argument takes this token. A required one takes anything, so that the user is told
-   * what is wrong with the value.
+   * what is wrong with the value. An optional one with a `looks` pattern is skipped unless the token matches, as an
+   * incident ID must start with `i-`.
    */
   #accepts(positional: string, token: Token): boolean {
     const argument = this.#getArgument(positional)
@@ -252,6 +255,8 @@ export class Assignment {
     const key = this.#resolveKey(pairPattern.exec(token.text)?.[1] ?? '', token)
     if (isOption(token) || this.#schemas.has(key)) return true
 
+    // The key is unknown. Check whether it is a typo, unless the token is clearly a value, such as a node with a
+    // priority (`pve1:2`).
     const isLongEnough = /^[\w-]{4,}$/.test(key)
     const isRankedNode = /\d:\d{1,4}(?:,|$)/.test(token.text)
     const isUrl = /^[a-z]+:\/\//i.test(token.text)

@@ -19,6 +19,7 @@ type AtObstacle = 'at-only-answers' | 'at-acts-at-once' | 'at-needs-person' | 'a
 
 /** Returns the reason why a command can't be scheduled, or `undefined` if there is none. */
 export function findAtObstacle(command: Command): AtObstacle | undefined {
+  // An example's `plans` names the worker that gets its job.
   const queuesJobs = command.workers !== undefined || command.examples.some(({ plans }) => plans !== undefined)
   if (command.risk === 'reads') return 'at-only-answers'
   if (!queuesJobs) return 'at-acts-at-once'
@@ -58,6 +59,7 @@ const diskPattern = /^[^:=]+:[\d.,]+(?:[kmgt]i?b?)?$/i
 export function isNameWithValue(text: string, { args }: Command): boolean {
   if (volumePattern.test(text)) return true
   if (rankPattern.test(text)) {
+    // These arguments identify the HA commands that accept nodes with priorities.
     const ranksNodes = 'nofailback' in args.shape || 'prefer' in args.shape || 'order' in args.shape
     if (ranksNodes) return true
   }

@@ -10,8 +10,8 @@ import type { Worker } from '../core/worker.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
 
 /**
- * Returns the workers that run a command's jobs: those that it declares, plus those that its examples use. A declared
- * worker with `narrows` replaces the worker that it refers to.
+ * Returns the workers that run a command's jobs: those that it declares, plus those that its examples name in `plans`.
+ * A declared worker with `narrows` replaces the worker that it refers to.
  */
 export function workersOf({ command }: Entry, catalogue: Catalogue): Pick<Worker, 'permissions'>[] {
   const declared = command.workers ?? []

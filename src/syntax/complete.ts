@@ -69,6 +69,7 @@ async function completeArgument(
   const keys = Object.keys(args.shape)
   if (takesAt(entry.command)) keys.push(atArgument.name)
 
+  // After `key:`, suggest values for that argument.
   const [, typedKey = '', typedValue = ''] = /^([^:=]+)[:=](.*)$/.exec(typed) ?? []
   const key = keys.includes(typedKey) ? typedKey : readSpanishKey(typedKey, keys)
   if (key !== undefined) {
@@ -76,6 +77,7 @@ async function completeArgument(
     return values.map(({ value, label }) => ({ value: `${typedKey}:${value}`, label }))
   }
 
+  // Otherwise, suggest values for the next positional argument, followed by the keys that haven't been used yet.
   const { values: given, at } = readArguments(rest, entry.command).given
   if (at !== undefined) given.at = at
 
@@ -88,6 +90,7 @@ async function completeArgument(
     )
     .map((name) => {
       const label = `${spellKey(name, settings.language)}:`
+      // The only key without a schema is the built-in `at:`.
       if (!findArg(args, name)) return { value: label, label, note: atStrings[settings.language].description }
 
       const description = text[settings.language].args[name] ?? ''

@@ -88,6 +88,7 @@ export function toMessageError(
   const errorValues = error instanceof UserError ? spellKeys(strings, error) : { service: error.service }
   const values = addReadableValues(strings, { shellLines: strings.common.linesOfExplain, ...context, ...errorValues })
 
+  // One error can carry `others` from the same input. `says` then has a line for each of them.
   const faults = error instanceof UserError ? [error, ...error.others] : []
   const describeFault = (fault: UserError) => {
     const faultValues = addReadableValues(strings, { ...context, ...spellKeys(strings, fault) })

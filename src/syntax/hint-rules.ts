@@ -32,12 +32,14 @@ const asCopy: HintRule = { removes: ['overwrite'] }
  * The rules by error code. A key such as `vm rollback:not-of-day` only applies to that command, and takes precedence.
  */
 export const hintRules: Readonly<Record<string, HintRule>> = {
+  // The command can't be scheduled, so offer to run it now.
   'at-acts-at-once': withoutTime,
   'at-needs-person': withoutTime,
   'at-nothing-to-do': withoutTime,
   'at-only-answers': withoutTime,
   'at-planned-once': withoutTime,
 
+  // Restoring backups and rolling back snapshots.
   'backup-elsewhere': { removes: ['overwrite', 'node'] },
   'no-backup-of-day': { removes: ['day'] },
   'no-snapshot-of-day': { removes: ['day'] },
@@ -47,6 +49,7 @@ export const hintRules: Readonly<Record<string, HintRule>> = {
   'overwrite-with-other-guest': asCopy,
 
   'guest-protected': { isEarlierStep: true },
+  // Creating, cloning and snapshotting guests.
   'vm create:no-cloud-init': { keeps: ['name'], opens: 'confirmation' },
   'no-import': { keeps: ['name'] },
   'no-shared-snapshot-storage': { replacement: 'backup run' },
@@ -54,6 +57,7 @@ export const hintRules: Readonly<Record<string, HintRule>> = {
   'snapshots-unsupported': { replacement: 'backup run' },
   'vm clone:source-is-local': { removes: ['node'] },
 
+  // High availability.
   'ha-already': { replacement: 'ha set' },
   'ha-bad-nodes': { opens: 'confirmation' },
   'ha-error-first': { isEarlierStep: true },
@@ -63,6 +67,7 @@ export const hintRules: Readonly<Record<string, HintRule>> = {
   'ha-two-preferences': { opens: 'confirmation' },
   'ha-unknown-node': { opens: 'confirmation' },
 
+  // Joining, installing and inspecting nodes.
   'fingerprint-of-listed-host': { removes: ['fingerprint'] },
   'install-missing': { opens: 'form' },
   'install-setting': { opens: 'form' },
@@ -72,9 +77,11 @@ export const hintRules: Readonly<Record<string, HintRule>> = {
   'log-since-and-boot': { removes: ['since'] },
   'network-which': { opens: 'form' },
 
+  // Storages that are based on another storage.
   'is-base': { isEarlierStep: true },
   'no-such-base': { isEarlierStep: true },
 
+  // The team and its on-call settings.
   'bad-handoff': { opens: 'form' },
   'last-admin': { isEarlierStep: true },
   'no-roles': { isEarlierStep: true },

@@ -58,7 +58,10 @@ export function findLinesInProse(row: string, kind: ProseKind, catalogue: Catalo
  * names, as in `Guests: status, web1`.
  */
 function isAnnounced(line: string, before: string, kind: ProseKind): boolean {
+  // Accept it after `/pve` or a Spanish introduction, such as "comando", "Mira:" (see) or "Para …:" (to …).
   if (/(?:\/pve|\bcomando|\bMira:|\bPara [^:.]+:) $/.test(before)) return true
+  // In a hint, it may also start a sentence or follow a colon. In other text, it needs arguments too, and must follow a
+  // colon or ", o" (or).
   if (kind === 'hint') return /(?:^|[:.] )$/.test(before)
   return line.includes(' ') && /(?::|, o) $/.test(before)
 }

@@ -76,9 +76,11 @@ function listValueFaults({ values }: WithValues, command: Command): UserError[] 
 function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserError {
   const facts = describeArg(schema)
   const { kind, longest, min, max, options } = facts
+  // `longest` limits the length of the text. For a name, `max` may set its own limit, and the error quotes that one.
   const most = kind === 'name' ? (max ?? longest) : longest
   if (typed.length > longest) return new UserError('long-argument', { arg, length: typed.length, most })
 
+  // `1.000` is one in English but a thousand in Spanish. If the value is otherwise valid, suggest `1000`.
   const number = findAmbiguousNumber(typed)
   const isOnlyTheNumberWrong = number && schema.safeParse(typed.replace(number, '1')).success
   if (isOnlyTheNumberWrong) {

@@ -177,6 +177,7 @@ class BlockReader {
       const longer = this.#catalogue.findExact(readTokens(`${line} ${more}`))
       return longer === undefined || listSyntaxErrors(longer).length > listSyntaxErrors(found).length
     }
+    // A new row is prose if it reads like a sentence, or if the command can't take it as arguments.
     if (this.#hasRows) return sentence.test(prose.text) || addsSyntaxError(prose.text)
     // Within a row, a capitalized word may also be a value, like `Pre2` in `vm snapshot web1 Pre2 Then stop it:`.
     return !listSyntaxErrors(found).includes('left-over') && addsSyntaxError(word.text)
