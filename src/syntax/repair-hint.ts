@@ -153,6 +153,7 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   const hinted = found && parseHintedArguments(found)
   if (!hinted) return undefined
 
+  // If the suggestion corrects the rejected command, merge the user's arguments into those of the hint.
   const { entry } = found
   const isCorrection = refusal !== undefined && replacesRejectedCommand(entry, hinted.values, refusal)
   const merged = isCorrection ? mergeArguments(entry, hinted.values, refusal) : { ...hinted.values }
@@ -160,6 +161,7 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   const cluster = entry.command.cluster === false ? undefined : refusal?.typed.cluster
   if (cluster !== undefined) merged.cluster ??= cluster
 
+  // Write the line, keeping the hint's own wording if the arguments are unchanged.
   const shown = hideSecrets(merged)
   const isAsWritten = !hinted.repeatsArgument && hasSameArguments(shown, hinted.values)
   const prefix = prefixPattern.exec(written)?.[0] ?? ''
@@ -171,6 +173,8 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   const isComplete = hasSameArguments(filled, shown) && isAccepted(line, catalogue)
 
   const removed = isCorrection ? listRemoved(merged, refusal) : []
+  // Spreading the hint's arguments first only affects the order of the keys, so that a label starts with the
+  // correction.
   const values = { ...pick(filled, Object.keys(hinted.values)), ...filled }
   const opens = chooseOpens({ entry, values, isComplete, isCorrection }, refusal)
   return { entry, written, line, values, removed, isComplete, opens }
@@ -213,7 +217,7 @@ function replacesRejectedCommand({ file, command }: Entry, hinted: Arguments, { 
   if (Object.values(hinted).includes('…')) return false
 
   // Without certain arguments, some commands only list things (`node network pve1`, `oncall rotation`), whereas
-  // `ceph setup` makes a change even without arguments.
+  // `ceph setup` makes a change even without arguments. `readsWithout` names the argument that makes it a change.
   if (command.readsWithout !== undefined) return command.readsWithout in hinted
   return Object.keys(hinted).length > 0 || command.risk === 'endangers' || command.risk === 'destroys'
 }

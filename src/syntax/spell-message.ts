@@ -186,6 +186,7 @@ class Speller {
   /** Translates `key:value`. Returns `undefined` if no command has this key. */
   #spellPair(name: string, value: string): string | undefined {
     const schemas = this.#catalogue.entries.flatMap(({ command }) => findArg(command.args, name) ?? [])
+    // A sentence doesn't say which command the key belongs to, so prefer one that has this value as an option.
     const option = value === 'yes' ? 'true' : value
     const schema = schemas.find((candidate) => describeArg(candidate).options?.includes(option)) ?? schemas[0]
     return schema && `${spellKey(name, this.#language)}:${spellValue({ name, schema }, option, this.#language)}`

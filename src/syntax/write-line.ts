@@ -11,8 +11,8 @@ export function writeLine({ path, command }: Entry, values: Readonly<Record<stri
   for (const name of command.positionals ?? []) {
     const value = named[name]
     if (value === undefined) {
-      // The parser only skips a missing positional argument if it can tell from the next value's format. In other
-      // cases, the remaining arguments need their keys.
+      // The parser only skips a missing positional argument if it can tell from the next value's format. An incident
+      // starts with `i-`, and a disk looks like `scsi0`. In other cases, the remaining arguments need their keys.
       if (name === 'incident' || (name === 'disk' && 'size' in named)) continue
       break
     }

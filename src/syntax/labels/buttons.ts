@@ -46,6 +46,7 @@ function labelCommand({ entry, rest }: Found, language: Language, catalogue: Cat
   if (helpTopic) return titleAct(entry, language, titleAct(helpTopic, language))
 
   const [first = ''] = entry.command.positionals ?? []
+  // The first positional argument goes into the title, as in "Shut down web1". The others follow it.
   const { [first]: subject, ...others } = values
   const parts = [
     titleAct(entry, language, subject && formatValue(entry, first, subject, language)),

@@ -40,6 +40,7 @@ export function hintField(entry: Entry, name: string, language: Language): strin
  */
 function rewordDescription(entry: Entry, name: string, language: Language): string {
   const { args, text } = entry.command
+  // Drop the backticks, and turn `true: …` and `false: …` into "Yes: …" and "No: …".
   const plainText = (text[language].args[name] ?? '')
     .replaceAll('`', '')
     .replace(/\b(true|yes|false): /g, (_, word) => `${labelOption(entry, String(word !== 'false'), language)}: `)

@@ -227,6 +227,7 @@ const labels: Wordings = {
   window: ['Time window', 'Ventana de tiempo'],
   wipe: ['Erase data', 'Borrar los datos'],
 
+  // Overrides for specific commands.
   'access realm:enable': ['Enable new users', 'Activar usuarios nuevos'],
   'access realm:remove': ['Remove missing users', 'Quitar usuarios ausentes'],
   'backup unschedule:id': ['Backup job', 'Trabajo de respaldo'],

@@ -78,6 +78,7 @@ const labels: Wordings = {
   zfs: ['ZFS', 'ZFS'],
   zfspool: ['ZFS', 'ZFS'],
 
+  // Overrides for specific commands.
   'drill:migrate': ['Migration', 'Migración'],
   'drill:storage': ['Storage loss', 'Pérdida de almacenamiento'],
   'impact:migrate': ['Migration', 'Migración'],
