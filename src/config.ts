@@ -53,6 +53,7 @@ export function loadConfig({ role, env = process.env, path }: LoadOptions): Conf
   const chosenPath = path ?? environment.configPath ?? defaultPath
   const file = chosenPath === undefined ? undefined : resolve(chosenPath)
 
+  // Only a lab can have no file. It gets a built-in YAML text instead, with the working directory as its folder.
   const text = file === undefined ? tokensFromEnvironment : readConfigFile(file, faults)
   const parsed =
     text === undefined ? { faults: [] } : parseConfig(text, role, env, dirname(file ?? resolve('.', 'lab')))
@@ -87,15 +88,21 @@ function readConfigFile(file: string, faults: Fault[]): string | undefined {
   return undefined
 }
 
-/** Parses and validates the YAML. The result only has `contents` if there are no errors. */
+/**
+ * Parses and validates the YAML. The result only has `contents` if there are no errors.
+ *
+ * @param folder The folder against which relative paths in the file are resolved.
+ */
 function parseConfig(text: string, role: ProcessRole, env: Env, folder: string) {
   const { source, faults } = readSource(text)
   if (!source) return { faults }
 
+  // Replace the `${…}` references. `findings` has an error for each one that can't be resolved.
   const unresolvedData = expandShorthands(source.data ?? {})
   const { data, findings } = fillReferences(unresolvedData, { env, folder, role })
   const unresolvedPaths = new Set(findings.map(({ path }) => pathText(path)))
 
+  // Validate each value against the schema, and then the values against each other.
   const result = fileSchema(role, folder).safeParse(data, { reportInput: true })
   const issues = (result.error?.issues ?? []).flatMap((issue) => issueToFaults(issue, source))
   const crossFaults = [...findings, ...crossChecks(data, unresolvedData, role)].map((finding) =>

@@ -124,6 +124,7 @@ function fillTemplate(template: string, values: object): string {
         .reduce<unknown>((parent, key) => (parent as Record<string, unknown> | undefined)?.[key], values)
       if (helper === 'json') return JSON.stringify(value ?? null)
       const text = value === undefined ? '' : String(value)
+      // `escape` makes the text safe inside a JSON string, without adding the quotes.
       if (helper === 'escape') return JSON.stringify(text).slice(1, -1)
       return helper === 'url-encode' ? encodeURIComponent(text) : text
     },

@@ -59,6 +59,7 @@ export function countVotes(sim: SimCluster, node: SimNode): { present: number; c
   return count
 }
 
+/** Runs `pvecm expected`, which affects every node that `node` can see and can't go below the votes present. */
 function setExpectedVotes(sim: SimCluster, node: SimNode, voteCount: number): void {
   if (!node.config.corosync) throw fail('Cannot initialize CMAP service')
   if (voteCount < countVotes(sim, node).present) throw fail('Unable to set expected votes: CS_ERR_INVALID_PARAM')

@@ -62,6 +62,7 @@ export async function makeNodeCertificate(
   return toNodeCertificate(generated.cert, generated.private, [...addresses, ...names])
 }
 
+/** Returns the options for a certificate that is valid from yesterday until `days` days from now. */
 const certificateOptions = (nowMs: number, days: number) => ({
   keyType: 'ec' as const,
   curve: 'P-256' as const,

@@ -115,6 +115,7 @@ async function execute(sim: SimCluster, node: SimNode, record: TaskRecord, run: 
 }
 
 function finishTask(sim: SimCluster, node: SimNode, record: TaskRecord, exitStatus: string) {
+  // `killTasks` has already ended the task if its node lost power.
   if (record.endtime !== undefined) return
 
   record.endtime = Math.floor(sim.clock.now())

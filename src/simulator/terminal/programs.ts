@@ -58,6 +58,7 @@ export async function runCephInstall(tty: Console, options: readonly string[]): 
   tty.print('update available package list\n')
   for (const line of refreshErrors(tty.sim, tty.node)) if (line.startsWith('E: ')) tty.print(`${line}\n`)
   tty.print('start installation\n')
+  // The numbers in these errors are raw wait statuses, which are apt's exit code times 256.
   if (checkLock(tty) !== 0) return tty.print('apt failed during ceph installation (25600)\n')
 
   tty.print('The following NEW packages will be installed:\n')
@@ -92,6 +93,7 @@ export async function runShell(tty: Console): Promise<void> {
   }
 }
 
+/** Runs one of the known commands, and returns its exit code. */
 async function runCommand(tty: Console, command: string): Promise<number> {
   const { sim, node } = tty
   if (command.startsWith('echo ')) return exitWith(tty, 0, command.slice('echo '.length))
@@ -148,6 +150,7 @@ async function confirm(tty: Console, summary: string): Promise<boolean> {
   return isConfirmed
 }
 
+/** Simulates `apt-get dist-upgrade`: lists the updates, asks to confirm, and installs them. Returns apt's exit code. */
 async function distUpgrade(tty: Console): Promise<number> {
   const { node } = tty
   if (node.isAptRunning) return checkLock(tty)
@@ -159,6 +162,7 @@ async function distUpgrade(tty: Console): Promise<number> {
   if (keptBack.length > 0) {
     tty.print(`The following packages have been kept back:\n  ${keptBack.map(({ name }) => name).join(' ')}\n`)
   }
+  // With nothing to upgrade, apt still configures the packages that an earlier run left unfinished.
   if (updates.length === 0) return configurePackages(tty)
 
   const removeCount = updates.filter(({ fault }) => fault === 'removes').length

@@ -91,12 +91,14 @@ async function checkPassword({ read, write }: Connection, display: VncDisplay): 
   write(Buffer.from(VERSION))
   if (String(await read(VERSION.length)) !== VERSION) return false
 
+  // Offer exactly one security type, the password.
   write(Buffer.of(1, PASSWORD_SECURITY))
   if ((await read(1))[0] !== PASSWORD_SECURITY) return false
 
   const challenge = randomBytes(16)
   write(challenge)
   const isCorrect = decryptResponse(await read(challenge.length), display.password).equals(challenge)
+  // The result is 0 for success, or 1 followed by the reason.
   if (isCorrect) write(int32(0))
   else write(int32(1), withLength('Authentication failed\0'))
   return isCorrect

@@ -27,6 +27,7 @@ function measureLoad({ nodes }: SimCluster): number {
 function updateCharge(sim: SimCluster): SimUps {
   const ups = findUps(sim)
   const now = sim.clock.now()
+  // At the `real` pace, convert simulated seconds back to real ones.
   const slowdown = ups.pace === 'real' ? Math.max(1, sim.clock.speed) : 1
   const elapsedSeconds = (now - ups.updatedAt) / slowdown
   const changePerSecond = ups.mains === 'on' ? 1 / ups.rechargeSeconds : -measureLoad(sim) / ups.fullRuntimeSeconds
