@@ -41,6 +41,7 @@ function normalize(
   { file, role, port, webHost }: ConfigSource,
 ) {
   const { solo, ...approvalCounts } = approvals
+  // The default address of the HTTP server. A hosting platform that sets `PORT` must be able to reach us from outside.
   const listen = port === undefined ? { host: '127.0.0.1', port: 8485 } : { host: '0.0.0.0', port }
   return {
     ...sections,
@@ -78,6 +79,7 @@ const normalizeSolo = (solo: Section<'approvals'>['solo']): { soloMs: number | u
 
 function normalizeCluster(cluster: Section<'clusters'>[number], role: ProcessRole) {
   const { name, endpoints, token, tokens, tls = {}, root, poll } = cluster
+  // Only a process that may use the `act` token gets the single `token` in that role too.
   const mayAct = findSecretUse(role, ['clusters', name, 'tokens', 'act']) !== 'never'
   // Managing Proxmox users and permissions requires a dedicated `access` token, so `token` isn't used for that.
   const tokensFromSingle = { read: token, act: mayAct ? token : undefined, access: undefined }
@@ -108,7 +110,10 @@ function normalizePower({ ups, runsQuorumOn }: Section<'clusters'>[number]): Clu
   return { ups: { address: ups.address, name: ups.name, shutdown }, runsQuorumOn }
 }
 
-/** An escalation policy: whom to notify about an incident, and after how long. */
+/**
+ * An escalation policy: whom to notify about an incident, and after how long. `person` is the user on call, and `next`
+ * is the one after them in the rotation.
+ */
 type EscalationSteps = { afterMs: number; notify: ('channel' | 'person' | 'pager' | 'next')[] }[]
 
 /**
@@ -158,6 +163,7 @@ function withoutRealWorld(config: Config): Config {
     people: config.people.map(({ ntfy: _ntfy, pushover: _pushover, ...person }) => person),
     oncall: { ...config.oncall, pager: undefined, pushover: undefined },
     chat: {
+      // Keep Slack and Discord only if their tokens are available.
       slack: slack?.botToken && slack,
       discord: discord?.token && discord,
       web: web ?? { listen: { host: '127.0.0.1', port: 8484 }, signIn: 'none' },

@@ -131,6 +131,7 @@ function* findRepeated(values: ConfigValue[], says: string): Iterable<PathFault>
 /** Checks that every cluster and user that the file refers to is defined under `clusters` or `people`. */
 function* checkNames(file: ConfigValue, role: ProcessRole): Iterable<PathFault> {
   const clusters = ['channels.*.cluster', 'roles.*.clusters.*', 'hosts.*.cluster'].flatMap((path) => file.all(path))
+  // Other places have the cluster as a prefix, as in `test/pve2` or `test/vm:100`.
   for (const entry of [...file.all('power.*'), ...file.all('probes.*')]) {
     clusters.push(new ConfigValue(parseKey(entry).cluster, entry.path))
   }

@@ -44,6 +44,8 @@ export const hasProcessFiles = (env: Env): boolean =>
 /** Returns the file that a variable belongs in, given the paths in quorum.yaml that refer to it. */
 export function chooseEnvFile(paths: readonly Path[]): EnvFileName {
   const isUsedBy = (role: EnvRole): boolean => paths.some((path) => mayRead(role, path))
+  // A root worker reads everything that other workers do, so a variable that it shares with the bot goes in the common
+  // file.
   if (isUsedBy('bot')) return isUsedBy('root-worker') ? 'quorum.env' : 'bot.env'
   return isUsedBy('worker') ? 'worker.env' : 'root.env'
 }

@@ -62,6 +62,7 @@ export const installMap = <H extends z.ZodType>(hash: H) =>
     mailto: matching(/^[^\s@]+@[^\s@]+$/, 'an e-mail address', 'Write it as admin@example.com.').optional(),
     passwordHash: hash,
     filesystem: oneOf(...filesystems).prefault('ext4'),
+    // Keep only one identifier. cross-checks.ts reports an error unless exactly one of the two is given.
     disk: map({ serial: diskSerial.optional(), wwn: wwn.optional() }).transform(({ serial = '', wwn }) =>
       wwn === undefined ? { serial } : { wwn },
     ),

@@ -165,6 +165,7 @@ export const en = {
     mayBeHidden: "That covers only what Quorum's token may see: it lacks {privilege}.",
     viewpointWithoutQuorum:
       '{node}, which has no quorum. A node that it shows as offline may be on and only cut off from it.',
+    // Forms, confirmations and approvals.
     formText: 'Still missing: {missing}.',
     nameInUse:
       'The name {name} is already in use by VMID {vmids}. Two guests with one name can only be told apart by VMID.',
@@ -177,6 +178,8 @@ export const en = {
     confirmedBy: 'Confirmed by {who}',
     retriedBy: 'Started again by {who}',
     approvedBy: 'Approved by {who}',
+    // The `solo…` texts apply if nobody else can approve. The requester then confirms twice, or types the target's
+    // name.
     soloText:
       'Confirmed by {asker}. Nobody else has the role to approve this, so {asker} can confirm a second time from {time}, for {minutes} minutes. A message will say when the wait is over.',
     soloAnnounced:
@@ -196,11 +199,13 @@ export const en = {
     askedAgainText: 'Nothing was done. The requester is asked to confirm this again.',
     changedText: 'The cluster has changed, so there is a new plan. Check it and decide again.',
     warning: 'Warning',
+    // The output of `--explain`.
     wouldRun: 'Plan only: {title}',
     explainText: 'This is what the command would do. Nothing was done.',
     linesOfExplain: 'the same command with `--explain` shows the lines.',
     byShell: 'By hand, in a shell',
     byClicks: 'By hand, in the web interface',
+    // The progress and outcome of a job.
     asker: 'Requested by',
     job: 'Job',
     position: 'position {position} in the queue',
@@ -240,6 +245,7 @@ export const en = {
     logTitle: 'Log of {title}',
     endedBefore: 'This job had already ended, but Redis had lost the record. It was not run again.',
     logEmpty: 'The log is still empty.',
+    // General words and labels.
     none: 'none',
     unknown: 'unknown',
     yes: 'yes',
@@ -281,6 +287,8 @@ export const en = {
     whole: 'The audit trail is intact: {entries} entries, none changed, missing or inserted.',
     empty: 'The audit trail has no entries yet.',
     broken: 'Entries of the audit trail were lost or changed.',
+    // A "head" is the number and signature of the newest entry. Comparing with one saved earlier reveals removed or
+    // rewritten entries.
     held: 'Compared with heads saved outside of Redis: {heads}.',
     unheld:
       'There was no head saved outside of Redis to compare with, so missing entries at the end cannot be detected.',

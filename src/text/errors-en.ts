@@ -12,6 +12,7 @@ export const errorsEn = {
   },
   'not-there-yet': { says: '"{given}" is not available, because this job has not ended: {job}', hint: 'job list' },
   'just-begun': { says: 'This command is starting right now. Cancel it again in a moment.', hint: 'job cancel {job}' },
+  // Syntax errors and invalid arguments.
   'open-quote': { says: 'The quote {quote} is not closed.', hint: 'Close or remove it.' },
   'unknown-command': { says: 'Unknown command: {given}', hint: 'help' },
   'unknown-command-near': { says: 'Unknown command: {given}. Did you mean {near}?', hint: '{first}' },
@@ -31,6 +32,7 @@ export const errorsEn = {
     hint: 'Send the same line with a shorter {arg}.',
   },
   'missing-argument': { says: '{arg} is required.', hint: 'help {command}' },
+  // Roles, pools and channels.
   'not-allowed': { says: '{command} needs the role {needs}; here you have {have}.', hint: 'Ask one of: {who}' },
   'asked-too-often': {
     says: 'Nobody was asked: the limit is {count} requests in {minutes} minutes.',
@@ -52,6 +54,7 @@ export const errorsEn = {
     says: 'Commands do not work in this channel.',
     hint: 'Write to me directly, or use one of: {channels}',
   },
+  // Finding the cluster, guest, node, storage or job that a command is about.
   'which-cluster': { says: 'There are several clusters: {clusters}.', hint: '{line} cluster:{first}' },
   'unknown-cluster': { says: 'Unknown cluster: {given}. There are: {clusters}.', hint: 'cluster:{first}' },
   'unknown-guest': { says: 'There is no VM or container "{given}" in {cluster}.', hint: 'vm list' },
@@ -81,6 +84,7 @@ export const errorsEn = {
     hint: 'doctor',
   },
   'unknown-job': { says: 'There is no job "{given}".', hint: 'job list' },
+  // Incidents, and a cluster that has lost quorum.
   'unknown-incident': { says: 'There is no such incident.', hint: 'incident list all:true' },
   'already-acknowledged': {
     says: 'Already acknowledged by {who} at {at}, until {until}.',
@@ -101,6 +105,7 @@ export const errorsEn = {
     says: 'Cluster {cluster} has no quorum: it is read-only until most of its nodes are online again.',
     hint: 'quorum',
   },
+  // Confirmations and approvals. The `solo-…` codes are about confirming alone, when nobody else can approve.
   'not-yours': { says: 'Only {who} can decide this.', hint: 'Type the command yourself: {line}' },
   'own-approval': {
     says: 'You requested this yourself, so somebody else with the role {role} must approve it.',
@@ -131,6 +136,7 @@ export const errorsEn = {
     hint: 'Check the new plan and decide again.',
   },
   'nothing-waits': { says: 'There is nothing left to decide here.', hint: 'job list' },
+  // Scheduled drills, and decisions that come too late.
   'no-schedule': { says: 'No drills are scheduled in {cluster}.', hint: 'drill schedule' },
   'which-schedule': { says: 'Several drills are scheduled in {cluster}: {ids}. Say which one.', hint: '{path} {id}' },
   'unknown-schedule': {
@@ -141,6 +147,7 @@ export const errorsEn = {
   'already-decided': { says: 'Already decided by {who} on {time}. Your click did nothing.', hint: 'job list' },
   'not-a-decision': { says: 'This button no longer works.', hint: 'job list' },
   expired: { says: 'This has expired. Nothing was done.', hint: '{line}' },
+  // Running and retrying jobs.
   'already-ended': { says: 'Job {job} has already ended.', hint: 'job show {job}' },
   'too-late': {
     says: 'It had to wait for so long that its announced time is over. Nothing was done.',
@@ -167,6 +174,7 @@ export const errorsEn = {
     says: 'The request was sent, but there was no answer. Quorum checks the cluster for its result and does not send it twice.',
     hint: 'job show {job}',
   },
+  // Connecting to Proxmox, and its certificates, tokens and privileges.
   'proxmox-unreachable': {
     says: 'No endpoint of {service} answers: its nodes are offline, or port 8006 cannot be reached from here.',
     hint: 'doctor',
@@ -225,6 +233,7 @@ export const errorsEn = {
     says: 'Proxmox allows this only to root@pam with its password, not to a token.',
     hint: 'Start a worker that has the password: quorum worker --root',
   },
+  // Changes that the state of a guest or storage prevents, or that Proxmox rejects.
   'vmid-taken': { says: 'VMID {vmid} is already in use.', hint: 'Leave vmid out to use the next free one.' },
   'another-guest': {
     says: 'VMID {vmid} now belongs to another guest, "{now}". Nothing was done.',
@@ -272,6 +281,7 @@ export const errorsEn = {
     says: 'Proxmox rejected the request.',
     hint: 'The line above is from Proxmox. Correct what it names, then try again.',
   },
+  // Quorum's own audit trail, data store and internal errors.
   'audit-gone': {
     says: 'The audit trail cannot be written, so nothing was done.',
     hint: 'Check Redis: it answers, but does not accept writes. doctor',
