@@ -53,11 +53,12 @@ const plainCodes: readonly Prediction['code'][] = [
 
 /** Returns whether HA is predicted to move the guest to another node with no caveats. */
 export function isPlainRecovery(prediction: Prediction): boolean {
-  const { code, outcome, reason, tight, needsQdevice, replica, blocksShutdown } = prediction
+  const { code, outcome, reason, tight, needsQdevice, replica, blocksShutdown, failbackRisk } = prediction
   const isMoving = outcome === 'moves' || outcome === 'migrates' || outcome === 'relocates'
   // `reason` is a failed read, `tight` means that memory may not suffice, and `replica` means that recent writes are
   // lost.
-  return isMoving && plainCodes.includes(code) && !(reason || tight || needsQdevice || replica || blocksShutdown)
+  const hasCaveat = reason || tight || needsQdevice || replica || blocksShutdown || failbackRisk
+  return isMoving && plainCodes.includes(code) && !hasCaveat
 }
 
 /**

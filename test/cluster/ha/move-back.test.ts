@@ -1,5 +1,6 @@
 /** Moves of HA guests that a user asks for, and the migrations that HA then makes by itself. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { forPeople } from '../../../src/core/message.ts'
 import { visibleText } from '../../card-text.ts'
 import { done, fieldOf, openHaHarness, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { makeResolvedIncident } from '../../features/incidents/failback-incident.ts'
@@ -216,4 +217,14 @@ test.each([
   await site.recordFailure(['vm:100'])
 
   expect(fieldOf(await site.harness.say('ha failback'), 'web (vm:100)')).toContain(reason)
+})
+
+test('the question before a shutdown says that a failback can crash the guest', async () => {
+  const site = await openSite()
+  site.addRule('front', { nodes: 'pve1:2,pve2:1' })
+  site.useHostCpu(100, 'pve2')
+  await site.settle()
+
+  const question = await site.harness.say('node shutdown pve1', 'admin')
+  expect(visibleText(forPeople(question))).toContain('The failback can fail or crash it')
 })
