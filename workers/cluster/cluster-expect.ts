@@ -75,14 +75,14 @@ export default defineWorker({
     }
 
     return runStep('wait', async () => {
-      // Post the command in the job's thread, then poll for quorum. `status` is undefined if the wait times out.
-      const status = await askToPaste(
-        context,
+      const request = {
         node,
-        [`pvecm expected ${voteCount}`],
-        () => pollUntil(findQuorum, pastePolling),
-        warnOfUnreadBmcs(unreadNodes, context.job.language),
-      )
+        lines: [`pvecm expected ${voteCount}`],
+        timeoutMs: pastePolling.timeoutMs,
+        warnings: warnOfUnreadBmcs(unreadNodes, context.job.language),
+      }
+      // Post the command in the job's thread, then poll for quorum. `status` is undefined if the wait times out.
+      const status = await askToPaste(context, request, () => pollUntil(findQuorum, pastePolling))
       if (!status) throw userError('still-no-quorum')
 
       const online = listUpNodes(status.members)

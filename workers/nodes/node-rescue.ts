@@ -113,14 +113,13 @@ export default defineWorker({
       return undefined
     }
     const arrived = await runStep('wait', async () => {
-      const shellCommands = guests.map((guest) => moveConfigLine(guest, node, target))
-      await askToPaste(
-        context,
-        target,
-        shellCommands,
-        () => pollUntil(haveAllMoved, pastePolling),
-        warnOfUnreadBmcs(unreadNodes, context.job.language),
-      )
+      const request = {
+        node: target,
+        lines: guests.map((guest) => moveConfigLine(guest, node, target)),
+        timeoutMs: pastePolling.timeoutMs,
+        warnings: warnOfUnreadBmcs(unreadNodes, context.job.language),
+      }
+      await askToPaste(context, request, () => pollUntil(haveAllMoved, pastePolling))
       return moved
     })
     if (arrived.length === 0) throw userError('not-rescued', { node, target })

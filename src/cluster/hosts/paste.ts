@@ -7,22 +7,29 @@
 import { interpolate } from '../../core/language.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
 
+interface PasteRequest {
+  /** The node on which the user should run the commands. */
+  node: string
+  lines: string[]
+  /** How long the job waits for the result. It is only shown in the message, so the caller's `wait` must enforce it. */
+  timeoutMs: number
+  warnings?: readonly string[]
+}
+
 /**
  * Posts shell commands in the job's chat thread and returns the result of `wait`. Removes the commands from the message
  * afterwards, because they're only safe to run in the state that the job has checked.
  */
 export async function askToPaste<T>(
   { postInThread, strings }: Pick<RunContext<unknown, WorkerStrings>, 'postInThread' | 'strings'>,
-  node: string,
-  lines: string[],
+  { node, lines, timeoutMs, warnings = [] }: PasteRequest,
   wait: () => Promise<T>,
-  warnings: readonly string[] = [],
 ): Promise<T> {
   const { title, text, ended } = strings.hosts.paste
   await postInThread('paste', {
     title: interpolate(title, { node }),
     state: 'waiting',
-    text: [...warnings, text].join('\n'),
+    text: [...warnings, interpolate(text, { minutes: timeoutMs / 60_000 })].join('\n'),
     log: lines,
   })
   try {

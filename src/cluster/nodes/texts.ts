@@ -178,7 +178,7 @@ export const hostsEn = {
   },
   paste: {
     title: 'Run this as root on {node}',
-    text: 'Use SSH or the console. Quorum waits 15 minutes for the result.',
+    text: 'Use SSH or the console. Quorum waits {minutes} minutes for the result.',
     ended: 'Quorum is no longer waiting for shell commands. The result is on the card',
   },
   /** How a guest is migrated, and why a migration failed. */
@@ -395,7 +395,7 @@ export const hostsEs = defineTranslation(hostsEn, {
   },
   paste: {
     title: 'Ejecuta esto como root en {node}',
-    text: 'Usa SSH o la consola. Quorum espera el resultado 15 minutos.',
+    text: 'Usa SSH o la consola. Quorum espera el resultado {minutes} minutos.',
     ended: 'Quorum ya no espera comandos de shell. El resultado está en la tarjeta',
   },
   moves: {

@@ -98,6 +98,8 @@ test('without a root worker the setup shows each line to paste and continues by 
   const end = run('ceph setup')
   for (const one of sim.nodes) {
     await asked(one.name, 'pveceph install --version tentacle --repository no-subscription')
+    const request = (await proof.messages()).find(({ message }) => message.title.includes(one.name) && message.log)
+    expect(request?.message.text).toContain('Quorum waits 60 minutes')
     installCeph(one, 'tentacle')
   }
   for (const { name } of sim.nodes) {

@@ -69,7 +69,7 @@ export async function installByPaste(context: InstallContext, installation: Pack
   const wait = (): Promise<void> => requireDone(context, installation, installTimeoutMs)
   await context.runStep(
     'install',
-    () => askToPaste({ postInThread, strings: context.strings }, node, lines, wait),
+    () => askToPaste({ postInThread, strings: context.strings }, { node, lines, timeoutMs: installTimeoutMs }, wait),
     iteration,
   )
 }
