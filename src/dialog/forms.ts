@@ -32,7 +32,10 @@ import { readLocaleForLine } from './resolver/guess-line.ts'
 
 /** A platform-independent description of a dialog. */
 export interface OpenForm {
-  /** The key of the chat card that is waiting for the values. They are submitted as its `form.submit` action. */
+  /**
+   * The key of the chat card that is waiting for the values. They are submitted as its `form.submit` action, unless
+   * `action` is set.
+   */
   card: string
   title: string
   text: string

@@ -63,7 +63,8 @@ export function findObstacle(
  */
 export async function planOnAgreedNode(job: DueJob, services: DispatchServices): Promise<RunPlan | undefined> {
   const { args } = services.catalogue.commandAt(job.path)
-  // We recognize a worker that creates a guest by its `hasActed` hook.
+  // We recognize a worker that creates a guest by its `hasActed` hook. `node-power` has one too, but its commands
+  // always name the node.
   const createsGuest = services.catalogue.worker(job.worker)?.hasActed !== undefined
   if (!createsGuest || !('node' in args.shape) || job.values.node !== undefined) return undefined
 

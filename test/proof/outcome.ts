@@ -17,7 +17,9 @@ export interface Outcome {
   errors: string[]
   /** The cluster's final state, from `clusterState`. */
   cluster: string[]
-  /** The titles of all messages in the channel. Those in threads begin with `> `. */
+  /**
+   * The titles of all messages in the channel, except requests for root's password. Those in threads begin with `> `.
+   */
   messages: string[]
 }
 

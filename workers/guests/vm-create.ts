@@ -1,10 +1,11 @@
 /**
  * The worker that creates a VM with an empty disk and, optionally, an ISO image to install from. It fills in any
  * missing settings, creates the VM, starts it if requested, and reports the result. A Windows VM gets a second CD-ROM
- * with the VirtIO disk drivers.
+ * with the VirtIO disk drivers, if their image is available.
  *
  * `vm create` sends a complete payload. A blueprint (a file that describes a whole cluster) may be adding the node or
- * the storage in the same run, so it leaves the storage type, the bridge and the drivers for this job to look up.
+ * the storage in the same run, so it leaves the storage type, the bridge and any drivers that it can't find itself for
+ * this job to look up.
  *
  * After a crash the settings are computed again, but `createGuest` reuses the VMID that it chose and finds its existing
  * Proxmox task.
@@ -46,7 +47,10 @@ export default defineWorker({
     preset: z.enum(presets).optional(),
     /** The ISO image with the Windows drivers. */
     drivers: z.string().optional(),
-    /** Whether to search the node's storages for the drivers image. Blueprints set this instead of `drivers`. */
+    /**
+     * Whether to search the node's storages for the drivers image. A blueprint sets this if it can't find the image
+     * itself.
+     */
     findDrivers: z.boolean().optional(),
     vmid: z.int().min(100).optional(),
     pool: z.string().optional(),

@@ -88,8 +88,8 @@ export function draftChat(draft: ConfigDraft, chat: ChatAnswers, clusterName: st
 }
 
 /**
- * Writes the settings that only a new `quorum.yaml` gets, and a comment for each main section. Without
- * `approvals.solo`, a sole admin could never delete a VM, because nobody could approve it.
+ * Writes the initial settings of a new `quorum.yaml`, and a comment for each main section. Without `approvals.solo`, a
+ * sole admin could never delete a VM, because nobody could approve it.
  */
 export function draftFirstSettings(draft: ConfigDraft, solo: Solo, { translate }: SetupContext): void {
   draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')

@@ -97,7 +97,10 @@ export class SlashSyntax {
 const asFreeText = (line: string): string =>
   `/${freeText.command} ${freeText.option}:${line.replace(/^\/(?:pve )?/, '')}`
 
-/** Formats the arguments as `name:value` options. Omits quotes, which Discord would treat as part of the value. */
+/**
+ * Formats the arguments as `name:value` options. Omits quotes, which Discord would treat as part of the value, except
+ * inside `more`.
+ */
 function writeOptions(entry: Entry, { values, cluster, explain, at }: GivenArguments): string[] {
   const { shared } = splitArguments(entry)
   const entries = Object.entries(values)

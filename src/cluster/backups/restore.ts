@@ -88,7 +88,7 @@ export function restoreLine(order: RestorePayload, vmid: number | undefined, opt
 /**
  * Calls `restore` with the API token, or logged in as root@pam if the backup needs that. In the latter case, it also
  * adds the bind mounts afterwards.
- * @throws UserError the same errors as `logInAsRoot`
+ * @throws UserError the errors of `logInAsRoot`, except that `root-second-factor` becomes `restore-second-factor`
  */
 export async function withRestoreRights<Step extends string, Payload extends RestorePayload>(
   context: Context<Step, Payload>,

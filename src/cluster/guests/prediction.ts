@@ -38,7 +38,10 @@ export interface PlacementFacts extends StartFacts {
   stoppedByBackup?: readonly number[]
 }
 
-/** Reads the cluster in about ten requests, plus one for the configuration of each guest that `needsConfig` selects. */
+/**
+ * Reads the cluster in about ten requests, plus one for the configuration of each guest that `needsConfig` selects, and
+ * up to a few per node, such as for its bridges.
+ */
 export async function readPlacementFacts(
   proxmox: Proxmox,
   needsConfig: (guest: Guest, isManaged: boolean) => boolean,

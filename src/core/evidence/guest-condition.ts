@@ -8,7 +8,7 @@
  *
  * A backup holds the `backup` lock and may stop or pause its guest. To read the disks of a stopped VM, it starts a QEMU
  * process that stays in `prelaunch`. The lock remains if the backup is killed, so we only attribute these states to a
- * backup while its task is running.
+ * backup while its task is running. The exception is a locked VM that was stopped and is now listed as `running`.
  *
  * `works` only means that the process has started. Whether the operating system responds is known from the guest agent
  * or a probe (see `src/features/watch/signals/`). Callers that pass such a `signal` get it back in place of `works`.

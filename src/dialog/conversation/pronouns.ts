@@ -118,7 +118,7 @@ export function fillSubject(text: string, subject: Subject, reader: Resolver): F
   return gap.isPointedAt || !standalone ? { sentence: gap.sentence, asks: { choices: names } } : undefined
 }
 
-/** Returns the guests and the nodes that may be meant as two lists, the more likely one first. */
+/** Returns the guests and the nodes that may be meant as up to two lists, the more likely one first. */
 function listCandidates(subject: Subject, { words }: Sentence, gap: Gap): string[][] {
   // After an `ha group` command, don't assume that a request without a pronoun, such as "run a drill", is about its
   // node. `said` has the format `<last sentence>. <last command line>`.

@@ -11,7 +11,10 @@ import type { Redis } from '../store/redis.ts'
 /** How long a lock lasts unless it is extended. The expiry keeps an abandoned job from blocking others for long. */
 const lockTtlMs = 30_000
 
-/** Acquires the lock if the job holds it or is first in line for it. KEYS: lock, waiters. ARGV: jobId, lockTtlMs. */
+/**
+ * Acquires the lock if the job holds it, or if it is free and the job is first in line. KEYS: lock, waiters. ARGV:
+ * jobId, lockTtlMs.
+ */
 const acquireScript = `
 local holder = redis.call('GET', KEYS[1])
 if holder and holder ~= ARGV[1] then return 0 end

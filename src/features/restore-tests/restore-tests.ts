@@ -116,7 +116,7 @@ export interface RestoreTests {
 
 export type JobContext = Pick<RunContext<unknown, never>, 'job' | 'proxmox' | 'signal'>
 
-/** The service that restore test jobs use for everything other than Proxmox requests. */
+/** The service that restore test jobs use to store results, manage schedules and plan tests. */
 export interface RestoreTestServices extends RestoreTests {
   /** Adds a schedule that inherits the approvals of `job`. Calling it again for the same job has no effect. */
   addSchedule(job: string, schedule: NewTestSchedule): Promise<TestSchedule>

@@ -21,7 +21,10 @@ import type { QdeviceMemory } from './qdevice-memory.ts'
 export interface Preference extends Pick<CallOptions, 'prefer' | 'avoid'> {
   /** Try only this origin. */
   only?: string
-  /** Try only this node. Ignored as long as we don't know of any endpoint that belongs to it. */
+  /**
+   * Try only this node. Ignored as long as we don't know of any endpoint that belongs to it. If we only have a learned
+   * address for it, unidentified endpoints are tried too.
+   */
   onlyNode?: string
 }
 

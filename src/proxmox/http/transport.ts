@@ -103,7 +103,7 @@ class OpenCall {
   readonly #outgoing: OutgoingRequest
   readonly #deadline: Deadline
   readonly #endpoints: Endpoints
-  /** The node whose response times apply to this call, or `wholeCluster` if any node can handle it. */
+  /** The node whose response times apply to this call, or `wholeCluster` if the call names or prefers no node. */
   readonly #subject: string
   readonly #isEndpointForced: boolean
   readonly #untriedEndpoints: string[]

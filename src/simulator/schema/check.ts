@@ -13,7 +13,8 @@ import { formatError } from './formats.ts'
 import { parsePropertyString } from './property-string.ts'
 
 /**
- * The error message for each parameter. Proxmox joins several errors with a literal backslash and `n`, not a newline.
+ * The error message for each parameter. Proxmox joins several errors for the same name with a literal backslash and
+ * `n`, not a newline.
  */
 export type ParamErrors = Map<string, string>
 

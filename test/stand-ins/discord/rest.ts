@@ -3,7 +3,8 @@
  *
  * 1. Finds the route, and records the call in the transcript.
  * 2. Applies a fault if the test has queued one, such as a rate limit or a hang.
- * 3. Checks the bot's token, and validates the body against Discord's OpenAPI specification.
+ * 3. Checks the bot's token (unless the route uses an interaction token), and validates the body against Discord's
+ *    OpenAPI specification.
  * 4. Calls the operation's handler.
  *
  * Unknown routes and invalid bodies are also recorded as violations, which tests can assert on.

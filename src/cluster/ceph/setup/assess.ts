@@ -105,7 +105,10 @@ export function describeNetwork({ nodes }: Survey, network: string, texts: Setup
   return { name: texts.fields.network, value: `${network}. ${texts.speeds[worstSpeed]}` }
 }
 
-/** Returns a sentence for each way in which the hardware is insufficient: nodes, disks, network speed or memory. */
+/**
+ * Returns one sentence if there are too few nodes or disks. Otherwise returns one for each other shortage: network
+ * speed and memory.
+ */
 export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: SetupTexts): string[] {
   const osdNodes = listOsdNodes(osds)
   if (osdNodes.length < copyCount) {

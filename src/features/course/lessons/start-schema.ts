@@ -45,7 +45,7 @@ export type Start = z.output<typeof fields>
 
 /**
  * Adds the checks that involve several fields. We use a transform rather than a refinement, because a transform only
- * runs if all fields are valid.
+ * runs if all fields are valid, apart from unknown keys.
  */
 export const startSchema: z.ZodType<Start> = fields.transform((start, context) => {
   const { blueprint, faults } = start

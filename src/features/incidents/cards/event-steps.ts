@@ -45,8 +45,8 @@ const findUnsharedStep = ({ event, crowd }: TimelineEntry): EventStep | undefine
   event && crowd === undefined ? findStep(event) : undefined
 
 /**
- * Returns whether another reply makes this event redundant. A spare vote only comes back because a node or the QDevice
- * did, and that has its own reply.
+ * Returns whether another reply makes this event redundant. A spare vote normally comes back because a node did, and
+ * that has its own reply.
  */
 export const isImplied = ({ kind, values }: IncidentEvent): boolean =>
   kind === 'quorum.margin' && Number(values?.margin) > 0

@@ -127,7 +127,10 @@ export function incidentCardState(incident: Incident): State {
   return severity === 'critical' && hasFailure ? 'failed' : 'warning'
 }
 
-/** Returns whether the incident is only about a node announced as off until further notice, such as a spare. */
+/**
+ * Returns whether the incident is only about a node announced as off until further notice, such as a spare. Always
+ * `false` while the incident is stale.
+ */
 export function isOffOnPurpose(incident: Incident): boolean {
   const { announced, node, staleSince } = incident
   if (!announced || node === undefined || staleSince !== undefined) return false
