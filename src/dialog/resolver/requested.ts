@@ -78,7 +78,8 @@ export function asksForNewVm(match: Match, sentence: Sentence): boolean {
 /** Returns whether a negation only belongs to the reason for a request, as in "put db in HA, it has no protection". */
 function isRemark(doubt: Word, { entry, asides, pattern }: Match, { words }: Sentence): boolean {
   if (!asides.has(doubt) || !takesRemarks(entry) || entry.command.risk !== 'changes') return false
-  // An acknowledgement tolerates any doubt in a side remark, except a plain "no".
+  // An acknowledgement tolerates any doubt in a side remark, except a lowercase "no". A capitalized one passes, as in
+  // "No worries, I'm on it".
   if (pattern.terms.includes('ack')) return doubt.text !== 'no'
 
   // Otherwise, the negation must be part of a statement, so it must follow a word such as "it" or "we".
