@@ -93,7 +93,7 @@ test('a form leaves what was asked when it is sent', async () => {
 
 test.each([
   ['vm start db1', [{ vmid: 101, name: 'db1' }]],
-  ['ha add web1', [{ vmid: 100, name: 'web1' }]],
+  ['ha add web1 anyway:true', [{ vmid: 100, name: 'web1' }]],
   ['vm clone db1 name:db2', [{ vmid: 101, name: 'db1' }]],
   ['vm create web8 vmid:180', [{ vmid: 180, name: 'web8' }]],
 ])('the order `%s` is stored with the guests that it is about', async (line, guests) => {

@@ -44,7 +44,7 @@ const leavesChat = new RegExp(
 )
 /** Names of what only `--explain` shows. */
 const explains =
-  /shell|click|^(?:explain|nextVmid|packet|write(?:Resource|Group|Rule)Command|(?:add|create|download|failback|move|restore)Line)$/i
+  /shell|click|^(?:explain|nextVmid|packet|format(?:Resource|Group|Rule)Command|(?:add|create|download|failback|move|restore)Line)$/i
 
 /** Next steps that cannot be a command, by the reason: `NAME` of a text, `PATH NAME`, or `PATH` for all its texts. */
 const outsideOfChat: Record<string, string[]> = {
