@@ -19,7 +19,10 @@ test('a bot that cannot use its TLS certificate warns each channel in its langua
 
   const warningIn = async (channel: string) =>
     (await chat.card(({ title }) => title.includes('TLS'), 'the warning', channel)).message
-  expect(await warningIn('alerts')).toMatchObject({ state: 'warning', text: expect.stringMatching(/`doctor`.*ERR_OSSL_PEM/) })
+  expect(await warningIn('alerts')).toMatchObject({
+    state: 'warning',
+    text: expect.stringMatching(/`doctor`.*ERR_OSSL_PEM/),
+  })
   expect((await warningIn('alertas')).title).toBe('Quorum no puede usar su certificado TLS')
   expect(JSON.stringify(await chat.answerTo('admin', 'doctor'))).toContain('http.tls.cert')
 })
