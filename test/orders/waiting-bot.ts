@@ -19,9 +19,20 @@ export const listAnswers = async () => (await bot.messages()).filter(isAnswer)
 export const cardIn = async (card: string, ...states: Message['state'][]) =>
   (await bot.card(({ state }, { id }) => id === card && states.includes(state), states.join(' or '))).message
 
+/**
+ * Returns whether a card is a real reply, as opposed to the placeholder that is shown while a command is planned. A
+ * running job counts, because a worker can pick up the job before the test has seen it queued.
+ */
+function isReply({ state, job }: Message): boolean {
+  if (state === 'running') return job !== undefined
+  return ['queued', 'waiting', 'refused', 'ok', 'info', 'warning'].includes(state)
+}
+
+/** Sends a command and returns the bot's first reply, with the reply's ID. */
 export async function type(line: string, user = 'operator', language?: string) {
   const id = await bot.ask(user, line, 'general', language)
-  return { id, ...(await cardIn(id, 'queued', 'waiting', 'refused', 'ok', 'info', 'warning')) }
+  const { message } = await bot.card((card, listed) => listed.id === id && isReply(card), `a reply to ${line}`)
+  return { id, ...message }
 }
 
 /** Sends several commands as one message, and returns the IDs of their replies in the same order. */
