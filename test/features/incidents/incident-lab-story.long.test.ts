@@ -187,9 +187,16 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   // it.
   await clock.advance(Math.max(0, cutAt + shortlyBeforeResetSeconds - clock.now()))
   await untilClockIsKnown()
-  await forBoth((chat) =>
-    chat.card(({ text = '' }) => text.includes('Win11 is still running'), 'the running VM', 'ops'),
+  const showsRunningVm = ({ text = '' }: Message) => text.includes('Win11 is still running')
+  await forBoth((chat) => chat.card(showsRunningVm, 'the running VM', 'ops'))
+
+  // The downtime begins when a watcher notices the reset, so let the reset happen in real time too.
+  clock.setSpeed(1)
+  await until(() => stoppedAt > 0, 'the reset')
+  await forBoth((chat, i) =>
+    chat.card((card) => card.incident === ids[i] && !card.thread && !showsRunningVm(card), 'the stopped VM', 'ops'),
   )
+  clock.setSpeed(0)
 
   await lineAbout('node.fencing')
   // The VM is recovered while the second installation does not run.
