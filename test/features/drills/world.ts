@@ -241,12 +241,16 @@ export class DrillWorld {
 
   /**
    * Waits until every node has booted, VM 100 is back on pve1, and HA is active there. After a boot, HA takes two
-   * minutes to become active.
+   * minutes to become active. It also waits for a working HA manager, which the cluster may lack after losing quorum.
    */
   async waitUntilHealthy(): Promise<void> {
-    const { nodes } = this.installation.sim.cluster
+    const { clock, nodes } = this.installation.sim.cluster
     const { ha } = nodes[1]!.config
     const isDone = () => {
+      // A working manager writes its status every 10 seconds.
+      const isManagerSilent = clock.now() - (ha.manager.timestamp ?? 0) > 15
+      if (isManagerSilent) return false
+
       const isBack =
         nodes.every(({ power, member, bootAwaits }) => power === 'on' && member && !bootAwaits) &&
         nodes[0]!.processes.has(100)
