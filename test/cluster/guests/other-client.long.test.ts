@@ -183,13 +183,9 @@ test('twenty VMs exist once and run, although VMIDs and locks are taken at rando
   expect(theirs.size).toBeGreaterThan(takenBefore)
   // An address such as 172.16.1.5 begins like a VMID, but is none.
   const theirVmid = new RegExp(`(?:VM |VMID |vm \\w+ |")(?:${[...theirs.keys()].join('|')})\\b(?!(?:\\.\\d+){3})`)
-  // The log of the job's own failed attempt names the VMID that it had then. The other client may take that ID later.
-  const ownFailedAttempt = /unable to create VM \d+ - cfs-lock/g
   for (const [n, { seenRevisions }] of channels.entries()) {
     expect(named(`many${n}`).map(({ process }) => process !== undefined)).toEqual([true])
     expect(seenRevisions.size).toBeGreaterThan(0)
-    for (const message of seenRevisions) {
-      expect(JSON.stringify(message).replaceAll(ownFailedAttempt, '')).not.toMatch(theirVmid)
-    }
+    for (const message of seenRevisions) expect(JSON.stringify(message)).not.toMatch(theirVmid)
   }
 })
