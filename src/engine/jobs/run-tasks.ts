@@ -8,7 +8,7 @@
  */
 import { once } from 'node:events'
 import { Cancelled, LostJob, UserError } from '../../core/errors.ts'
-import { hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { hasFailed, hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { interpolate } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { pause } from '../../core/pause.ts'
@@ -70,12 +70,8 @@ export class RunTasks {
    * @throws Cancelled if the job was cancelled and we stopped the task or gave up following it.
    */
   async waitForTask(step: string, upid: string): Promise<TaskEnd> {
-    const { cancellation, card, proxmox } = this.#options
-    const end = await this.#follow({ step, upid }, ({ exit, percent, logTail }) => {
-      // Cap the progress at 99% until the task has actually finished.
-      const runningPercent = percent && Math.min(percent, 99)
-      return card.showTask(step, exit === undefined ? runningPercent : 100, logTail)
-    })
+    const { cancellation, proxmox } = this.#options
+    const end = await this.#follow({ step, upid }, (state) => this.#showOnCard(step, state))
 
     const { exit, logTail, starttime, endtime } = end
     if (exit === undefined) throw new UserError('task-vanished', { upid })
@@ -94,6 +90,19 @@ export class RunTasks {
 
     const taskEnd = { upid, exit, log: logTail, starttime }
     return endtime === undefined ? taskEnd : { ...taskEnd, endtime }
+  }
+
+  /**
+   * Shows a task's progress and log on the running card. The log of a failed task is hidden, because the job may retry
+   * it, and the error can name a VMID that the task has released. If the job fails, its result card explains the error.
+   */
+  #showOnCard(step: string, state: TaskState): void {
+    const { percent, logTail } = state
+    // Cap the progress at 99% until the task has succeeded.
+    const shownPercent = hasSucceeded(state) ? 100 : percent && Math.min(percent, 99)
+    // The log can end with the error while Proxmox still reports the task as running.
+    const isFailing = hasFailed(state) || logTail.at(-1)?.startsWith('TASK ERROR')
+    this.#options.card.showTask(step, shownPercent, isFailing ? [] : logTail)
   }
 
   async #explainFailure(upid: string, exit: string): Promise<UserError> {

@@ -102,6 +102,19 @@ test('a job that waits for a lock can be cancelled, and leaves nothing', async (
   expect(named('never')).toEqual([])
 })
 
+test("a job that waits for a lock doesn't show its failed attempt as an error or as a finished step", async () => {
+  storage('Storage').lockedUntil = Infinity
+  const channel = new Channel(chat)
+  const ending = channel.done('vm create retried disk:1G storage:Storage')
+  const { log = [], progress } = (await waitForRetry(channel)).message
+  storage('Storage').lockedUntil = 0
+  await ending
+
+  expect(log.join('\n')).not.toContain('TASK ERROR')
+  // The bar is still at the start of the step.
+  expect(progress!.percent).toBe(Math.round(((progress!.step - 1) / progress!.of) * 100))
+})
+
 test("a setting is sent again after a timeout of the guest's lock", async () => {
   let writeCount = 0
   installation.sim.cluster.intercept = (call, carryOut) => {
