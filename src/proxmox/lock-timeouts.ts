@@ -9,6 +9,7 @@
  * Two cases are deliberately missing: a restore, which leaves a partial guest behind, and the lock on a new VMID, which
  * means that another client is claiming that VMID.
  */
+import { isTaskErrorLine } from '../core/evidence/task-exit.ts'
 import { PveError } from './errors/errors.ts'
 import type { Proxmox } from './port.ts'
 
@@ -57,7 +58,7 @@ async function hasCleanedUp(proxmox: Proxmox, upid: string): Promise<boolean> {
   const { total } = await proxmox.taskLog(upid, { start: 0, limit: 1 })
   const start = Math.max(0, total - searchedLogLines)
   const { lines } = await proxmox.taskLog(upid, { start, limit: searchedLogLines })
-  return !lines.some((line) => lockTimeout.test(line) && !line.startsWith('TASK ERROR'))
+  return !lines.some((line) => lockTimeout.test(line) && !isTaskErrorLine(line))
 }
 
 /** API paths, each paired with a lock that Proxmox holds around the call's entire change. */

@@ -8,7 +8,7 @@
  */
 import { once } from 'node:events'
 import { Cancelled, LostJob, UserError } from '../../core/errors.ts'
-import { hasFailed, hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { hasFailed, hasSucceeded, isTaskErrorLine } from '../../core/evidence/task-exit.ts'
 import { interpolate } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { pause } from '../../core/pause.ts'
@@ -98,11 +98,13 @@ export class RunTasks {
    */
   #showOnCard(step: string, state: TaskState): void {
     const { percent, logTail } = state
-    // Cap the progress at 99% until the task has succeeded.
-    const shownPercent = hasSucceeded(state) ? 100 : percent && Math.min(percent, 99)
-    // The log can end with the error while Proxmox still reports the task as running.
-    const isFailing = hasFailed(state) || logTail.at(-1)?.startsWith('TASK ERROR')
-    this.#options.card.showTask(step, shownPercent, isFailing ? [] : logTail)
+    // Show 100% only for a task that has succeeded. A task can log 100% for one disk and then copy another, or fail.
+    let shownPercent = percent === undefined ? undefined : Math.min(percent, 99)
+    if (hasSucceeded(state)) shownPercent = 100
+
+    // Check the log as well as the status. We poll them separately, so we may read the error before the status changes.
+    const hasError = hasFailed(state) || isTaskErrorLine(logTail.at(-1) ?? '')
+    this.#options.card.showTask(step, shownPercent, hasError ? [] : logTail)
   }
 
   async #explainFailure(upid: string, exit: string): Promise<UserError> {

@@ -4,7 +4,7 @@
  * end of the task's log for the cause.
  */
 import { findFailedStarts } from '../../core/evidence/failed-start.ts'
-import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'
+import { isTaskErrorLine, withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { CallOptions } from '../http/call-options.ts'
@@ -49,7 +49,7 @@ export async function readTaskError(
 
     const errors = isVagueStart
       ? findStartErrors(log.lines)
-      : log.lines.filter((line) => errorLinePattern.test(line) && !line.startsWith('TASK ERROR'))
+      : log.lines.filter((line) => errorLinePattern.test(line) && !isTaskErrorLine(line))
     return [...errors.slice(0, maxLines), exit].join('\n')
   } catch {
     // The task has failed either way, so fall back to its result.
