@@ -35,7 +35,7 @@ export async function readCeph(proxmox: CephReader, options: CallOptions = {}): 
     if (response.state === 'running') return response
     return { state: response.state === 'no-quorum' ? 'silent' : 'absent' }
   } catch (error) {
-    // A 501 (not implemented) means that this Proxmox doesn't have the Ceph endpoint.
+    // Proxmox responds with HTTP 501 to a path that it doesn't have, so this installation has no Ceph API.
     if (error instanceof PveError && error.status === 501) return { state: 'absent' }
 
     // Report `absent` if no storage uses the cluster's Ceph, so that a failed request doesn't block such a cluster.

@@ -6,7 +6,7 @@
  *
  * Proxmox has no call that reports how far Ceph has been set up, so we derive that from the error of the status call.
  * For example, `binary not installed` becomes the state `not-installed`. Two paths had different names in Proxmox VE
- * 7.2, so we retry with the old name after a 501 (not implemented).
+ * 7.2, so we retry with the old name if Proxmox responds with HTTP 501, its status for an unknown path.
  */
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'

@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import fc from 'fast-check'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { readCeph } from '../../../src/cluster/ceph/read.ts'
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { createProxmox, createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { createClusters } from '../../../src/proxmox/clusters.ts'
@@ -385,6 +386,14 @@ describe('capabilities', () => {
     release('9.2.11')
     await expect(writer.capabilities()).resolves.toMatchObject({ version: { major: 9 } })
   })
+})
+
+test.each([
+  [501, 'absent'],
+  [500, 'unreadable'],
+])('if every request fails with HTTP %i, Ceph is %s', async (status, state) => {
+  pve.answer((_, response) => json(response, status, { data: null, message: 'failed' }))
+  await expect(readCeph(writer)).resolves.toEqual({ state })
 })
 
 describe('a UPID', () => {
