@@ -54,7 +54,8 @@ test('without a folder, the whole story passes on the simulator, from bare hosts
   const { ended, temporary } = startSuite(['--join', '--drill', 'pve1'])
   const { code, report, terminal } = await ended
 
-  expect(report, terminal).toMatch(/^## Acceptance passed: 16 of 16 steps passed/)
+  expect(report, terminal).toMatch(/^## Acceptance passed: 17 of 17 steps passed/)
+  expect(readRow(report, 'Shut a node down')).toBe('passed: As impact had predicted: 2 moved, 1 stayed down.')
   expect(report).toContain('This run was on the simulator')
   expect(code).toBe(0)
   expect(readdirSync(temporary).filter((name) => name.startsWith('quorum-'))).toEqual([])
@@ -190,7 +191,7 @@ test('without a yes, it lists its plan and only reads', async () => {
 
   const { code, terminal } = await startSuite([folder, '--drill', 'pve2']).ended
 
-  expect(terminal).toMatch(/12\. Shut a node down.*pve2 WILL BE SHUT DOWN.*Answer with --yes/s)
+  expect(terminal).toMatch(/13\. Shut a node down.*pve2 WILL BE SHUT DOWN.*Answer with --yes/s)
   expect({ code, methods }).toEqual({ code: 1, methods: new Set(['GET']) })
 })
 

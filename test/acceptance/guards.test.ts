@@ -9,6 +9,7 @@ import { anyMark, tag } from './marks.ts'
 import { describePlan, planRun, requireFullView, type Wishes } from './plan.ts'
 import { decideOutcome } from './report.ts'
 import { readSite } from './site.ts'
+import { comparePredictions } from './steps/impact.ts'
 import { openTerminal } from './terminal.ts'
 import { openTestCluster } from './test-cluster.ts'
 import { judge } from './verdict.ts'
@@ -41,7 +42,7 @@ test('a missing privilege is named at each step that needs it', async () => {
 
   const plan = describePlan(await planFor(used.folder, { drill: 'pve2' }), terminal)
 
-  expect(plan.match(/\(skipped.*/g)).toEqual(Array(3).fill('(skipped. Missing: Sys.Console.)'))
+  expect(plan.match(/\(skipped.*/g)).toEqual(Array(4).fill('(skipped. Missing: Sys.Console.)'))
   expect(plan).not.toContain('WILL BE SHUT DOWN')
 })
 
@@ -105,6 +106,40 @@ test('a storage that cannot be read is reported and keeps its VM, and the others
   const { marked } = await cleanCluster(new Witness(readSite(used, {}, terminal)), { mark }, () => {})
 
   expect(marked.map(({ name }) => name)).toEqual([`300 (${mark}-300)`, 'pve1/Storage'])
+})
+
+test("a read of the suite's own is repeated once", async () => {
+  const witness = new Witness(readSite({ folder: used.folder }, {}, terminal))
+  const failRequests = (count: number) => {
+    used.sim.cluster.intercept = async (_call, carryOut) => {
+      if (count-- > 0) throw new PveFault(596, 'Connection timed out')
+      return carryOut()
+    }
+  }
+  onTestFinished(() => void delete used.sim.cluster.intercept)
+  const endpointCount = witness.site.endpoints.length
+
+  failRequests(endpointCount)
+  expect(await witness.readVersion()).toMatch(/^9\.2/)
+
+  failRequests(2 * endpointCount)
+  await expect(witness.readVersion()).rejects.toThrow('got 596')
+})
+
+test.each([
+  { seen: 'one VM on its node and one in recovery', ranOn: { 100: ['pve2'] }, inRecovery: ['vm:101'], wrong: 0 },
+  { seen: 'a VM on another node', ranOn: { 100: ['pve1'] }, inRecovery: ['vm:101'], wrong: 1 },
+  { seen: 'a VM on two nodes', ranOn: { 100: ['pve2', 'pve1'] }, inRecovery: ['vm:101'], wrong: 1 },
+  { seen: 'a VM run that was to stay down', ranOn: { 100: ['pve2'], 101: ['pve1'] }, inRecovery: ['vm:101'], wrong: 1 },
+  { seen: 'no attempt to recover anything', ranOn: {}, inRecovery: [], wrong: 2 },
+])('a drill that saw $seen finds $wrong wrong predictions', ({ ranOn, inRecovery, wrong }) => {
+  const predictions = [{ vmid: 100, outcome: 'moves', node: 'pve2' } as const, { vmid: 101, outcome: 'down' } as const]
+  const nodesByVmid = new Map(Object.entries(ranOn).map(([vmid, nodes]) => [Number(vmid), new Set(nodes)]))
+  const outage = { wasSeen: true, nodesByVmid, sidsInRecovery: new Set(inRecovery) }
+  const compare = () => comparePredictions({ predictions, note: () => {} }, outage)
+
+  if (wrong === 0) expect(compare).not.toThrow()
+  else expect(compare).toThrow(`does not confirm ${wrong} of 2`)
 })
 
 test('a read token that cannot see every guest is refused', async () => {

@@ -8,7 +8,7 @@ import { drawMark } from './marks.ts'
 import type { Site } from './site.ts'
 import { listForeignGuests } from './steps/drill.ts'
 import { clusterName } from './steps/join.ts'
-import { clusterStep, drillStep, guestSteps, listJoinSteps, listLacks, type Step } from './story.ts'
+import { clusterStep, drillSteps, guestSteps, listJoinSteps, listLacks, type Step } from './story.ts'
 import { listUsedStorages, type Survey, surveyCluster } from './survey.ts'
 import type { Terminal } from './terminal.ts'
 import { describeLacks } from './texts.ts'
@@ -73,7 +73,7 @@ export async function planRun(site: Site, options: Wishes, terminal: Terminal): 
   const steps = [...guestSteps]
   if (join) steps.unshift(...listJoinSteps(join))
   if (join && !cluster) steps.unshift(clusterStep)
-  if (node) steps.push(drillStep)
+  if (node) steps.push(...drillSteps)
 
   // List simulated hosts explicitly. They don't respond at the addresses that they announce, so Quorum couldn't
   // discover them.

@@ -56,7 +56,7 @@ export async function play(plan: Plan, setting: Setting): Promise<Played> {
     const [firstSession, secondSession] = await Promise.all([signIn('first'), signIn('second')])
     const first = new Admin(firstSession, { colleague: secondSession, signal, showProgress: terminal.showProgress })
     const second = new Admin(secondSession, { colleague: firstSession, signal, showProgress: terminal.showProgress })
-    const context = { plan, mark, witness, first, second, signal, enterSecret, askForPower }
+    const context = { plan, mark, witness, first, second, signal, enterSecret, askForPower, predictions: [] }
 
     for (const [index, step] of plan.steps.entries()) {
       terminal.print(`[${index + 1}/${plan.steps.length}] ${terminal.words.steps[step.name]}`)
@@ -109,7 +109,7 @@ function explainSkip(
   const unmetNeeds = listLacks(step, plan.survey)
   if (unmetNeeds.length > 0) return describeLacks(unmetNeeds, words)
 
-  const prerequisites = ['cluster', 'join', step.after]
+  const prerequisites = ['cluster', 'join', ...(step.after ?? [])]
   const unmetPrerequisite = earlier.find(({ name, verdict }) => prerequisites.includes(name) && verdict !== 'passed')
   return unmetPrerequisite && `${words.says.buildsOn} ${words.steps[unmetPrerequisite.name]}.`
 }

@@ -6,6 +6,7 @@
  * from the test. Guests are queried from their nodes, because `/cluster/resources` can be up to 10 seconds old.
  */
 import { isIPv6 } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Agent } from 'undici'
 import { type TlsTrust, trustingConnector } from '../../src/proxmox/http/tls.ts'
 import { nameCall } from './call-shapes.ts'
@@ -62,6 +63,8 @@ const connectTimeoutMs = 10_000
 const responseTimeoutMs = 40_000
 /** In milliseconds. Must be below the 5 seconds after which Proxmox closes an idle connection. */
 const keepAliveTimeout = 2000
+/** How long we wait before we repeat a failed read. A node's API restarts after a join, for example. */
+const retryDelayMs = 3000
 
 const openEndpoint = (origin: string, trust: TlsTrust): Endpoint => ({
   origin,
@@ -95,8 +98,19 @@ export class Witness {
     }
   }
 
-  /** Sends a GET request to each endpoint in turn until one succeeds. Throws the first error if they all fail. */
+  /** Sends a GET request, and repeats it once if it fails. One lost read must not fail a step that Quorum got right. */
   async get<T>(path: string, token: Token = this.site.tokens.read): Promise<T> {
+    try {
+      return await this.#getFromAnyEndpoint(path, token)
+    } catch {
+      // A simulator needs no time to recover.
+      if (!this.site.isOnLoopback) await sleep(retryDelayMs)
+      return this.#getFromAnyEndpoint(path, token)
+    }
+  }
+
+  /** Sends a GET request to each endpoint in turn until one succeeds. Throws the first error if they all fail. */
+  async #getFromAnyEndpoint<T>(path: string, token: Token): Promise<T> {
     const failures: unknown[] = []
     for (const endpoint of this.#endpoints) {
       try {

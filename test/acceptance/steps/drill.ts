@@ -1,6 +1,7 @@
 /**
  * The acceptance test's failover drill. Quorum is told to shut down the node that runs the test's HA-managed VM, while
- * the test polls the cluster independently to confirm that the VM really moved and came back.
+ * the test polls the cluster independently to confirm that the VM really moved and came back, and that each guest did
+ * what `impact` had predicted.
  *
  * If anything interrupts the step, including Ctrl-C, we cancel the drill and wait until Quorum has restored the node.
  */
@@ -11,6 +12,7 @@ import { isOwnGuest } from '../marks.ts'
 import { judge, requireFacts } from '../verdict.ts'
 import type { Guest, Witness } from '../witness.ts'
 import { nameHaVm } from './ha.ts'
+import { chooseDrillKind, comparePredictions, type Outage } from './impact.ts'
 import { readVm, runsOn, type Stage } from './stage.ts'
 
 /** Our timeout for the drill. It exceeds the two hours that Quorum waits for someone to power the node on. */
@@ -35,16 +37,17 @@ export async function runDrill(stage: Stage): Promise<void> {
   const stopWatching = new AbortController()
   const watching = watchCluster(stage, stopWatching.signal)
   const { id, card, shownSteps } = await playDrill(stage).finally(() => stopWatching.abort())
-  const seen = await watching
+  const outage = await watching
 
   const vm = await readVm(stage, nameHaVm(stage))
   const facts = {
-    'the node went offline': seen.has('node-offline'),
-    'the VM ran on another node meanwhile': seen.has('vm-elsewhere'),
+    'the node went offline': outage.wasSeen,
+    'the VM ran on another node meanwhile': vm !== undefined && outage.nodesByVmid.get(vm.vmid)?.has(home) === true,
     'the node is back': (await witness.readMembers()).online.includes(away),
     "Ceph's noout is as before": (await witness.readNoout()) === nooutBefore,
     'the VM is back on it': runsOn(vm, away),
   }
+  comparePredictions(stage, outage)
   judge(card, facts, { 'the VM': vm?.name, 'the node that took it over': home })
 
   const thread = (await first.readChannel()).filter(({ threadId }) => threadId === id)
@@ -90,7 +93,7 @@ async function playDrill(stage: Stage) {
     await relayPowerRequests()
   }
 
-  const id = await first.type(`drill run ${away} kind:${stage.shutdownPolicy === 'migrate' ? 'migrate' : 'shutdown'}`)
+  const id = await first.type(`drill run ${away} kind:${chooseDrillKind(stage)}`)
   try {
     return { id, shownSteps, card: await first.finish(id, { onLook, minutes: drillMinutes }) }
   } catch (error) {
@@ -99,18 +102,22 @@ async function playDrill(stage: Stage) {
   }
 }
 
-/** Polls the cluster until `signal` aborts. Returns whether we saw the node offline and the VM running on `home`. */
-async function watchCluster(stage: Stage, signal: AbortSignal) {
-  const { witness, home, away } = stage
-  const seen = new Set<'node-offline' | 'vm-elsewhere'>()
+/** Polls the cluster until `signal` aborts, and returns what we saw while the drill's node was offline. */
+async function watchCluster({ witness, away }: Stage, signal: AbortSignal): Promise<Outage> {
+  const outage: Outage = { wasSeen: false, nodesByVmid: new Map(), sidsInRecovery: new Set() }
 
   async function poll(): Promise<void> {
-    const { cluster, offline } = await witness.readMembers()
+    const { cluster, online, offline } = await witness.readMembers()
     if (!cluster?.quorate || !offline.includes(away)) return
-    seen.add('node-offline')
+    outage.wasSeen = true
 
-    const vm = (await witness.listGuestsOn(home, 'qemu')).find(({ name }) => name === nameHaVm(stage))
-    if (runsOn(vm, home)) seen.add('vm-elsewhere')
+    const vms = (await Promise.all(online.map((node) => witness.listGuestsOn(node, 'qemu')))).flat()
+    for (const { vmid, node, status } of vms) {
+      if (status === 'running') outage.nodesByVmid.set(vmid, new Set(outage.nodesByVmid.get(vmid)).add(node))
+    }
+    for (const [sid, { state }] of Object.entries(await witness.readHaServices())) {
+      if (state === 'recovery') outage.sidsInRecovery.add(sid)
+    }
   }
 
   while (!signal.aborted) {
@@ -118,5 +125,5 @@ async function watchCluster(stage: Stage, signal: AbortSignal) {
     await poll().catch(() => {})
     await pause(pollIntervalMs, signal)
   }
-  return seen
+  return outage
 }

@@ -15,14 +15,14 @@ export async function createGroup(stage: Stage): Promise<void> {
 
   const card = await first.carryOut(`ha group create ${mark} nodes:${home}:2,${away}:1 guests:${nameHaVm(stage)}`)
   judge(card, await readGroupFacts(stage, home, away), { 'the group': mark })
-  await waitForManager(stage, home)
+  await waitForManager(stage, nameHaVm(stage), home)
 }
 
 export async function changeGroup(stage: Stage): Promise<void> {
   const { second, mark, home, away } = stage
   const card = await second.carryOut(`ha group set ${mark} nodes:${away}:2,${home}:1`)
   judge(card, await readGroupFacts(stage, away, home), { 'the VM': nameHaVm(stage), 'its new node': away })
-  await waitForManager(stage, away)
+  await waitForManager(stage, nameHaVm(stage), away)
 }
 
 async function readGroupFacts(stage: Stage, preferred: string, other: string): Promise<Facts> {
@@ -36,8 +36,8 @@ async function readGroupFacts(stage: Stage, preferred: string, other: string): P
 }
 
 /** Waits until Proxmox's HA manager lists the VM as started on `node`. */
-async function waitForManager(stage: Stage, node: string): Promise<void> {
-  const sid = `vm:${(await readVm(stage, nameHaVm(stage)))?.vmid}`
+export async function waitForManager(stage: Stage, name: string, node: string): Promise<void> {
+  const sid = `vm:${(await readVm(stage, name))?.vmid}`
   const isStarted = async () => {
     const service = (await stage.witness.readHaServices())[sid]
     return service?.state === 'started' && service.node === node

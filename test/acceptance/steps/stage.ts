@@ -7,6 +7,9 @@ import type { Survey } from '../survey.ts'
 import { judge, requireFacts } from '../verdict.ts'
 import { type Guest, pathOfGuest, type Witness } from '../witness.ts'
 
+/** What `impact` has predicted for a VM: that it runs on another node during the drill, or that it stays down. */
+export type Prediction = { vmid: number } & ({ outcome: 'moves'; node: string } | { outcome: 'down' })
+
 export interface Stage extends Survey {
   plan: Plan
   /** The unique name prefix of everything that this run creates. */
@@ -17,6 +20,8 @@ export interface Stage extends Survey {
   first: Admin
   second: Admin
   signal: AbortSignal
+  /** Filled by the step `impact`, and compared with Proxmox by the drill. */
+  predictions: Prediction[]
   enterSecret(handle: string, secret: string): Promise<unknown>
   askForPower(node: string): Promise<void>
   /** Adds a sentence to the step's row in the report. The report is shared, so don't include data from the cluster. */
