@@ -1,3 +1,4 @@
+/** Tests how the client logs in with a token or a password, and that neither secret shows anywhere. */
 import { inspect } from 'node:util'
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Secret } from '../../../src/core/secret.ts'

@@ -1,12 +1,10 @@
+/** Tests which node gets a request, over real TLS, and that a write never arrives twice. */
 import { once } from 'node:events'
-import type { ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { connect, createServer, type Socket } from 'node:net'
-import { pipeline } from 'node:stream'
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
-import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { LostJob } from '../../../src/core/errors.ts'
-import { createProxmoxWriter, type ProxmoxOptions } from '../../../src/proxmox/client.ts'
 import {
   CertificateMismatch,
   CertificateUntrusted,
@@ -14,42 +12,9 @@ import {
   PveError,
   Unreachable,
 } from '../../../src/proxmox/errors/errors.ts'
-import { stepMs } from '../../../src/proxmox/http/deadline.ts'
 import { withSendCheck } from '../../../src/proxmox/http/send-check.ts'
-import { type Authority, createAuthority, deadAddress, failureOf, json, startNode, type TestNode } from '../server.ts'
-
-let authority: Authority
-beforeAll(async () => {
-  authority = await createAuthority()
-})
-
-const open: { close(): Promise<void> }[] = []
-afterEach(async () => {
-  for (const thing of open.splice(0)) await thing.close()
-})
-
-async function node(o: Parameters<typeof startNode>[1] = {}): Promise<TestNode> {
-  const started = await startNode(authority, o)
-  open.push(started)
-  return started
-}
-
-function client(endpoints: string[], o: Partial<ProxmoxOptions> = {}) {
-  const made = createProxmoxWriter({
-    cluster: 'main',
-    endpoints,
-    auth: { token: { id: 'quorum@pve!bot', secret: '8a7b-secret' } },
-    tls: { ca: authority.ca },
-    ...o,
-  })
-  open.push(made)
-  return made
-}
-
-const guest = { node: 'pve1', kind: 'qemu', vmid: 100 } as const
-const UPID = 'UPID:pve1:000003A5:00059CF9:6B035AF6:qmstart:100:root@pam!bot:'
-const version = (response: Parameters<typeof json>[0]) =>
-  json(response, 200, { data: { version: '9.2.11', release: '9.2', repoid: 'x' } })
+import { createAuthority, deadAddress, failureOf, json, type TestNode } from '../server.ts'
+import { authority, client, guest, holdTimeout, node, silentTcp, UPID, version } from './test-nodes.ts'
 
 describe('TLS', () => {
   test('a CA verifies the chain and the name, with no switch for the whole process', async () => {
@@ -160,13 +125,6 @@ describe('a write', () => {
     expect(pve.hits).toHaveLength(1)
   })
 
-  test('moves on from an endpoint that accepts and then says nothing, as TLS was never up', async () => {
-    const silent = await silentTcp()
-    const pve = await node({ handler: (_, response) => json(response, 200, { data: UPID }) })
-    const writer = client([silent.url, pve.url], { connectTimeoutMs: 2_000 })
-    await expect(writer.guestPower(guest, 'start')).resolves.toBe(UPID)
-  })
-
   test('given up while it connects was not sent', async () => {
     const silent = await silentTcp()
     const controller = new AbortController()
@@ -233,17 +191,6 @@ describe('a write', () => {
 })
 
 describe('a read', () => {
-  test('fails over from a dead, a broken and a silent endpoint', async () => {
-    const broken = await node({ handler: (hit) => void hit.socket.destroy() })
-    const hung = await node({ handler: () => {} })
-    const pve = await node({ handler: (_, response) => version(response) })
-    // The silent endpoint uses up half of the time, and the last one still gets 4 s.
-    const reader = client([await deadAddress(authority), broken.url, hung.url, pve.url], { readTimeoutMs: 9_000 })
-    await expect(reader.version()).resolves.toMatchObject({ version: '9.2.11' })
-    // A control has a connection of its own.
-    expect(hung.hits.filter(({ headers }) => headers.connection === 'keep-alive')).toHaveLength(1)
-  })
-
   test('tells each endpoint that was tried when none answers', async () => {
     const dead = [await deadAddress(authority), await deadAddress(authority)]
     const error = (await failureOf(client(dead).version())) as Unreachable
@@ -312,52 +259,6 @@ describe('a read', () => {
       mayHaveTakenEffect: false,
     })
     expect(nodes.flatMap((n) => n.hits)).toHaveLength(1)
-  })
-})
-
-describe('Proxmox takes its time', () => {
-  test('to refuse a token: 3 s, and the refusal is heard though another endpoint is left', async () => {
-    const nodes = [await node(), await node()]
-    const call = client(nodes.map(({ url }) => url)).version({ timeoutMs: 6_000 })
-    // Counted from the call and not from its arrival, so that a slow handshake does not delay the refusal.
-    const refusalIsDue = sleep(3_050)
-    nodes[0]!.answer(
-      (_, response) => void refusalIsDue.then(() => response.writeHead(401, 'Authentication failed!').end()),
-    )
-    expect(await failureOf(call)).toMatchObject({ name: 'PveError', status: 401 })
-    expect(nodes[1]!.hits).toEqual([])
-  })
-
-  test('over the TLS handshake of a new process: longer than the limits for connecting and for the read', async () => {
-    const pve = await node({ handler: (_, response) => version(response) })
-    const server = createServer(async (socket) => {
-      await sleep(2000)
-      pipeline(socket, connect(Number(new URL(pve.url).port), '127.0.0.1'), socket, () => {})
-    })
-    await once(server.listen(0, '127.0.0.1'), 'listening')
-    onTestFinished(() => void server.close())
-
-    const reader = client([`https://127.0.0.1:${(server.address() as AddressInfo).port}`], { connectTimeoutMs: 1250 })
-    await expect(reader.version({ wait: 'urgent' })).resolves.toMatchObject({ version: '9.2.11' })
-  })
-
-  test('over the package list: longer than over anything else, and the endpoint stays the first one', async () => {
-    let isHung = false
-    const list = (response: ServerResponse) => void setTimeout(() => json(response, 200, { data: [] }), 700)
-    const busy = await node({
-      handler(hit, response) {
-        if (!hit.url.endsWith('/apt/update')) version(response)
-        else if (!isHung) list(response)
-      },
-    })
-    const idle = await node()
-    const reader = client([busy.url, idle.url], { readTimeoutMs: 500 })
-    await expect(reader.updates('pve1')).resolves.toEqual([])
-    isHung = true
-    holdTimeout(500, busy.reached(2))
-    expect(await failureOf(reader.updates('pve1', { timeoutMs: 500 }))).toMatchObject({ code: 'proxmox-slow' })
-    await reader.version({ timeoutMs: 10_000 })
-    expect([busy.hits.length, idle.hits.length]).toEqual([3, 0])
   })
 })
 
@@ -440,23 +341,6 @@ describe('which endpoint', () => {
   })
 })
 
-/**
- * Keeps the last step of a limit of this length from firing before `condition`. On a busy machine a short time limit
- * would otherwise end a call before its request has arrived. Resolves when one has fired.
- */
-function holdTimeout(timeoutMs: number, condition: Promise<void>): Promise<void> {
-  const startTimer = globalThis.setTimeout
-  const spy = vi.spyOn(globalThis, 'setTimeout')
-  onTestFinished(() => spy.mockRestore())
-
-  return new Promise((resolve) => {
-    spy.mockImplementation((callback, delayMs, ...args) => {
-      if (delayMs !== (timeoutMs % stepMs || stepMs)) return startTimer(callback, delayMs, ...args)
-      return startTimer(() => void condition.then(() => resolve(callback(...args))), delayMs)
-    })
-  })
-}
-
 /** Accepts connections at once, and lets them through to the node when it is opened. */
 async function gateTo(pve: TestNode): Promise<{ url: string; accepted: Promise<unknown>; open(): Promise<void> }> {
   let release = (): Promise<unknown> => Promise.resolve()
@@ -473,7 +357,7 @@ async function gateTo(pve: TestNode): Promise<{ url: string; accepted: Promise<u
   server.listen(0, '127.0.0.1')
   const accepted = once(server, 'connection')
   await once(server, 'listening')
-  open.push({ close: async () => void server.close() })
+  onTestFinished(() => void server.close())
   return {
     url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
     accepted,
@@ -481,23 +365,4 @@ async function gateTo(pve: TestNode): Promise<{ url: string; accepted: Promise<u
       await release()
     },
   }
-}
-
-/** Accepts connections and never says a word. */
-async function silentTcp(): Promise<{ url: string; accepted: Promise<unknown>; close(): Promise<void> }> {
-  const sockets: Socket[] = []
-  const server = createServer((socket) => void sockets.push(socket.on('error', () => {})))
-  server.listen(0, '127.0.0.1')
-  const accepted = once(server, 'connection')
-  await once(server, 'listening')
-  const silent = {
-    url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    accepted,
-    async close() {
-      for (const socket of sockets) socket.destroy()
-      server.close()
-    },
-  }
-  open.push(silent)
-  return silent
 }
