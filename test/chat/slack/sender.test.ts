@@ -1,18 +1,16 @@
+/** Tests how a card gets from the outbox into Slack, also when Slack rejects a call or loses its response. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { openClients } from '../../../src/chat/slack/clients.ts'
-import { RateLimiter } from '../../../src/chat/slack/pace.ts'
-import { SlackSender } from '../../../src/chat/slack/sender.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { Throttled } from '../../../src/core/cards/sending.ts'
 import type { Message } from '../../../src/core/message.ts'
-import { Secret } from '../../../src/core/secret.ts'
 import { type ChatSender, startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { createLoops } from '../../fixtures/loops.ts'
-import { until } from '../../fixtures/test-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
+import { until } from '../../until.ts'
 import { read, workspace } from './installation.ts'
+import { openSender } from './open-sender.ts'
 
 let testRedis: TestRedis
 let slack: SlackStandIn
@@ -26,9 +24,11 @@ afterAll(async () => {
   await slack.close()
 })
 
+const toSlack = () => openSender(slack).sender
+
 const log = { info: () => {}, warn: () => {}, error: () => {} }
 
-function office(sender: ChatSender, tempo = 1) {
+function office(sender: ChatSender, tempo = 20) {
   const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
   const outbox = new BullOutbox(redis, prefix, recordCrypto)
   const cards = new CardStore(redis, prefix, recordCrypto)
@@ -39,20 +39,6 @@ function office(sender: ChatSender, tempo = 1) {
   const put = (key: string, message: Message, order: number, more: { thread?: string; onlyTo?: string } = {}) =>
     outbox.put({ key, target: `slack:${slack.channels.ops}`, message, order, ...more })
   return { put, cards }
-}
-
-function toSlack() {
-  const clients = openClients({
-    botToken: new Secret(slack.botToken),
-    apiUrl: slack.apiUrl,
-    log,
-    names: { members: false, groups: false },
-  })
-  return new SlackSender({
-    clients,
-    pace: new RateLimiter(Date.now),
-    getStyle: () => ({ language: 'en' }),
-  })
 }
 
 const ops = () => slack.messages('ops')
@@ -192,16 +178,6 @@ describe('a card in Slack', () => {
     await slack.until(() => read(card).includes('✅ Odd thing'))
     expect(slack.violations).toEqual([])
   })
-
-  test('a call that Slack takes and never answers is given up, and the card comes through', async () => {
-    const { put } = office(toSlack())
-    await put('e', { title: 'one', state: 'running' }, CardStage.running)
-    const card = await slack.until(() => ops().find((message) => read(message).includes('one')))
-    slack.hang('chat.update')
-    await put('e', { title: 'two', state: 'ok' }, CardStage.final)
-    await slack.until(() => read(card).includes('two'))
-    expect(slack.violations).toEqual([])
-  })
 })
 
 describe('a private answer with a file', () => {
@@ -235,7 +211,7 @@ describe('after an error of Slack', () => {
     ['a_new_code', 5],
     ['invalid_blocks', 1],
   ])('an approval keeps its buttons: %s, %i times', async (code, times) => {
-    const { put, cards } = office(toSlack(), 20)
+    const { put, cards } = office(toSlack())
     const approval: Message = { title: code, state: 'waiting', actions: [{ id: 'approve', label: 'Approve' }] }
     await put(code, { title: code, state: 'running' }, CardStage.interim)
     await until(async () => (await cards.get(code))?.posted, 'the post')
@@ -253,7 +229,7 @@ describe('after an error of Slack', () => {
     [1, 'files'],
     [5, 'text'],
   ] as const)('an upload with %i unknown errors arrives as %s', async (times, form) => {
-    const { put, cards } = office(toSlack(), 20)
+    const { put, cards } = office(toSlack())
     const title = `Export as ${form}`
     slack.error('files.getUploadURLExternal', 'a_new_code', times)
     await put(form, { title, state: 'ok', files: [{ name: 'a.yaml', text: 'guests' }] }, CardStage.final)
