@@ -15,13 +15,10 @@ import { unlinkTemporaryClone } from './global-install.mjs'
 import { installPackages } from './packages.mjs'
 import { ensurePrograms, refuseOldRedis, tryToInstallProgram } from './programs.mjs'
 import { release } from './release.mjs'
-import { namesLongTests } from './test-files.mjs'
+import { isLongTest, listNamedTests, listUsedPrograms } from './test-files.mjs'
 import { buildOnChange } from './watch.mjs'
 
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts']
-
-/** The real servers that long tests run against. */
-const testServers = ['nginx', 'ntfy', 'nut', 'qemu', 'redis8', 'valkey']
 
 /** Each command's required programs, those that it can do without, and the arguments that we pass to Node to run it. */
 const commands = {
@@ -29,7 +26,7 @@ const commands = {
   test: { needs: ['redis'], run: [...vitest, '--project', '!long'] },
   'test:long': {
     needs: ['redis', 'chromium'],
-    optional: ['buildah', ...testServers],
+    optional: ['buildah', 'nginx', 'ntfy', 'nut', 'qemu', 'redis8', 'valkey'],
     run: [...vitest, '--project', 'long'],
   },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
@@ -38,9 +35,6 @@ const commands = {
   pictures: { needs: ['redis', 'chromium'], run: ['dist/test/pictures/run.js'] },
   build: { needs: [], run: undefined },
 }
-
-/** Replaces the `test` command for `npm test -- FILE` if the file is one of the long tests. */
-const testAnyFile = { needs: ['redis', 'chromium'], optional: testServers, run: vitest }
 
 async function main([name = '', ...args]) {
   checkPlatform()
@@ -84,7 +78,20 @@ function chooseCommand(name, args) {
   if (!Object.hasOwn(commands, name)) {
     throw new ToolingFault(`Unknown command "${name}": use one of ${[...Object.keys(commands), 'release'].join(', ')}.`)
   }
-  return name === 'test' && namesLongTests(args) ? testAnyFile : commands[name]
+  const testFiles = name === 'test' ? listNamedTests(args) : []
+  return testFiles.length > 0 ? planTestFiles(testFiles) : commands[name]
+}
+
+/** Returns the command for `npm test -- FILE`, which installs only the programs that the named files use. */
+function planTestFiles(testFiles) {
+  const usedPrograms = listUsedPrograms(testFiles)
+  const isUsed = (program) => usedPrograms.includes(program)
+  const { needs, optional } = commands['test:long']
+  return {
+    needs: needs.filter(isUsed),
+    optional: optional.filter(isUsed),
+    run: testFiles.some(isLongTest) ? vitest : commands.test.run,
+  }
 }
 
 main(process.argv.slice(2)).then(

@@ -52,6 +52,12 @@ test('a program is found on PATH, and only when it can be run', async () => {
   expect(findProgram(['sh', 'quorum-some-thing'], '')).toMatch(/\/sh$/)
 })
 
+interface TestFiles {
+  isLongTest(file: string): boolean
+  listNamedTests(args: string[]): string[]
+  listUsedPrograms(testFiles: string[]): string[]
+}
+
 test.each([
   ['test/commands/dead-ends.long.test.ts', true],
   ['./test/commands/dead-ends.long.test.ts -t vm', true],
@@ -60,6 +66,24 @@ test.each([
   ['-t dead-ends', false],
   ['no-such-file', false],
 ])('npm test -- %s runs long files: %s', async (args, runsLongFiles) => {
-  const { namesLongTests } = await load<{ namesLongTests(args: string[]): boolean }>('src/tooling/test-files.mjs')
-  expect(namesLongTests(args.split(' '))).toBe(runsLongFiles)
+  const { listNamedTests, isLongTest } = await load<TestFiles>('src/tooling/test-files.mjs')
+  expect(listNamedTests(args.split(' ')).some(isLongTest)).toBe(runsLongFiles)
+})
+
+test.each([
+  ['test/commands/examples.test.ts example-texts -t describe', []],
+  ['main-job/conversations', []],
+  ['commands/workers.long', ['redis']],
+  ['web/proxy.long', ['redis', 'chromium', 'nginx']],
+  ['app/image.long', ['redis', 'buildah']],
+  ['real-nut.long', ['nut']],
+  ['acceptance.long', ['redis', 'qemu']],
+  ['push-ntfy.long', ['redis', 'ntfy']],
+  ['change-of-server.long', ['redis', 'redis8', 'valkey']],
+])('npm test -- %s installs only %j', async (args, programs) => {
+  const { listNamedTests, listUsedPrograms } = await load<TestFiles>('src/tooling/test-files.mjs')
+  const files = listNamedTests(args.split(' '))
+
+  expect(files).not.toEqual([])
+  expect(listUsedPrograms(files)).toEqual(programs)
 })
