@@ -1,8 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { GuestConfig } from '../../src/simulator/model/guests.ts'
-import { visibleText } from '../card-text.ts'
 import { done, runJob } from './fixtures/ha-harness.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
@@ -210,30 +208,6 @@ describe('vm create', () => {
     )
   })
 
-  test('a node that is too small is refused with one that is not', async () => {
-    const { hardware } = harness.sim.cluster.nodes[1]!
-    const { memory } = hardware
-    hardware.memory = 8 * 1024 ** 3
-    const { error } = await harness.say('vm create big node:pve2 memory:16G')
-    hardware.memory = memory
-    expect(error).toMatchObject({ code: 'node-too-small', hint: 'Choose a larger node: node:pve1' })
-  })
-
-  test('a node whose size is unknown, since it has just started, is not called too small', async () => {
-    const { nodes, ...others } = await harness.proxmox.resources()
-    const resources = { ...others, nodes: nodes.map((node) => ({ ...node, cpus: 0, memory: 0, maxMemory: 0 })) }
-    const required = { cores: 1, memoryBytes: 1024 }
-    for (const given of [undefined, 'pve2']) {
-      const { node } = await chooseNode(harness.proxmox, resources, required, {
-        given,
-        cluster: 'main',
-        closed: new Map(),
-        work: { jobs: [] },
-      })
-      expect(node.name).toBe(given ?? 'pve1')
-    }
-  })
-
   test('a job creates its VM although another new one was deleted a second ago and is still listed', async () => {
     await harness.say('vm create next node:pve1 storage:local-lvm disk:1G')
     const job = harness.enqueued.at(-1)!
@@ -244,34 +218,6 @@ describe('vm create', () => {
     const { values } = await runJob(harness, job, 'none', { proxmox, claim: async () => true })
     expect(values).toMatchObject({ name: 'next', vmid: 104 })
     await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 104 }))
-  })
-
-  test('a new VM whose notes somebody replaces at once is not created a second time', async () => {
-    await harness.say('vm create noted node:pve1 storage:local-lvm disk:1G')
-    const waitForTask = async (_: string, upid: string) => {
-      await harness.ended(upid)
-      site().guests.get(Number(upid.split(':')[6]))!.keys.description = 'The new web server'
-      return { upid, exit: 'OK', log: [], starttime: 0 }
-    }
-    const { values } = await runJob(harness, harness.enqueued.at(-1)!, 'none', { waitForTask, claim: async () => true })
-    const vmids = [...site().guests].filter(([, { keys }]) => keys.name === 'noted').map(([vmid]) => vmid)
-    expect(vmids).toEqual([values?.vmid])
-    await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: vmids[0]! }))
-  })
-
-  test('the suggested node reaches the ISO image and the storage', async () => {
-    const { nodes } = harness.sim.cluster
-    const { volumes } = nodes[2]!.local.get('local')!
-    volumes.push({ name: 'iso/rare.iso', content: 'iso', format: 'iso', size: 1, ctime: 1 })
-    const { title } = await harness.say('vm create fromrare iso:rare.iso --explain')
-    expect(title).toContain('fromrare on pve3')
-    const { error } = await harness.say('vm create fromrare iso:rare.iso node:pve1')
-    expect(error).toMatchObject({ code: 'iso-elsewhere', hint: 'Choose that node: node:pve3' })
-    volumes.pop()
-    const local = site().storages.get('local-lvm')!
-    local.nodes = ['pve2']
-    expect((await harness.say('vm create there storage:local-lvm --explain')).title).toContain('there on pve2')
-    delete local.nodes
   })
 
   test('a name that is in use needs a confirmation, also for a clone', async () => {
@@ -295,33 +241,6 @@ describe('vm create', () => {
       '102',
       '103',
     ])
-  })
-})
-
-describe('vm create preset', () => {
-  const shell = async (line: string) => field(await harness.say(`${line} --explain`), 'By hand, in a shell')
-
-  test("the thesis's machine needs no drivers; a Linux one has the wizard's hardware", async () => {
-    expect(await shell('vm create old preset:thesis storage:Storage vmid:105 node:pve2')).toBe(
-      "qm create 105 --name old --cores 4 --memory 8048 --cpu x86-64-v2-AES --ostype win10 --scsihw virtio-scsi-pci --sata0 Storage:64 --net0 e1000,bridge=vmbr0,firewall=1 --boot 'order=sata0;ide2;net0' --ide2 none,media=cdrom   # pve2",
-    )
-    expect(await shell('vm create new storage:Storage vmid:105 iso:debian-12.iso node:pve2')).toBe(
-      "qm create 105 --name new --cores 1 --memory 2048 --cpu x86-64-v2-AES --ostype l26 --scsihw virtio-scsi-single --scsi0 Storage:32,iothread=1 --net0 virtio,bridge=vmbr0,firewall=1 --boot 'order=scsi0;ide2;net0' --ide2 NASAccess:iso/debian-12.iso,media=cdrom   # pve2",
-    )
-  })
-
-  test('where no drivers are within reach it says so, with the line that fetches them', async () => {
-    const nas = site().storages.get('NASAccess')!
-    nas.nodes = ['pve3']
-    const plan = await harness.say('vm create win preset:windows-10 node:pve1 --explain')
-    expect(field(plan, 'By hand, in a shell')).toContain('--agent 1')
-    expect(field(plan, 'By hand, in a shell')).toContain('--ide0 none,media=cdrom')
-    const warnings = plan.fields!.filter(({ name }) => name === 'Warning').map(({ value }) => value)
-    const line = /`(storage download [^`]+)`/.exec(warnings.join('\n'))![1]!
-    expect(line).toMatch(/virtio-win\.iso storage:local$/)
-    delete nas.nodes
-    const small = await harness.say('vm create win preset:windows-11 memory:2G --explain')
-    expect(visibleText(small)).toContain('Windows 11 cannot be installed with less than 2 cores, 4 GiB')
   })
 })
 

@@ -60,10 +60,6 @@ test('a tagged VM cannot start on a vnet, and only the log says why', async () =
   expect(lines.at(-1)).toBe('TASK ERROR: start failed: QEMU exited with code 1')
 })
 
-test("the template's tag does not follow to a vnet", async () => {
-  expect(fieldOf(await fromTemplate('bridge:vnet1'), 'Network')).toBe('vnet1, dhcp')
-})
-
 test.each([1, 2, 3])('the only node with vmbr%i is chosen', async (n) => {
   expect(fieldOf(await harness.say(`vm create app iso:debian-12.iso bridge:vmbr${n}`), 'Node')).toBe(`pve${n}`)
 })

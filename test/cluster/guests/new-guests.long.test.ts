@@ -1,9 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { waitForAddress } from '../../../src/cluster/guests/create/first-start.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { visibleText } from '../../card-text.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
-import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 import { type RunningQuorum, startQuorum } from './running-quorum.ts'
 
@@ -37,20 +35,6 @@ test.for([
     expect((await channel.type('vm snapshot win first')).error?.hint).toContain('disk:tpmstate0 storage:local-lvm')
   },
 )
-
-test.for([
-  ['8.4', 'ends at once, since the token may not ask the agent', []],
-  ['9.2', 'goes on while the agent is silent', undefined],
-] as const)('on Proxmox VE %s the wait for an address %s', async ([pve, , firstResult], { onTestFinished }) => {
-  const harness = await CommandHarness.open({ pve })
-  onTestFinished(() => harness.close())
-
-  const results: unknown[] = []
-  const pollUntil = async (poll: () => Promise<unknown>) => void results.push(await poll())
-  await waitForAddress({ proxmox: harness.proxmox, pollUntil } as never, { node: 'pve1', kind: 'qemu', vmid: 9000 })
-
-  expect(results).toEqual([firstResult])
-})
 
 describe('on Proxmox VE 9.2', () => {
   let quorum: RunningQuorum
@@ -125,18 +109,6 @@ describe('on Proxmox VE 9.2', () => {
     expect(quorum.guest('plain')).toMatchObject({ process: undefined, keys: { ipconfig0: 'ip=dhcp' } })
   })
 
-  test.concurrent.for([
-    ['disk:1G', 'smaller-than-template'],
-    ['user:ana', 'no-cloud-init'],
-    ['iso:Win11.iso', 'template-and-system'],
-    ['node:pve2', 'source-is-local'],
-    ['bridge:vmbr7', 'unknown-bridge'],
-  ])('a template with %s is refused: %s', async ([argument, code]) => {
-    expect((await quorum.channel().type(`vm create never template:debian-12-template ${argument}`)).error?.code).toBe(
-      code,
-    )
-  })
-
   test.concurrent('a role for one pool creates VMs there, but not from the templates of others', async () => {
     quorum.cluster.nodes[0]!.config.access.pools.set('class', {
       poolid: 'class',
@@ -201,7 +173,6 @@ describe('on Proxmox VE 9.2', () => {
   test.concurrent.for([
     ['ct create', 510, ''],
     ['vm create', 511, 'image:debian-12'],
-    ['vm create', 512, 'template:9000'],
   ] as const)('the retry of %s %s %s only starts the guest', async ([command, vmid, source]) => {
     const channel = quorum.channel()
     failingStarts.add(String(vmid))

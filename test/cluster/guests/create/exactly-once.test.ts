@@ -1,0 +1,264 @@
+/**
+ * `vm create` makes exactly one VM and touches no other, although other clients take VMIDs, the worker crashes or Redis
+ * loses its data. A failed job says what it has left.
+ */
+import { describe, expect, test } from 'vitest'
+import { fail } from '../../../../src/simulator/base/fault.ts'
+import { killTasks } from '../../../../src/simulator/system/tasks.ts'
+import { Crash, useSite } from './site.ts'
+
+const site = useSite()
+type Job = Awaited<ReturnType<typeof site.queue>>
+
+const vmidsOfApp = () => site.named('app').map(({ vmid }) => vmid)
+const listCreations = () =>
+  site.writes
+    .filter(({ path }) => /\/(?:qemu|clone)$/.test(path))
+    .map(({ params }) => Number(params.newid ?? params.vmid))
+const leftoversOf = async ({ worker, hookContext }: Job) => worker.leftovers!(hookContext as never)
+const notesOf = async (job: Job) => (await leftoversOf(job)).filter((note) => typeof note === 'string').join('\n')
+
+/** Calls `race` just before Proxmox gets each request that creates a VM, up to `count` times. */
+function beforeCreation(race: (vmid: number) => void, count = 1): void {
+  site.beforeCall = ({ method, path, params }) => {
+    const isCreation = method === 'POST' && /\/(?:qemu|clone)$/.test(path)
+    if (isCreation && count-- > 0) race(Number(params.newid ?? params.vmid))
+  }
+}
+const takeVmid = (vmid: number) => site.addGuest(vmid, {}, { node: 'pve3', lock: 'clone' })
+
+/** Runs the job until Proxmox has started the task of this step, and lets that task run for some seconds. */
+async function crashIn(job: Job, steps: RegExp, seconds: number): Promise<void> {
+  job.afterSend = (step) => {
+    if (steps.test(step)) throw new Crash()
+  }
+  await expect(job.run()).rejects.toBeInstanceOf(Crash)
+  job.afterSend = undefined
+  await site.cluster.clock.advance(seconds)
+}
+
+describe.each([
+  ['an empty VM', 'node:pve1'],
+  ['a VM from a template', 'template:cloud node:pve1'],
+])('%s', (_kind, source) => {
+  const queue = (args = 'start:false') => site.queue(`${source} ${args}`)
+  const creation = /create|clone/
+
+  test('gets the lowest VMID that no guest has and no other job has claimed', async () => {
+    for (const vmid of [100, 102]) site.addGuest(vmid, { name: `old${vmid}` })
+    const job = await queue()
+    job.claimedByOthers = ['vmid:101']
+    await job.run()
+    expect(listCreations()).toEqual([103])
+  })
+
+  test.each(['a guest', 'a job'])('is not created if %s has taken its typed VMID since the plan', async (taker) => {
+    const job = await queue('vmid:150')
+    if (taker === 'a guest') takeVmid(150)
+    else job.claimedByOthers = ['vmid:150']
+    expect(await job.fail()).toBe('vmid-taken')
+    expect([site.writes, await leftoversOf(job)]).toEqual([[], []])
+  })
+
+  test('takes another VMID if another client is faster, and shows only that one', async () => {
+    beforeCreation(takeVmid)
+    const job = await queue()
+    await job.run()
+
+    expect(listCreations()).toEqual([100, ...vmidsOfApp()])
+    expect(job.cardFields).toEqual([{ name: 'VMID', value: String(vmidsOfApp()[0]) }])
+    expect(site.keysOf(100)).toEqual({})
+    expect(await notesOf(job)).toContain(`vm delete ${vmidsOfApp()[0]}`)
+  })
+
+  test('fails and leaves nothing if another client is faster with its typed VMID', async () => {
+    beforeCreation(takeVmid)
+    const job = await queue('vmid:150')
+    expect(await job.fail()).toBe('vmid-taken')
+    expect(listCreations()).toEqual([150])
+    expect(await leftoversOf(job)).toEqual([{ undone: 'create' }, { undone: 'clone' }])
+  })
+
+  test('says that its typed VMID is taken, if Proxmox only complains of the lock', async () => {
+    beforeCreation((vmid) => {
+      takeVmid(vmid)
+      throw fail(`can't lock file '/var/lock/qemu-server/lock-${vmid}.conf' - got timeout`)
+    })
+    expect(await (await queue('vmid:150')).fail()).toBe('vmid-taken')
+  })
+
+  test.each([
+    ['unable to create VM # - VM is locked (create)', 20],
+    ["can't lock file '/var/lock/qemu-server/lock-#.conf' - got timeout", 20],
+    ["can't lock file '/var/lock/qemu-server/lock-9001.conf' - got timeout", 1],
+    ['no space left on device', 1],
+  ])('that always fails with "%s" is tried %i times', async (message, count) => {
+    beforeCreation((vmid) => {
+      throw fail(message.replace('#', String(vmid)))
+    }, 30)
+    const job = await queue()
+    await job.fail()
+    expect(listCreations()).toHaveLength(count)
+    expect(await leftoversOf(job)).toContainEqual({ undone: 'create' })
+  })
+
+  test.each([
+    ['has other notes', 'accepted', { description: 'The new server' }],
+    ['has another name', 'accepted', { name: 'renamed' }],
+    ['has other notes and another name', 'given up', { description: 'Theirs', name: 'theirs' }],
+    ["has another job's marker", 'given up', { description: 'Quorum job j-other' }],
+  ])('that %s by the end of its task is %s', async (_what, result, keys) => {
+    const job = await queue('vmid:150 start:false')
+    job.afterSend = async () => {
+      await site.cluster.clock.advance(30)
+      Object.assign(site.keysOf(150), keys)
+    }
+    if (result === 'accepted') await job.run()
+    else expect([await job.fail(), await leftoversOf(job)]).toEqual(['vmid-taken', []])
+    expect(listCreations()).toEqual([150])
+  })
+
+  test.each([
+    ['while its task runs', 0.35, 'keeps'],
+    ['after its task', 30, 'keeps'],
+    ['while its task runs', 0.35, 'loses'],
+    ['after its task', 30, 'loses'],
+  ])('exists once after a crash %s (%d s), if Redis %s the steps', async (_when, seconds, redis) => {
+    const job = await queue()
+    await crashIn(job, creation, seconds)
+    if (redis === 'loses') job.forget()
+    await job.run()
+    expect([listCreations(), vmidsOfApp()]).toEqual([[100], [100]])
+  })
+
+  test.each([0.35, 30])("does not adopt another job's VM of the same name, %d s after that began", async (seconds) => {
+    const [other, job] = [await queue(), await queue()]
+    site.beforeCall = ({ method }) => {
+      if (method === 'POST') throw fail('no space left on device')
+    }
+    await job.fail()
+    site.beforeCall = undefined
+    await crashIn(other, creation, seconds)
+
+    job.forget()
+    job.claimedByOthers = ['vmid:100']
+    expect(await job.worker.hasActed!(job.hookContext as never)).toBe(false)
+    await job.run()
+    expect(vmidsOfApp()).toEqual([100, 101])
+  })
+
+  test('keeps its plan after a loss of data, once its VM exists', async () => {
+    const job = await queue()
+    await crashIn(job, creation, 30)
+    expect(await job.worker.hasActed!(job.hookContext as never)).toBe(true)
+  })
+
+  test('does not return to a VMID that it gave up before a crash', async () => {
+    beforeCreation(takeVmid)
+    const job = await queue()
+    await job.run()
+    site.config.guests.delete(100)
+    site.node('pve1').tasks = site.node('pve1').tasks.filter(({ exitstatus }) => exitstatus === 'OK')
+    job.upids.delete('clone')
+
+    await job.run()
+    expect(listCreations()).toHaveLength(2)
+  })
+
+  test('is started once after a crash during its start, and is reported as complete meanwhile', async () => {
+    const job = await queue('start:true')
+    await crashIn(job, /start/, 0)
+    expect(await notesOf(job)).toMatch(/VM 100 \(app\).*pve1.*`vm start 100`/s)
+
+    await job.run()
+    expect(site.writes.filter(({ path }) => path.endsWith('/start'))).toHaveLength(1)
+    expect(site.isRunning(100)).toBe(true)
+  })
+
+  test('is offered for deletion if its task was killed, but not if the VMID has changed hands', async () => {
+    const job = await queue()
+    job.afterSend = async () => {
+      await site.cluster.clock.advance(0.35)
+      killTasks(site.cluster, site.node('pve1'))
+    }
+    await job.fail()
+    expect(await notesOf(job)).toContain('`vm delete 100`')
+    expect(await notesOf(job)).not.toContain('vm start')
+
+    takeVmid(100)
+    expect(await notesOf(job)).toBe('VMID 100 has an unfinished guest, which may be that of another client.')
+  })
+
+  test("does not claim another client's unfinished guest after its own task failed and cleaned up", async () => {
+    const job = await queue('storage:local-lvm')
+    site.node('pve1').local.get('local-lvm')!.lockedUntil = Infinity
+    await job.fail()
+    site.addGuest(100, {}, { lock: 'clone' })
+    expect(await notesOf(job)).toBe('VMID 100 has an unfinished guest, which may be that of another client.')
+  })
+})
+
+describe('the retry of a VM from a template', () => {
+  async function failAndRetry(): Promise<Job> {
+    const job = await site.queue('template:cloud cores:3 for:1d')
+    site.beforeCall = ({ method }) => {
+      if (method === 'PUT') throw fail('got timeout')
+    }
+    await expect(job.run()).rejects.toThrow()
+    expect(job.expiries, 'the reminder of a VM whose settings failed').toHaveLength(1)
+    site.beforeCall = undefined
+    job.forget()
+    job.id += '-r1'
+    return job
+  }
+
+  test('finishes the clone of the failed run, and does not start it again if a user has done that', async () => {
+    const job = await failAndRetry()
+    const { proxmox } = site.harness
+    await proxmox.guestPower({ node: 'pve2', kind: 'qemu', vmid: 100 }, 'start')
+    await site.cluster.clock.advance(10)
+    site.node('pve2').tasks = []
+
+    expect(await job.worker.canResume!(job.hookContext as never)).toBe(true)
+    await job.run()
+    expect(listCreations()).toEqual([100])
+    expect(site.writes.filter(({ path }) => path.endsWith('/start'))).toHaveLength(1)
+    expect(await notesOf(job)).not.toContain('another client')
+  })
+
+  test.each([
+    ['is still being created', { lock: 'create' }],
+    ["is somebody's clone of ours, which has no name in the list yet", { keys: { name: 'copy' }, createdAt: Infinity }],
+  ])('does not continue with a guest that %s', async (_what, change) => {
+    const job = await failAndRetry()
+    const guest = site.config.guests.get(100)!
+    Object.assign(guest, change, { keys: { ...guest.keys, ...('keys' in change ? change.keys : {}) } })
+    expect(await job.worker.canResume!(job.hookContext as never)).toBe(false)
+  })
+})
+
+test("a clone is recognized by its disks' names in the log of an older Proxmox", async () => {
+  const job = await site.queue('template:9000 storage:local-lvm start:false')
+  await site.harness.proxmox.cloneGuest({ node: 'pve1', kind: 'qemu', vmid: 9000 }, { newid: 300 })
+  job.claimedByOthers = ['vmid:300']
+  await crashIn(job, /clone/, 600)
+  for (const [i, task] of site.node('pve1').tasks.entries()) {
+    task.lines = [
+      'create full clone of drive scsi0 (local-lvm:vm-9000-disk-0)',
+      `"vm-${[300, 100][i]}-disk-0" created.`,
+    ]
+  }
+
+  job.forget()
+  await job.run()
+  expect(listCreations()).toEqual([300, 100])
+  expect([...job.upids.values()]).toEqual([site.node('pve1').tasks[1]!.upid])
+})
+
+test('the only clone task without a VMID in its log counts as the one that the job started', async () => {
+  const job = await site.queue('template:9000 start:false')
+  await crashIn(job, /clone/, 30)
+  site.node('pve1').tasks[0]!.lines = []
+  await job.run()
+  expect(listCreations()).toEqual([100])
+})
