@@ -263,28 +263,6 @@ describe('cluster join', () => {
     expect(stranger.requests).toEqual([])
   })
 
-  test("a wrong password of the cluster never reaches the host, and the next step has the host's address", async () => {
-    const id = await orderJoin(addressOf('pve2'), 'wrong')
-    await enterPassword(passwordOf('pve2'), 'wrong')
-    await enterPassword('mistyped', 'wrong')
-
-    const { error } = await endOf(id, 'wrong')
-    expect(error).toMatchObject({ code: 'root-password', says: 'Wrong root password for pve1. Nothing was changed.' })
-    expect(error?.hint).toMatch(/^cluster join 127\./)
-    expect(joins('pve2')).toEqual([])
-  })
-
-  test('a host that would lose its users is refused, with a line that names its address', async () => {
-    const { users } = node('pve2').config.access
-    users.set('luis@pve', { userid: 'luis@pve', enable: true, expire: 0, groups: [], tokens: new Map() })
-    const id = await orderJoin(addressOf('pve2'), 'lose')
-    await enterPassword(passwordOf('pve2'), 'lose')
-
-    const { error } = await endOf(id, 'lose')
-    users.delete('luis@pve')
-    expect(error?.hint).toMatch(/^cluster join 127\.\S+ lose:yes$/)
-  })
-
   test('a host joins with two entered passwords, and takes a VM at once', async () => {
     const id = await orderJoin(addressOf('pve2'), 'pve2')
     expect(await enterPassword(passwordOf('pve2'), 'pve2')).toContain("root's password of 127.")

@@ -93,6 +93,12 @@ describe('before a join', () => {
     expect(codeOf(thrownBy(() => chooseLinks(far, cluster, [])))).toBe('join-range')
   })
 
+  test('a link is not given an address that was typed for a later one', () => {
+    const twice = { ...cluster, links: [...cluster.links, { address: '172.16.1.203', cidr: '172.16.1.203/24' }] }
+    const twoAddresses = { ...host, addresses: [...host.addresses, { address: '172.16.1.204' }] }
+    expect(chooseLinks(twoAddresses, twice, [undefined, '172.16.1.104'])).toEqual(['172.16.1.204', '172.16.1.104'])
+  })
+
   test('networks, and names in /etc/hosts', () => {
     expect(isInNetwork('172.16.1.104', '172.16.1.103/24')).toBe(true)
     expect(isInNetwork('172.16.2.104', '172.16.1.103/23')).toBe(false)
@@ -120,6 +126,10 @@ test('the reason of a failed join is found in its log, whatever its last line is
   expect(codeFor('TFA-enabled login currently works only with a TTY.')).toBe('root-second-factor')
   expect(codeFor(failed, "* cluster config '/etc/pve/corosync.conf' already exists")).toBe('join-in-cluster-found')
   expect(codeFor('cluster not ready - no quorum?')).toBe('no-quorum')
+  expect(codeFor(failed, '* this host already contains virtual guests')).toBe('join-guests-found')
+  expect(codeFor("can't add existing node 'pve2'")).toBe('join-name-taken')
+  expect(codeFor('cluster join API version mismatch')).toBe('join-version-line')
+  expect(codeFor("cfs-lock 'file-corosync_conf' error: got lock request timeout")).toBe('join-busy')
   expect(codeFor('something new')).toBe('join-failed')
 })
 

@@ -1,13 +1,10 @@
 /** Corosync links keep their numbers, from the creation of a cluster to its joins and its export. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { createHostMeasurer } from '../../../src/app/worker/measure-hosts.ts'
 import { openRoot } from '../../../src/app/worker/root.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import type { RootAccess } from '../../../src/proxmox/port.ts'
-import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { Rings, SimNode } from '../../../src/simulator/model/model.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
-import { pasteLine } from '../../../src/simulator/system/paste.ts'
 import { visibleText } from '../../card-text.ts'
 import { fieldOf, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -30,7 +27,6 @@ beforeEach(async () => {
   }))
   root = openRoot({ clusters: [], hosts }, new Map(), { get: () => harness.proxmox }, 'main')
 
-  // The third host has no address in the second network.
   for (const [i, node] of sim.cluster.nodes.slice(0, 2).entries()) {
     const address = `10.9.0.${i + 1}`
     const card = node.interfaces.find(({ iface }) => iface === 'eno2')!
@@ -84,25 +80,4 @@ test('an export gives no link another number', async () => {
   expect(visibleText(card)).toContain('link1: 10.9.0.0/24')
   expect(visibleText(card)).not.toContain('link0')
   expect(fieldOf(card, 'Not included')).toContain('link2')
-})
-
-test("links that do not fit the cluster's are refused in the plan", async () => {
-  formClusterWith({ ring1: '10.9.0.1' })
-  const codeOf = async (line: string) => (await harness.say(line, 'admin')).error?.code
-  expect(await codeOf('cluster join pve2 link0:10.9.0.2')).toBe('join-no-such-link')
-  expect(await codeOf('cluster join pve2 link1:10.8.0.2')).toBe('join-range')
-  expect(await codeOf('cluster join pve2 link1:10.9.0.1')).toBe('join-address-taken')
-
-  harness.lone = await createHostMeasurer(root, { get: () => harness.proxmox })('main', ['pve3'])
-  expect(await codeOf('cluster join pve3')).toBe('join-range')
-})
-
-test('no host joins while the quorum rests on lowered votes', async () => {
-  const { cluster } = harness.sim
-  formCluster(cluster.nodes, 'real')
-  for (const name of ['pve2', 'pve3']) cutPower(cluster, host(name))
-  await cluster.clock.advance(10)
-  pasteLine(cluster, host('pve1'), 'pvecm expected 1')
-  harness.hosts.push({ name: 'pve4', endpoint: harness.sim.endpoints[2]! })
-  expect((await harness.say('cluster join pve4', 'admin')).error?.code).toBe('join-lowered-votes')
 })

@@ -1,5 +1,5 @@
 /** Joins that fail, and nodes that must not be removed, with simulated hosts. */
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openRoot } from '../../../src/app/worker/root.ts'
 import { checkRemoval } from '../../../src/cluster/nodes/membership/leave-rules.ts'
 import type { Config } from '../../../src/config.ts'
@@ -240,42 +240,6 @@ describe('a join', () => {
     expect(host('pve2').lacksCertificate).toBeUndefined()
     expect((await harness.say('cluster join pve2', 'admin')).title).toBe('pve2 is already a member of pvecluster')
     await harness.close()
-  })
-
-  test.each([
-    ['an API that starts slowly is awaited, and not restarted', { slowRestartSeconds: 180 }, []],
-    ['a slow restart of pveproxy has ended before the join does', { slowRestartSeconds: 64, failsJoin: true }, ['OK']],
-  ])('%s', async (_, faults, restarts) => {
-    const { harness, host, run } = await openSite()
-    onTestFinished(() => harness.close())
-    Object.assign(host('pve2'), faults)
-
-    await run('pve2')
-
-    const tasks = host('pve2').tasks.filter(({ type }) => type === 'srvrestart')
-    expect(tasks.map(({ exitstatus }) => exitstatus)).toEqual(restarts)
-    await expect(harness.proxmox.nodeVersion('pve2', { avoid: ['pve2'] })).resolves.toBeDefined()
-  })
-
-  test('a join ends only after the workers with the old certificate, though the new ones answer earlier', async () => {
-    const { harness, host, run } = await openSite()
-    onTestFinished(() => harness.close())
-    const { clock, listeners } = harness.sim.cluster
-    host('pve2').oldProxyWorkers = { calls: 0 }
-    // The client waits a real second before it repeats a call, which a fast clock would make the whole overlap.
-    listeners.add(({ kind }) => kind === 'certificate' && clock.setSpeed(0.1))
-
-    await run('pve2')
-
-    expect(host('pve2').oldProxyWorkers?.until).toBeLessThan(clock.now())
-  })
-
-  test('a restart of pveproxy that never ends is named as the cause', async () => {
-    const { harness, host, join } = await openSite()
-    onTestFinished(() => harness.close())
-    Object.assign(host('pve2'), { slowRestartSeconds: 86_400, failsJoin: true })
-
-    expect(textsOf(await join('pve2'), 'en').code).toBe('join-no-api')
   })
 
   test('the member loses power during the join: the card says that no member has seen the vote', async () => {

@@ -1,0 +1,167 @@
+/** Joins that Proxmox rejects, or that stop halfway: what the card says, and what the job repairs. */
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { UserError } from '../../../src/core/errors.ts'
+import clusterJoin from '../../../workers/cluster/cluster-join.ts'
+import clusterJoinAddress from '../../../workers/cluster/cluster-join-address.ts'
+import { JoinSite, passwordOf, translateJoinText } from './join-site.ts'
+import { makeHostCertificate, RecordingHost } from './recording-host.ts'
+
+const site = JoinSite.forEachTest()
+
+/** Calls `change` when the job has finished its checks and is about to send the request to join. */
+const afterChecks = (change: () => unknown) => ({ expectChanges: async () => void (await change()) })
+
+/** Calls `change` once corosync lists pve3, which is eight seconds before its vote. */
+function onceListed(change: () => unknown): void {
+  site.rootCalls.pve3 = (real) => ({
+    async joinCluster(request) {
+      const upid = await real.joinCluster(request)
+      await site.sim.cluster.clock.advance(2)
+      await change()
+      return upid
+    },
+  })
+}
+
+/** Returns what the card of a failed join of pve3 lists as left on the cluster. A join by address lists the same. */
+async function readLeftovers() {
+  const context = { proxmox: site.harness.proxmox, translate: translateJoinText }
+  const byName = await clusterJoin.leftovers!({ ...context, payload: { host: 'pve3' } } as never)
+  const results = { get: () => 'pve3' }
+  expect(await clusterJoinAddress.leftovers!({ ...context, payload: {}, results } as never)).toEqual(byName)
+  return byName
+}
+
+const listRestarts = () => site.node('pve3').tasks.filter(({ type }) => type === 'srvrestart')
+
+describe('if something changes after the checks, Proxmox rejects the join and the card names the cause', () => {
+  test.each<[string, () => unknown, string, string]>([
+    ['a new link', () => site.addLink(1, '10.9.0'), 'join-links-differ', 'The links of pve3 are not those of'],
+    ['a lost address', () => site.node('pve3').interfaces.pop(), 'join-link-found', 'link0: pve3 has no network'],
+    [
+      'a taken address',
+      () => (site.entryOf('pve2')!.ring0 = '172.16.1.105'),
+      'join-address-taken-found',
+      'already uses the address 172.16.1.105',
+    ],
+    ['a new password', () => site.node('pve1').shadow.clear(), 'root-password', 'Wrong root password for pve1.'],
+    [
+      'a new certificate',
+      () => (site.node('pve1').certificate = site.node('pve2').certificate),
+      'join-fingerprint',
+      'pve1 shows another certificate',
+    ],
+    ['a new address', () => (site.node('pve1').ip = '172.16.1.9'), 'join-unreachable', 'pve1 at 172.16.1.103:8006'],
+  ])('%s', async (_, change, code, says) => {
+    const savedLog: string[] = []
+    const saveTaskLog = async (_upid: string, lines: string[]) => void savedLog.splice(0, Infinity, ...lines)
+
+    const { error } = await site.join('cluster join pve3', { ...afterChecks(change), saveTaskLog })
+
+    expect(error).toMatchObject({ code, says: expect.stringContaining(says) })
+    expect(savedLog.at(-1)).toMatch(/^TASK ERROR: /)
+    expect(await readLeftovers()).toEqual([{ undone: 'join' }])
+  })
+})
+
+describe('once corosync lists the host', () => {
+  test('a failed task leaves a half-done join, and the card says how to undo it', async () => {
+    site.rootCalls.pve3 = (real) => ({
+      task: async (upid) => ({ ...(await real.task(upid)), exit: site.entryOf('pve3') && 'unexpected status' }),
+    })
+
+    const { error } = await site.join('cluster join pve3')
+
+    expect(error).toMatchObject({ code: 'join-half-done', hint: expect.stringContaining('pvecm delnode pve3') })
+    expect(await readLeftovers()).toEqual(['pve3 is in the configuration of office, offline'])
+  })
+
+  test.each<[string, () => unknown]>([
+    ['loses power', () => site.powerOff('pve3')],
+    ['is online without a vote', () => (site.entryOf('pve3')!.votes = 0)],
+  ])('the job gives up after three minutes if the host %s', async (_, change) => {
+    onceListed(change)
+
+    const { error } = await site.join('cluster join pve3')
+
+    const says = 'pve3 was added to office, but no member has seen its vote after 180 s.'
+    expect(error).toMatchObject({ code: 'join-no-vote', says })
+  })
+
+  test('a vote does not count while the cluster has no quorum', async () => {
+    const { listeners } = site.sim.cluster
+    const addAbsentVotes = ({ kind }: { kind: string }) =>
+      kind === 'membership' && site.node('pve1').config.corosync!.nodes.push({ name: 'pve9', nodeid: 9, votes: 9 })
+    listeners.add(addAbsentVotes)
+    onTestFinished(() => void listeners.delete(addAbsentVotes))
+
+    expect((await site.join('cluster join pve3')).error?.code).toBe('join-no-vote')
+  })
+})
+
+describe("the new node's API", () => {
+  test('is awaited and not restarted if it starts slowly', async () => {
+    site.node('pve3').slowRestartSeconds = 300
+
+    expect((await site.join('cluster join pve3')).warnings).toEqual([])
+    expect(site.node('pve3').isProxyStopped).toBeUndefined()
+    expect(listRestarts()).toEqual([])
+  })
+
+  test('is restarted once if the task fails before the certificate, and the job waits for that', async () => {
+    Object.assign(site.node('pve3'), { failsJoin: true, slowRestartSeconds: 64 })
+
+    const { warnings } = await site.join('cluster join pve3')
+
+    expect(warnings).toEqual([expect.stringContaining('Restarting pveproxy on pve3 created it.')])
+    expect(listRestarts()).toMatchObject([{ id: 'pveproxy', exitstatus: 'OK' }])
+    expect(site.node('pve3').isProxyStopped).toBeUndefined()
+  })
+
+  test('is named as the cause if its restart never ends', async () => {
+    Object.assign(site.node('pve3'), { failsJoin: true, slowRestartSeconds: 86_400 })
+
+    expect((await site.join('cluster join pve3')).error?.code).toBe('join-no-api')
+  })
+
+  test('that cannot be restarted gets the shell commands, and typing the join again repairs it', async () => {
+    site.node('pve3').failsJoin = true
+    const refusal = new UserError('root-password', { place: 'pve3' })
+    site.rootCalls.pve3 = () => ({ restartService: () => Promise.reject(refusal) })
+
+    const { error } = await site.join('cluster join pve3')
+
+    expect(error).toMatchObject({ code: 'join-without-certificate', hint: expect.stringContaining('updatecerts') })
+    expect(await readLeftovers()).toEqual(['pve3 is in the configuration of office, online'])
+
+    site.rootCalls = {}
+    const { warnings } = await site.join('cluster join pve3')
+
+    expect(warnings).toEqual([expect.stringContaining('Restarting pveproxy on pve3 created it.')])
+    expect(site.node('pve3').lacksCertificate).toBeUndefined()
+    expect(site.joinRequests).toHaveLength(1)
+  })
+})
+
+test('a host that shows another certificate once its password is entered does not receive it', async () => {
+  const host = await RecordingHost.start(await makeHostCertificate('pve4'))
+  onTestFinished(() => host.close())
+  host.actAs('pve4')
+  const otherCertificate = await makeHostCertificate('pve4')
+  const secret = async () => {
+    host.showCertificate(otherCertificate)
+    return site.hosts[2]!.password
+  }
+
+  const { error } = await site.join(`cluster join ${host.address}`, { secret })
+
+  expect(error?.code).toBe('join-certificate-changed')
+  expect(host.requests.join()).not.toContain(passwordOf('pve3'))
+})
+
+test('a join waits for other work on the cluster, and cannot be cancelled halfway', () => {
+  for (const worker of [clusterJoin, clusterJoinAddress]) {
+    expect(worker.locks({ host: 'pve3' } as never)).toEqual(['cluster'])
+    expect(worker.unstoppable).toBe(true)
+  }
+})
