@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto'
 import type { NodeCertificate } from '../../src/simulator/model/model.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../src/simulator/sim.ts'
 import { makeAuthority } from '../../src/simulator/system/pki.ts'
+import { warnOfIgnoredParam } from './ignored-params.ts'
 import { connectAllByPipes } from './piped-nodes.ts'
 
 type Transport = 'pipes' | 'tls'
@@ -22,6 +23,7 @@ let sharedAuthorities: Promise<NodeCertificate[]> | undefined
 /** Starts a simulator. For two clusters that must not trust each other, call `startSim` instead. */
 export async function startTestSim({ transport, ...options }: TestSimOptions): Promise<RunningSim> {
   const sim = await startWithSharedCertificates({ seed: 1, ...options })
+  sim.cluster.onIgnoredParam = warnOfIgnoredParam
   if ((transport ?? chooseTransport(sim, options)) === 'pipes') connectAllByPipes(sim)
   return sim
 }

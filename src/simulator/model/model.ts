@@ -287,6 +287,8 @@ export interface SimCluster {
   answerDelayMs?: number
   /** Lets tests delay, reject or drop API calls. */
   intercept?: Intercept
+  /** Tells tests that a call, such as `PUT /nodes/{node}/config`, has accepted a parameter without reading it. */
+  onIgnoredParam?: (call: string, name: string) => void
 }
 
 interface PveRelease {

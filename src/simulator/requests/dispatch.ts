@@ -19,9 +19,10 @@ import type { EndpointFacts, PveSchema } from '../schema/facts.ts'
 import { loadSchema } from '../schema/load.ts'
 import { findEndpoint, mergeParams, verifyParams } from '../schema/verify.ts'
 import { inHashOrder } from './hash-order.ts'
+import { runAndReportIgnored } from './ignored-params.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import { type Auth, authoriseEndpoint } from './permissions.ts'
-import { makeContext, type Routes } from './router.ts'
+import { type CallFacts, makeContext, type Routes } from './router.ts'
 import { areWorkersHeld, delaySlowRead, waitForLvm } from './slow-reads.ts'
 import { type RequestParams, toReply } from './wire.ts'
 
@@ -96,12 +97,22 @@ export async function dispatch(
   if (!verified.ok) throw badParams(verified.errors)
 
   const anonymous = { userid: '' }
-  const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? anonymous })
+  const facts: CallFacts = { sim, node, entry, params: verified.params, auth: auth ?? anonymous }
+  if (request.upload) facts.upload = request.upload
+  const context = makeContext(facts)
   // Simulate slow responses. A `protected` endpoint needs an API worker, and those may all be stuck in LVM commands.
   if (endpointSchema.protected && areWorkersHeld(context)) await waitForLvm(context)
   if (call.method === 'GET') await delaySlowRead(context, endpoint.template)
 
-  const reply = toReply(await handler(request.upload ? { ...context, upload: request.upload } : context))
+  const reportIgnored = (names: string[]) => {
+    // A path parameter has done its job by selecting the endpoint or the node.
+    for (const name of names) {
+      if (!(name in endpoint.pathParams)) sim.onIgnoredParam?.(`${call.method} ${endpoint.template}`, name)
+    }
+  }
+  const reply = toReply(
+    await (sim.onIgnoredParam ? runAndReportIgnored(handler, context, reportIgnored) : handler(context)),
+  )
   // Shuffle whatever Proxmox returns in no particular order.
   return call.method === 'GET' ? inHashOrder(endpoint.template, reply, sim.hashOrder ?? sim.random) : reply
 }

@@ -75,7 +75,10 @@ export class GzipReply extends Reply {
 /** The handlers, keyed by method and path template as in the schema, such as `GET /nodes/{node}/tasks/{upid}/log`. */
 export type Routes = Record<string, Handler>
 
-export function makeContext(base: NodeContext & Pick<Context, 'entry' | 'params' | 'auth'>): Context {
+/** The parts of a `Context` that come from the request. */
+export type CallFacts = NodeContext & Pick<Context, 'entry' | 'params' | 'auth' | 'upload'>
+
+export function makeContext(base: CallFacts): Context {
   const { sim, node, params, auth } = base
   const config = getVisibleConfig(node)
   const now = sim.clock.now()

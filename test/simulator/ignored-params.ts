@@ -1,0 +1,28 @@
+/** Warns when a test sends the simulator a parameter that it accepts but doesn't implement. */
+
+/** The parameters that the simulator may ignore, by call. */
+const harmless: Record<string, string[]> = {
+  // Simulated disks report their health at no cost.
+  'GET /nodes/{node}/disks/list': ['skipsmart'],
+  // Simulated nodes have no devices of the classes that Proxmox hides by default.
+  'GET /nodes/{node}/hardware/pci': ['pci-class-blacklist'],
+  // The server checks the ticket when it upgrades the connection.
+  'GET /nodes/{node}/qemu/{vmid}/vncwebsocket': ['vncticket'],
+  // These are only unread while the log is empty.
+  'GET /nodes/{node}/tasks/{upid}/log': ['start', 'limit'],
+  // It only changes the answer for a user with a second factor.
+  'POST /access/ticket': ['new-format'],
+}
+
+const reported = new Set<string>()
+
+/** Prints each warning once. It bypasses `console`, whose output Vitest hides for tests that pass. */
+export function warnOfIgnoredParam(call: string, name: string): void {
+  const warning = `The simulator ignores "${name}" of ${call}.`
+  if (harmless[call]?.includes(name) || reported.has(warning)) return
+
+  reported.add(warning)
+  process.stderr.write(
+    `${warning} Implement it in src/simulator/endpoints/, or list it in test/simulator/ignored-params.ts.\n`,
+  )
+}
