@@ -41,7 +41,7 @@ describe.each([
 
   test('is not one that is offline', async () => {
     site.setRow('node/pve2', { status: 'offline' })
-    expect(await nodeFor(source)).toBe('pve3')
+    expect([await nodeFor(source), await nodeFor(`${source} node:pve2`)]).toEqual(['pve3', 'node-offline'])
   })
 
   test('is not one in maintenance mode, unless the user names it', async () => {
@@ -104,6 +104,17 @@ test("a VM that may use more than the node's free memory gets a warning", async 
   expect(await warningsFor('node:pve1 memory:20481M')).toBe('Node pve1 has less free memory than this guest may use.')
 })
 
+test.each([
+  [4, 'pve2'],
+  [6, 'pve3'],
+])('a ZFS cache of %i GiB on pve3 counts as free memory, so the VM goes to %s', async (cacheGiB, node) => {
+  site.setRow('storage/pve3/local-lvm', { plugintype: 'zfspool' })
+  // The newest sample is still empty, and the oldest is out of date.
+  const samples = [{ time: 60, arcsize: 90 * GiB }, { time: 120, arcsize: cacheGiB * GiB }, { time: 180 }]
+  site.beforeCall = ({ path }) => (path === '/nodes/pve3/rrddata' ? samples : undefined)
+  expect(await nodeFor()).toBe(node)
+})
+
 test('a node that has just booted is chosen once its API responds', async () => {
   site.setRow('node/pve2', { uptime: 20 })
   expect(await nodeFor()).toBe('pve2')
@@ -113,6 +124,12 @@ test('a node that has just booted is chosen once its API responds', async () => 
   expect(await nodeFor()).toBe('pve3')
   site.setRow('node/pve2', { maxcpu: 48 })
   expect(await nodeFor('cores:48')).toBe('only-closed-node')
+})
+
+test('a node is avoided as soon as it enters maintenance mode, before the HA manager notices', async () => {
+  const status = { quorum: { node: 'pve1', quorate: 1 }, lrm_status: { pve2: { mode: 'maintenance', timestamp: 1 } } }
+  site.beforeCall = ({ path }) => (path.endsWith('/manager_status') ? status : undefined)
+  expect(await nodeFor()).toBe('pve3')
 })
 
 test('a node that HA is still fencing is not chosen, unless HA has no guests and so never looks again', async () => {

@@ -137,10 +137,12 @@ test.each([
   ['template:9000 ip:10.0.0.5/24', 'no-cloud-init'],
   ['template:9000 dns:10.0.0.53', 'no-cloud-init'],
   ['template:diskless disk:8G', 'template-without-disk'],
+  ['template:ordinary', 'not-a-vm-template'],
   ['template:container', 'not-a-vm-template'],
   ['template:locked', 'guest-locked'],
   ['template:passthrough', 'clone-of-node-path'],
 ])('"%s" is refused with %s', async (args, code) => {
+  site.addGuest(150, { name: 'ordinary' })
   site.addGuest(9002, { name: 'diskless' }, { template: true })
   site.addGuest(9003, { hostname: 'container' }, { template: true, type: 'lxc' })
   site.addGuest(9004, { name: 'locked' }, { template: true, lock: 'backup' })

@@ -57,7 +57,7 @@ class Site {
 
   addGuest(vmid: number, keys: GuestConfig['keys'], more: Partial<GuestConfig> = {}): void {
     const defaults = { type: 'qemu' as const, node: 'pve1', template: false, pending: {}, snapshots: [] }
-    this.config.guests.set(vmid, { ...defaults, vmid, keys, ...more })
+    this.config.guests.set(vmid, { ...defaults, vmid, keys: { ...keys }, ...more })
   }
 
   addIso(node: string, file: string): void {

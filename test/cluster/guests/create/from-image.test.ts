@@ -1,0 +1,72 @@
+/** The VM that `vm create image:…` makes from a cloud image. `../own-images.test.ts` tests how a file is found. */
+import { describe, expect, test } from 'vitest'
+import { GiB } from '../../../../src/core/values/args.ts'
+import { fieldOf, warningsOf } from '../../../commands/fixtures/ha-harness.ts'
+import { sshKey } from '../installation.ts'
+import { useSite } from './site.ts'
+
+const site = useSite()
+
+function addImage(node: string, file: string, size: number): void {
+  const { volumes } = site.node(node).local.get('local')!
+  volumes.push({ name: `import/${file}`, content: 'import', format: 'qcow2', size, ctime: 1 })
+}
+
+test('an official image is downloaded, and its VM runs with every setting that was typed', async () => {
+  const login = `key:"${sshKey}" ip:10.7.0.9/24 gateway:10.7.0.1 dns:10.7.0.53`
+  const job = await site.queue(`image:ubuntu-24.04 vmid:150 disk:Storage:9G vlan:7 for:1d ${login}`)
+  const outcome = await job.run()
+
+  expect(site.writes.map(({ path }) => path.replace('/nodes/pve2/', ''))).toEqual([
+    'storage/local/download-url',
+    'qemu',
+    'qemu/150/resize',
+    'qemu/150/status/start',
+  ])
+  expect(site.writes[1]!.params).toMatchObject({
+    scsi0: 'Storage:0,import-from=local:import/noble-server-cloudimg-amd64.qcow2,iothread=1',
+    ide2: 'Storage:cloudinit',
+    boot: 'order=scsi0',
+    serial0: 'socket',
+    agent: '1',
+    net0: 'virtio,bridge=vmbr0,tag=7,firewall=1',
+    ciuser: 'ubuntu',
+    sshkeys: encodeURIComponent(sshKey),
+    ipconfig0: 'ip=10.7.0.9/24,gw=10.7.0.1',
+    nameserver: '10.7.0.53',
+  })
+  expect(site.keysOf(150).scsi0).toContain('size=9G')
+  expect(fieldOf(outcome, 'Log in')).toBe('`ssh ubuntu@10.7.0.9`')
+  expect(job.storageTurns).toEqual([{ step: 'create', load: 'copies' }])
+  expect(job.expiries).toHaveLength(1)
+})
+
+test('an image that the node has is not downloaded again', async () => {
+  addImage('pve2', 'debian-13-generic-amd64.qcow2', GiB)
+  const { order } = await site.queue('image:debian-13 user:ana pool:web start:false')
+  expect(order.payload).toMatchObject({ download: undefined, start: false, params: { ciuser: 'ana', pool: 'web' } })
+})
+
+test("the default disk is large enough for a team's own image", async () => {
+  addImage('pve1', 'shop.qcow2', 40 * GiB)
+  const card = await site.explain('image:shop.qcow2')
+  expect([fieldOf(card, 'Node'), fieldOf(card, 'Disk')]).toEqual(['pve1', 'NASAccess, 40 GiB'])
+  expect(warningsOf(card).join()).toContain('only if it has cloud-init')
+})
+
+test.each([
+  [`image:debian-13 key:"${sshKey}"`, /^This image comes without a guest agent[^\n]*$/],
+  [`image:debian-13 key:"${sshKey}" ip:10.7.0.9/24`, /^$/],
+  [`image:almalinux-9 key:"${sshKey}"`, /^$/],
+  ['image:almalinux-9', /key/],
+])('the warnings of "%s" match %s', async (args, warnings) => {
+  expect(warningsOf(await site.explain(args)).join('\n')).toMatch(warnings)
+})
+
+describe('on Proxmox VE 7.2', () => {
+  const older = useSite({ pve: '7.2' })
+
+  test('a cloud image is refused', async () => {
+    expect((await older.say('image:debian-13')).error?.code).toBe('no-import')
+  })
+})
