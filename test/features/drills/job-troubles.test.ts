@@ -124,6 +124,18 @@ describe('the drill stops', () => {
     ])
   })
 
+  test('not while a slow guest without HA keeps the node shutting down', async () => {
+    const drill = await SteppedDrill.open(({ site }) => {
+      site.node(2).processes.get(102)!.shutdownSeconds = 150
+    })
+    drill.stepSeconds = 10
+
+    const { report } = await drill.run(shutdown)
+
+    expect(drill.secondsBetween(shutdownRequest, 'pve2 off')).toBeGreaterThan(150)
+    expect(report).toMatchObject({ verdict: 'passed', stop: undefined })
+  })
+
   test('after 90 s if the storage stays available', async () => {
     const drill = await SteppedDrill.open()
     drill.ignored = /cut/

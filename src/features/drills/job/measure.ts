@@ -27,6 +27,8 @@ import { hasBootedSinceFault } from './restore.ts'
 const timeoutMs = 20 * 60_000
 /** How long a node may take to show that it is shutting down, in seconds on Proxmox's clock. */
 const reactionSeconds = 90
+/** How far the clock of the drill's node may be behind the clock that timed the fault, which is another node's. */
+const clockSkewSeconds = 10
 
 /** The two stored steps share the name `measure`, so the first has the iteration number 2 to tell them apart. */
 export const lossStep = defineStep('measure', 2).returning<Measurements>()
@@ -88,12 +90,21 @@ async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurem
     }
     if (measurements.lostAt !== undefined) return 'done'
 
-    // `bootedAt` stays undefined until the node has responded, so a node that hasn't may already be going down.
-    const isGoingDown = snapshot.bootedAt === undefined || snapshot.leaving?.includes(node)
-    if (isGoingDown || snapshot.now - fault.to < reactionSeconds) return undefined
+    if (mayBeGoingDown(node, snapshot, fault) || snapshot.now - fault.to < reactionSeconds) return undefined
     // The node hasn't reacted in time. We can only blame it (`not-gone`) if we know that the command was sent.
     return { code: fault.isCertain ? 'not-gone' : 'control-lost', about: node }
   })
+}
+
+/** Returns whether a node that is still online may have begun to shut down. */
+function mayBeGoingDown(node: string, { bootedAt, leaving, tasks }: Snapshot, fault: InjectedFault): boolean {
+  // `bootedAt` stays undefined until the node has responded, so a node that hasn't may already be going down.
+  if (bootedAt === undefined || leaving?.includes(node)) return true
+
+  // A node first stops its guests without HA, in a `stopall` task that can take minutes. Its HA service only reports
+  // the shutdown after that.
+  const since = fault.from - clockSkewSeconds
+  return tasks.some((task) => task.type === 'stopall' && task.node === node && task.starttime >= since)
 }
 
 /**
