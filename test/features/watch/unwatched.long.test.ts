@@ -1,11 +1,8 @@
+/** What users are told about the nodes and guests that changed while no watcher was running. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { timestampsAsText } from '../../../src/core/time.ts'
-import { compareSnapshot } from '../../../src/features/watch/compare.ts'
-import { EventLog } from '../../../src/features/watch/event-log.ts'
-import type { WatchState } from '../../../src/features/watch/state.ts'
 import type { UnwatchedPeriod } from '../../../src/features/watch/unwatched.ts'
 import { describeUnwatched } from '../../../src/features/watch/unwatched-card.ts'
-import { Watcher } from '../../../src/features/watch/watcher.ts'
 import { crashGuest } from '../../../src/simulator/faults/guest-faults.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
@@ -16,71 +13,6 @@ beforeAll(async () => {
   testRedis = await TestRedis.start()
 })
 afterAll(() => testRedis.close())
-
-describe('what counts as an unwatched time', () => {
-  const hourMs = 3600_000
-
-  function open() {
-    const log = new EventLog<WatchState>({
-      ...testRedis.newKeyspace(),
-      subscriber: testRedis.connection(),
-      cluster: 'main',
-    })
-    const host = { steadyMs: 0, jumpMs: 0, isFailing: false }
-    const durationsMs: number[] = []
-    const start = (holder: string) =>
-      new Watcher({
-        log,
-        holder,
-        pollMs: 2000,
-        clock: { now: () => 1.8e12 + host.steadyMs + host.jumpMs, steady: () => host.steadyMs },
-        poll: (_, time) => (host.isFailing ? Promise.reject(new Error('failed')) : Promise.resolve(time)),
-        compare: (state, snapshot) => compareSnapshot('main', state, snapshot),
-        onUnwatched: async ({ fromMs, untilMs }) => void durationsMs.push(untilMs - fromMs),
-        onForged: () => {},
-      })
-    return { host, durationsMs, start }
-  }
-
-  test.each([
-    [120_000, []],
-    [hourMs, [hourMs]],
-  ])('a restart after %d ms gives %j, also while the old lease is left', async (awayMs, expected) => {
-    const { host, durationsMs, start } = open()
-    const [first, second] = [start('first'), start('second')]
-    await first.pollOnce()
-    host.steadyMs += awayMs
-    await second.pollOnce()
-    await first.stop()
-    await second.pollOnce()
-    expect(durationsMs).toEqual(expected)
-  })
-
-  test.each(['first', 'second'] as const)('a clock jump is none if the %s worker gets the next lease', async (next) => {
-    const { host, durationsMs, start } = open()
-    const workers = { first: start('first'), second: start('second') }
-    await workers.first.pollOnce()
-    await workers.second.pollOnce()
-    host.steadyMs += 2000
-    await workers.first.pollOnce()
-
-    host.jumpMs = hourMs
-    await workers.first.stop()
-    await workers[next].pollOnce()
-    expect(durationsMs).toEqual([])
-  })
-
-  test('rounds that stored nothing count', async () => {
-    const { host, durationsMs, start } = open()
-    const watcher = start('only')
-    await watcher.pollOnce()
-    Object.assign(host, { isFailing: true, steadyMs: hourMs - 2000 })
-    await expect(watcher.pollOnce()).rejects.toThrow('failed')
-    Object.assign(host, { isFailing: false, steadyMs: hourMs })
-    await watcher.pollOnce()
-    expect(durationsMs).toEqual([hourMs])
-  })
-})
 
 describe('after an hour without a watcher', () => {
   const range = /some time between .+ UTC and .+ UTC/

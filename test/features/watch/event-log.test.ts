@@ -1,5 +1,6 @@
+/** The log in Redis that holds a cluster's events, the watcher's state and its lease. */
 import { randomBytes } from 'node:crypto'
-import { afterAll, assert, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, assert, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
@@ -66,6 +67,41 @@ describe('the log of a cluster', () => {
     expect((await first.read(0)).map(({ event }) => event.key)).toEqual(['right'])
   })
 
+  test('renews a lease only for its holder, and gives each new lease a new token', async () => {
+    const { log, redis, prefix } = opened()
+    const ours = log()
+    const readTtlMs = () => redis.pttl(`${prefix}:watch:main:lease`)
+    const lease = await ours.acquireLease('worker-11', 60_000)
+    expect(await readTtlMs()).toSatisfy((ms: number) => ms > 0 && ms <= 60_000)
+    expect(await ours.acquireLease('1', 600_000)).toBeUndefined()
+    await ours.acquireLease('worker-11', 600_000)
+    expect(await readTtlMs()).toSatisfy((ms: number) => ms > 60_000 && ms <= 600_000)
+
+    await ours.releaseLease(lease!)
+    expect([lease, await ours.acquireLease('worker-11', 60_000)]).toEqual([
+      { token: '1:worker-11' },
+      { token: '2:worker-11' },
+    ])
+  })
+
+  test('is read page by page, also past a whole page of forged events', async () => {
+    const { log, redis, prefix } = opened()
+    const ours = log()
+    const { lease, stored } = await leading(ours, 'a')
+    for (const id of ['1-0', '2-0']) await redis.xadd(`${prefix}:watch:main:stream`, id, 'sealed', '{}')
+    await ours.append(lease, { ...stored, lastCursor: 2 }, { n: 1 }, ['three', 'four', 'five'].map(event))
+    expect((await ours.read(0, 2)).map(({ event }) => event.key)).toEqual(['three', 'four'])
+  })
+
+  test('is separate from that of another cluster', async () => {
+    const { log, ...keyspace } = opened()
+    const [ours, other] = [log(), new EventLog({ ...keyspace, subscriber: testRedis.connection(), cluster: 'other' })]
+    const { lease, stored } = await leading(ours, 'a')
+    await ours.append(lease, stored, { n: 1 }, [event('one')])
+    expect(await other.read(0)).toEqual([])
+    expect(await other.acquireLease('b', 60_000)).toBeDefined()
+  })
+
   test('takes nothing that was worked out from an older memory', async () => {
     const log = opened().log()
     const { lease, stored } = await leading(log, 'a')
@@ -91,21 +127,74 @@ describe('the log of a cluster', () => {
     expect(await ours.loadState()).toEqual({ revision: next.revision, lastCursor: 1, isForged: true })
   })
 
-  test('wakes who waits, and who watches', async () => {
-    const { log } = opened()
-    const [watcher, consumer] = [log(), log()]
-    const { lease, stored } = await leading(watcher, 'a')
-    const waited = consumer.wait(0, new AbortController().signal)
-    await watcher.append(lease, stored, { n: 1 }, [event('one')])
-    await waited
-    expect(await consumer.wait(0, new AbortController().signal)).toBe('event')
-    const stop = new AbortController()
-    const stopped = consumer.wait(1, stop.signal)
-    stop.abort()
-    expect(await stopped).toBe('none')
-    const woken = new Promise<void>((resolve) => watcher.onWake(resolve))
-    await consumer.wake()
-    await woken
+  describe('wakes', () => {
+    afterEach(() => void vi.useRealTimers())
+
+    /** Opens a log that is subscribed to its notifications. The timeout of its `wait` only passes on request. */
+    async function openSubscribed() {
+      const keyspace = testRedis.newKeyspace()
+      const subscriber = testRedis.connection()
+      const log = new EventLog<{ n: number }>({ ...keyspace, subscriber, cluster: 'main' })
+      const { lease, stored } = await leading(log, 'a')
+      await subscriber.ping()
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+
+      const stop = new AbortController()
+      const results: string[] = []
+      /** Returns the results of `wait` once both connections have delivered all that was sent before. */
+      async function readResults() {
+        await keyspace.redis.ping()
+        await subscriber.ping()
+        await keyspace.redis.ping()
+        return results
+      }
+      const wait = (after: number) => void log.wait(after, stop.signal).then((result) => results.push(result))
+      const append = (...events: ClusterEvent[]) => log.append(lease, stored, { n: 1 }, events)
+      return { log, subscriber, stop, wait, append, readResults }
+    }
+
+    type Subscribed = Awaited<ReturnType<typeof openSubscribed>>
+
+    test.each<[string, (opened: Subscribed) => unknown, string[]]>([
+      ['an event', ({ append }) => append(event('one')), ['event']],
+      ['a reconnect', ({ subscriber }) => subscriber.emit('ready'), ['event']],
+      ['a state without events', ({ append }) => append(), []],
+      ['a webhook', ({ log }) => log.wake(), []],
+      ['1999 ms', () => vi.advanceTimersByTime(1999), []],
+      ['2000 ms', () => vi.advanceTimersByTime(2000), ['none']],
+      ['a stop', ({ stop }) => stop.abort(), ['none']],
+    ])('a waiting reader or not, after %s', async (_, cause, expected) => {
+      const subscribed = await openSubscribed()
+      subscribed.wait(0)
+      await subscribed.readResults()
+      await cause(subscribed)
+      expect(await subscribed.readResults()).toEqual(expected)
+    })
+
+    test('a reader at once if it is behind or has been stopped', async () => {
+      const { append, wait, stop, readResults } = await openSubscribed()
+      await append(event('one'))
+      await readResults()
+      wait(0)
+      wait(1)
+      expect(await readResults()).toEqual(['event'])
+      stop.abort()
+      wait(0)
+      expect(await readResults()).toEqual(['event', 'none', 'none'])
+    })
+
+    test('the watcher for a webhook only, until it unsubscribes', async () => {
+      const { log, append, readResults } = await openSubscribed()
+      const onWake = vi.fn()
+      const unsubscribe = log.onWake(onWake)
+      await append(event('one'))
+      await log.wake()
+      await readResults()
+      unsubscribe()
+      await log.wake()
+      await readResults()
+      expect(onWake).toHaveBeenCalledOnce()
+    })
   })
 
   test('knows when and how well the cluster was last seen', async () => {
