@@ -1,3 +1,4 @@
+/** Acknowledging, resolving and taking over an incident, with its buttons and with typed commands. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { arrangeTable } from '../../src/core/table.ts'
 import { visibleText } from '../card-text.ts'
@@ -10,10 +11,10 @@ beforeAll(async () => {
 afterAll(() => harness.close())
 
 /** Presses a button on the card of an incident, and returns what the person is told. */
-async function press(id: string, action: Parameters<CommandHarness['click']>[1]) {
+async function press(id: string, action: Parameters<CommandHarness['click']>[1], who = 'operator') {
   const key = `${id}.web.general`
   await harness.outbox.put({ key, target: 'web:general', message: { title: id, state: 'failed' }, order: 1 })
-  return (await harness.click(key, action)).reply
+  return (await harness.click(key, action, who)).reply
 }
 
 const stateOf = async (id: string) => (await harness.incidents.get(id))!.state
@@ -109,4 +110,49 @@ test.each([
   const card = visibleText(await harness.say('incident show i-refused'))
   expect(card).toContain(advice)
   expect(card).not.toContain('network')
+})
+
+test.each(['ack', 'resolve', 'run.incident.take'] as const)('a viewer cannot press %s', async (action) => {
+  harness.incidents.begin('i-viewer', { kind: 'node.lost', node: 'pve1' })
+  expect(await press('i-viewer', action, 'viewer')).toMatchObject({ error: { code: 'not-allowed' } })
+  expect(await stateOf('i-viewer')).toBe('open')
+})
+
+test("the button Acknowledge does not take over a colleague's incident", async () => {
+  harness.incidents.begin('i-first1', { kind: 'node.lost', node: 'pve1' })
+  await press('i-first1', 'ack')
+  expect(await press('i-first1', 'ack', 'admin')).toMatchObject({ error: { code: 'already-acknowledged' } })
+  expect((await harness.incidents.get('i-first1'))!.ack?.by).toBe('web:operator')
+})
+
+test('cancelling the question leaves the incident open', async () => {
+  harness.incidents.begin('i-cancel', { kind: 'node.lost', node: 'pve1' })
+  const reply = await press('i-cancel', 'resolve')
+  const question = [...harness.outbox.cards.values()].find(({ message }) => message === reply)!
+  await harness.click(question.key, 'cancel')
+  expect(await stateOf('i-cancel')).toBe('open')
+})
+
+test.each([
+  ['', 60],
+  ['for:15m', 15],
+  ['for:4h', 240],
+  ['for:8h', 480],
+  ['for:24h', 1440],
+])('`incident ack %s` stops the alerts for %i minutes', async (option, minutes) => {
+  harness.incidents.begin('i-timed1', { kind: 'node.lost', node: 'pve1' })
+  await harness.say(`incident ack i-timed1 ${option}`)
+  const { at, until } = (await harness.incidents.get('i-timed1'))!.ack!
+  expect(Date.parse(until) - Date.parse(at)).toBe(minutes * 60_000)
+})
+
+test('`incident resolve` on a failure that goes on asks first, and records who and why', async () => {
+  harness.incidents.begin('i-typed1', { kind: 'node.lost', node: 'pve1' })
+  const question = await harness.say('incident resolve i-typed1 it was scrapped')
+  expect([question.state, await stateOf('i-typed1')]).toEqual(['waiting', 'open'])
+
+  await harness.click(question.key, 'confirm')
+  const { resolved, timeline } = (await harness.incidents.get('i-typed1'))!
+  expect([resolved?.by, timeline.at(-1)?.act?.text]).toEqual(['web:operator', 'it was scrapped'])
+  expect((await harness.say('incident ack i-typed1')).error?.code).toBe('already-resolved')
 })

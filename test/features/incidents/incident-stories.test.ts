@@ -1,77 +1,8 @@
+/** How events, readings and users open, alert and resolve incidents. */
+import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import type { ClusterEvent, EventKind, Severity } from '../../../src/core/cluster-events.ts'
-import { applyAction } from '../../../src/features/incidents/actions.ts'
-import type { ObservedGuest } from '../../../src/features/incidents/affected.ts'
-import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
-import type { Incident, PersonAction } from '../../../src/features/incidents/incidents.ts'
-import { type Observation, refreshIncident } from '../../../src/features/incidents/refresh-incident.ts'
-import { type Severities, severityOf } from '../../../src/features/watch/severity.ts'
-
-const began = Date.parse('2026-01-01T00:00:00Z')
-const at = (seconds: number) => new Date(began + seconds * 1000).toISOString()
-type Reported = [EventKind, Partial<ClusterEvent>]
-
-const guest = (vmid: number, more: Partial<ObservedGuest> = {}): ObservedGuest => ({
-  guest: `vm:${vmid}`,
-  name: `web${vmid}`,
-  node: 'pve1',
-  running: true,
-  haState: 'started',
-  ...more,
-})
-
-/** The incidents of one cluster. Times are seconds since the beginning, on Proxmox's clock and on ours. */
-class Cluster {
-  all: Incident[] = []
-  guests: ObservedGuest[] = [guest(100), guest(101, { haState: undefined })]
-  severities: Severities = {}
-  #count = 0
-
-  /** Applies events: `events(60, ['node.fencing', { node: 'pve1' }])`. */
-  events(seconds: number, ...events: Reported[]): this {
-    const reported = events.map(([kind, more]): ClusterEvent => {
-      const key = `${kind} ${++this.#count}`
-      const severity = more.severity ?? severityOf({ kind, ...more })
-      return { kind, cluster: 'main', key, severity, at: at(seconds), ...more }
-    })
-    const { severities, guests } = this
-    const makeId = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('hex').slice(-8)
-    const now = began + seconds * 1000
-    return this.#store(applyEvents(this.all, reported, { now, severities, guests, makeId }))
-  }
-
-  /** Applies what changes without an event. */
-  refresh(seconds: number, seen: Partial<Observation> = {}): this {
-    const observation = { now: began + seconds * 1000, seenAt: at(seconds), ...seen }
-    return this.#store(this.all.map((one) => refreshIncident(one, observation)))
-  }
-
-  /** Applies what a person does to the only incident. */
-  act(seconds: number, action: PersonAction) {
-    const samePerson = (a: string, b: string) => a.slice(-3) === b.slice(-3)
-    const result = applyAction(this.only, action, { now: began + seconds * 1000, samePerson })
-    if (result.done) this.#store([result.incident])
-    return result
-  }
-
-  #store(changed: readonly Incident[]): this {
-    const ids = new Set(changed.map(({ id }) => id))
-    this.all = [...this.all.filter(({ id }) => !ids.has(id)), ...changed]
-    return this
-  }
-
-  get incidents(): Incident[] {
-    return this.all.filter(({ isNotice }) => !isNotice)
-  }
-
-  get only(): Incident {
-    expect(this.incidents).toHaveLength(1)
-    return this.incidents[0]!
-  }
-}
-
-const lost = (more: Partial<ClusterEvent> = {}): Reported => ['node.lost', { node: 'pve1', ...more }]
-const kinds = ({ timeline }: Incident) => timeline.map(({ event, act: done }) => event?.kind ?? done?.kind)
+import { at, Cluster, guest, kinds, lost, type Reported } from './scripted-incidents.ts'
 
 describe('a failed node', () => {
   const failover = () =>
@@ -436,5 +367,253 @@ describe('severity', () => {
       severity: 'critical',
       alerts: 2,
     })
+  })
+})
+
+const back: Reported = ['node.back', { node: 'pve1' }]
+const error = (vmid: number, node = 'pve2'): Reported => ['guest.error', { guest: `vm:${vmid}`, node }]
+
+function withGuests(...guests: Cluster['guests']): Cluster {
+  return Object.assign(new Cluster(), { guests })
+}
+
+describe('a failed node that is back', () => {
+  const running = [guest(100), guest(101)]
+  const reaches = (pve1: boolean, pve2: boolean) => [
+    { name: 'pve1', answers: pve1 },
+    { name: 'pve2', answers: pve2 },
+  ]
+
+  test.each<[string, Parameters<Cluster['refresh']>[1], string]>([
+    ['another node does not answer', { nodes: reaches(true, false) }, 'resolved'],
+    ['another node is booting', { nodes: reaches(true, true), awaitedBoots: ['pve2'] }, 'resolved'],
+    ['it does not answer', { nodes: reaches(false, true) }, 'open'],
+    ['it is booting', { nodes: reaches(true, true), awaitedBoots: ['pve1'] }, 'open'],
+    ['quorum is missing', { isQuorate: false }, 'open'],
+    [
+      'Ceph serves no data',
+      { cephOutage: { kind: 'ceph.unavailable', cluster: 'main', key: 'c', severity: 'critical', at: at(0) } },
+      'open',
+    ],
+    [
+      'one guest was stopped on request',
+      { guests: [guest(100), guest(101, { running: false, haState: 'stopped' })] },
+      'resolved',
+    ],
+  ])('while %s', (_, seen, state) => {
+    const cluster = new Cluster().events(0, lost()).events(30, back)
+    expect(cluster.refresh(40, { guests: running, ...seen }).only.state).toBe(state)
+  })
+
+  test('is not resolved by a reading that lacks a guest which ran earlier', () => {
+    const cluster = new Cluster().events(0, lost()).refresh(20, { guests: running })
+    cluster.guests = [guest(100), guest(101, { running: undefined })]
+    expect(cluster.events(30, back).only.state).toBe('open')
+  })
+
+  test.each([
+    ['HA has moved', 'started', 119, 'open'],
+    ['HA has moved', 'started', 120, 'resolved'],
+    ['a user has moved', undefined, 1, 'resolved'],
+  ])('with a guest that %s (HA state %s), after %i s: %s', (_, haState, seconds, state) => {
+    const cluster = withGuests(guest(100, { haState })).events(0, lost()).events(300, back)
+    expect(cluster.refresh(300 + seconds, { guests: [guest(100, { haState, node: 'pve2' })] }).only.state).toBe(state)
+  })
+})
+
+describe('the guests of an incident', () => {
+  const listDown = ({ affected }: Cluster['only']) =>
+    affected.filter(({ state }) => state === 'down').map((down) => `${down.guest} ${down.downSince}`)
+  const unreachable = (vmid: number, node: string) => guest(vmid, { node, running: undefined, ranBefore: true })
+
+  test('of a lost node are those that ran on it, and are down since the outage in which it was lost', () => {
+    const cluster = withGuests(
+      unreachable(100, 'pve1'),
+      unreachable(101, 'pve2'),
+      guest(102, { running: false }),
+      guest(103, { haState: 'request_stop' }),
+      guest(104, { isTestCopy: true }),
+    )
+    expect(listDown(cluster.events(90, lost({ since: at(10) })).only)).toEqual([`vm:100 ${at(10)}`])
+  })
+
+  test('of an outage are down since it began, or since its second stage if they were seen running', () => {
+    const cluster = withGuests(unreachable(100, 'pve1'), guest(101, { node: 'pve2' }))
+    expect(listDown(cluster.events(20, ['quorum.lost', { since: at(10) }]).only)).toEqual([`vm:100 ${at(10)}`])
+    cluster.guests = [unreachable(100, 'pve1'), unreachable(101, 'pve2')]
+    cluster.events(80, ['cluster.unseen', { since: at(10) }])
+    expect(listDown(cluster.only)).toEqual([`vm:100 ${at(10)}`, `vm:101 ${at(80)}`])
+  })
+
+  test('are not called down when only the token is refused', () => {
+    const cluster = withGuests(unreachable(100, 'pve1')).events(0, ['cluster.unseen', { cause: 'token-refused' }])
+    expect(cluster.only.affected).toEqual([])
+  })
+
+  test.each<[string, Reported, Reported]>([
+    ['a node, then quorum', lost(), ['quorum.lost', {}]],
+    ['quorum, then a node', ['quorum.lost', {}], lost()],
+  ])('keep their downtime when %s is lost, unless the first incident was resolved', (_, first, second) => {
+    const cluster = withGuests(unreachable(100, 'pve1')).events(0, first).events(120, second)
+    expect(cluster.incidents.map(listDown)).toEqual([[`vm:100 ${at(0)}`], [`vm:100 ${at(0)}`]])
+
+    const resolved = withGuests(unreachable(100, 'pve1')).events(0, first)
+    resolved.act(10, { kind: 'resolve', by: 'web:ana' })
+    expect(listDown(resolved.events(120, second).incidents[1]!)).toEqual([`vm:100 ${at(120)}`])
+  })
+
+  test.each([
+    [101, 1],
+    [102, 2],
+  ])('VM 101 being down, a failed start of VM %i makes %i incidents, with one alert each', (vmid, count) => {
+    const failedStart: Reported = ['guest.died', { guest: `vm:${vmid}`, node: 'pve1', cause: 'failed-start' }]
+    const { incidents } = new Cluster().events(0, lost()).events(60, back).events(90, failedStart)
+    expect(incidents.map(({ alerts }) => alerts)).toEqual(Array(count).fill(1))
+    expect(kinds(incidents.at(-1)!).at(-1)).toBe('guest.died')
+  })
+
+  test.each([
+    [300, undefined],
+    [301, true],
+  ])('that HA has not restarted after %i s are overdue: %s', (seconds, overdue) => {
+    expect(new Cluster().events(0, lost()).refresh(seconds).only.overdue).toBe(overdue)
+  })
+})
+
+describe('what an incident records', () => {
+  test('of a failed node: each problem once, the obstacles to HA, and the state of that node only', () => {
+    const cluster = new Cluster().events(0, ['ha.disarmed', {}])
+    const hiddenGuests = { kind: 'error', detail: 'no access' } as const
+    cluster.reading = { hiddenGuests, awaitedBoots: ['pve1', 'pve2'], cutOffNodes: ['pve3'] }
+    cluster.events(10, lost())
+    expect(cluster.incidents[1]).toMatchObject({ haGap: 'disarmed', awaitedBoots: ['pve1'] })
+    expect(cluster.incidents[1]!.cutOffNodes).toBeUndefined()
+
+    cluster.reading = { cutOffNodes: ['pve1'] }
+    cluster.events(70, ['node.fencing', { node: 'pve1' }], ['quorum.margin', { values: { margin: 0 } }])
+    cluster.events(80, ['storage.lost', { storage: 'nas', node: 'pve1', at: at(20) }])
+    expect(cluster.incidents[1]).toMatchObject({
+      hiddenGuests,
+      cutOffNodes: ['pve1'],
+      problems: [{ key: 'node pve1' }, { key: 'storage nas pve1' }],
+      severity: 'critical',
+      lastAt: at(70),
+      version: 3,
+    })
+  })
+
+  test("when it began on Proxmox's clock, and when we learnt of it and of its end on ours", () => {
+    const cluster = withGuests().events(100, lost({ at: at(5) }))
+    expect(cluster.only).toMatchObject({ openedAt: at(5), learntAt: at(100), alertedAt: at(100) })
+    cluster.events(200, ['node.back', { node: 'pve1', at: at(50) }])
+    expect(cluster.only).toMatchObject({ problems: [{ at: at(5), over: at(50) }], resolved: { at: at(200) } })
+  })
+
+  test("an end that joins another incident, such as a node's return that restores the spare vote", () => {
+    const cluster = withGuests().events(0, ['quorum.margin', { values: { margin: 0 } }])
+    cluster.events(10, lost()).events(50, back)
+    expect(cluster.incidents).toMatchObject(Array(2).fill({ state: 'resolved', lastAt: at(50) }))
+  })
+
+  test('no higher severity for a harmless event, and no earlier incident for a notice or another subject', () => {
+    const cluster = new Cluster().events(0, ['maintenance.on', { node: 'pve1' }]).events(1, error(7))
+    cluster.severities = { 'guest.move-failed': 'critical' }
+    cluster.events(600, lost({ planned: true }))
+    cluster.events(610, ['guest.move-failed', { guest: 'vm:100', from: 'pve1', to: 'pve3' }])
+    expect(cluster.incidents.at(-1)).toMatchObject({
+      node: 'pve1',
+      severity: 'warning',
+      alerts: 1,
+      previous: undefined,
+    })
+  })
+
+  test('nothing for the end of a fault that it does not know', () => {
+    expect(new Cluster().events(0, ['guest.back', { guest: 'vm:7', node: 'pve2' }]).all).toEqual([])
+  })
+
+  test('a different ID in each cluster', () => {
+    const makeId = (value: unknown) => createHash('sha256').update(String(value)).digest('hex').toUpperCase()
+    const ids = ['main', 'other'].map((name) => {
+      const cluster = Object.assign(new Cluster(), { reading: { makeId } })
+      return cluster.events(0, lost({ cluster: name })).only.id
+    })
+    expect(new Set(ids).size).toBe(2)
+    expect(ids[0]).toMatch(/^i-[a-z0-9]{8}$/)
+  })
+})
+
+describe('time limits', () => {
+  test.each([
+    [60, 1],
+    [61, 2],
+  ])('a node that fails again %i s after its return makes %i incidents', (seconds, count) => {
+    expect(
+      withGuests()
+        .events(0, lost())
+        .events(10, back)
+        .events(10 + seconds, lost()).incidents,
+    ).toHaveLength(count)
+  })
+
+  test.each([
+    [60, 1],
+    [61, 2],
+  ])('guests of two nodes that fail %i s apart make %i incidents', (seconds, count) => {
+    expect(new Cluster().events(0, error(7)).events(seconds, error(8, 'pve3')).incidents).toHaveLength(count)
+  })
+
+  test.each([
+    [900, 1],
+    [901, 2],
+  ])('a failback %i s after the end makes %i cards', (seconds, count) => {
+    const failback: Reported = ['guest.moved', { guest: 'vm:100', from: 'pve2', to: 'pve1' }]
+    expect(
+      withGuests()
+        .events(0, lost())
+        .events(10, back)
+        .events(10 + seconds, failback).all,
+    ).toHaveLength(count)
+  })
+
+  test.each([
+    [120, 1],
+    [121, 2],
+  ])('events that need no action, %i s apart, make %i cards', (seconds, count) => {
+    const cluster = new Cluster().events(0, ['maintenance.on', { node: 'pve2' }])
+    expect(cluster.events(seconds, ['maintenance.on', { node: 'pve3' }]).all).toHaveLength(count)
+  })
+
+  test.each([
+    [120, 'acknowledged'],
+    [121, 'open'],
+  ])('a problem that returns after %i s leaves an acknowledged incident %s', (seconds, state) => {
+    const cluster = new Cluster().events(0, lost())
+    cluster.act(5, { kind: 'ack', by: 'web:ana' })
+    expect(cluster.events(10, back).events(10 + seconds, lost()).only.state).toBe(state)
+  })
+
+  test.each([
+    [299, 2],
+    [300, 3],
+  ])('a second reopening %i s after the first makes %i alerts', (seconds, alerts) => {
+    const cluster = withGuests().events(0, lost()).events(10, back).events(20, lost())
+    expect(cluster.events(10 + seconds, back).events(20 + seconds, lost()).only.alerts).toBe(alerts)
+  })
+
+  test('an acknowledgement lasts one hour by default', () => {
+    const cluster = new Cluster().events(0, lost())
+    cluster.act(10, { kind: 'ack', by: 'web:ana' })
+    expect(cluster.refresh(3609).only.state).toBe('acknowledged')
+    expect(cluster.refresh(3610).only).toMatchObject({ state: 'open', alertedAt: at(3610) })
+  })
+
+  test.each([
+    ['in', { since: at(0) }, { state: 'acknowledged', ack: { by: 'web:ana', until: at(1000) } }],
+    ['after', {}, { state: 'open' }],
+  ])('a node that is lost %s an acknowledged outage: %o gives %o', (_, more, expected) => {
+    const cluster = withGuests().events(0, ['quorum.lost', {}])
+    cluster.act(10, { kind: 'ack', by: 'web:ana' })
+    expect(cluster.events(100, ['quorum.back', {}], lost(more)).incidents.at(-1)).toMatchObject(expected)
   })
 })

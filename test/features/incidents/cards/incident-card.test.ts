@@ -1,21 +1,23 @@
 /** What people and programs read on the card of an incident. */
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { withPlainTimes } from '../../../../src/chat/web/plain-times.ts'
 import type { ClusterEvent } from '../../../../src/core/cluster-events.ts'
 import { forPeople } from '../../../../src/core/message.ts'
 import { Access } from '../../../../src/core/roles.ts'
 import { recordNotification } from '../../../../src/features/incidents/actions.ts'
 import type { ObservedGuest } from '../../../../src/features/incidents/affected.ts'
 import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
-import { incidentCard } from '../../../../src/features/incidents/cards/incident-card.ts'
+import { incidentCard, measureResponseTimes } from '../../../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, entryText } from '../../../../src/features/incidents/cards/incident-lines.ts'
 import { followGuests } from '../../../../src/features/incidents/follow-guests.ts'
-import type { Incident } from '../../../../src/features/incidents/incidents.ts'
+import type { AffectedGuest, Incident, Notification } from '../../../../src/features/incidents/incidents.ts'
+import { openEndMs } from '../../../../src/features/incidents/oncall/oncall.ts'
 import { visibleText } from '../../../card-text.ts'
 import { strings } from '../../../commands/fixtures/harness.ts'
+import { at, Cluster, lost, type Reported } from '../scripted-incidents.ts'
 
 const access = new Access([], [], { groupsOf: async () => [] })
 const context = createRenderContext(strings, access, { language: 'en', tz: 'UTC' })
-const at = (seconds: number): string => new Date(Date.UTC(2026, 0, 1, 0, 0, seconds)).toISOString()
 const web: ObservedGuest = { guest: 'vm:100', name: 'web', node: 'pve1', running: true, haState: 'started' }
 const recovered: ObservedGuest = { ...web, node: 'pve2' }
 const started = { kind: 'guest.running', guest: 'vm:100', node: 'pve2', severity: 'info' } as const
@@ -68,4 +70,212 @@ test.each([
   const running = apply([loseNode({ ...web, failover: { node: 'pve1', recovery } })], 130, started, recovered)
   const back = apply([running], 300, { kind: 'node.back', node: 'pve1', severity: 'info' }, recovered)
   expect(visibleText(incidentCard(back, context)).includes('HA may move guests back to pve1')).toBe(isAnnounced)
+})
+
+const render = (incident: Incident) => withPlainTimes({ message: incidentCard(incident, context) }).message
+const readField = (incident: Incident, label: string) => render(incident).fields?.find(({ name }) => name === label)
+const listButtons = (incident: Incident) => render(incident).actions?.map(({ label }) => label)
+const report = (...events: Reported[]) => Object.assign(new Cluster(), { guests: [] }).events(0, ...events)
+const open = (...events: Reported[]): Incident => report(...events).all[0]!
+const back: Reported = ['node.back', { node: 'pve1' }]
+const untilBack = { id: 'w1', until: new Date(openEndMs).toISOString() }
+const hiddenGuests = { kind: 'error', detail: 'no access' } as const
+
+test.each<[string, Incident, string]>([
+  ['a critical problem', open(lost()), 'failed'],
+  ['a warning', open(lost({ planned: true })), 'warning'],
+  [
+    'a node that is back without its guest',
+    apply([loseNode()], 60, { kind: 'node.back', node: 'pve1', severity: 'info' }, web),
+    'warning',
+  ],
+  ['degraded data in Ceph', { ...open(['ceph.degraded', {}]), severity: 'critical' }, 'warning'],
+  ['a problem that cannot be seen any more', { ...open(lost()), staleSince: at(60) }, 'stale'],
+  ['a spare node', { ...open(lost()), announced: untilBack }, 'info'],
+  ['a spare node that cannot be seen', { ...open(lost()), announced: untilBack, staleSince: at(60) }, 'stale'],
+  ['a spare node with a guest that is down', { ...loseNode(), announced: untilBack }, 'failed'],
+  ['a node in a maintenance window', { ...open(lost()), announced: { id: 'w1', until: at(3600) } }, 'failed'],
+  ['a notice', open(['maintenance.on', { node: 'pve1' }]), 'info'],
+  ['a resolved incident', open(lost(), back), 'ok'],
+  ['a resolved incident with hidden guests', { ...open(lost(), back), hiddenGuests }, 'warning'],
+])('the colour of the card for %s', (_, incident, state) => {
+  expect(render(incident).state).toBe(state)
+})
+
+test('a notice has only a title and its event', () => {
+  expect(render(open(['maintenance.on', { node: 'pve1' }]))).toEqual({
+    title: 'Node pve1 is in maintenance mode',
+    state: 'info',
+    event: { kind: 'maintenance.on', cluster: 'main', severity: 'info', node: 'pve1', at: at(0) },
+  })
+})
+
+describe('an open card', () => {
+  const backupJob: Reported = ['backup.failed', { node: 'pve1', cause: 'no-space' }]
+  const unwatched = { values: { unwatchedSinceMs: Date.parse(at(-3600)) } }
+  const unwatchedRange = 'some time between 31 Dec, 23:00 UTC and 1 Jan, 00:00 UTC'
+
+  test.each<[string, Incident, string | RegExp | undefined]>([
+    ['nothing more', open(lost()), undefined],
+    [
+      'that it is out of date',
+      { ...open(lost()), staleSince: at(120) },
+      /^No node with quorum has been seen since 1 Jan, 00:02 UTC/,
+    ],
+    ['that guests are hidden', { ...open(lost()), hiddenGuests }, /^Guests that are hidden from Quorum may be down/],
+    [
+      'the job that was running',
+      open(lost({ beyond: { job: 'j7', why: 'other' } })),
+      /^Job j7 was changing the cluster/,
+    ],
+    [
+      'the cause, and that no event ends it',
+      open(backupJob),
+      /^Likely cause: a storage is full\. Proxmox does not show when/,
+    ],
+    ["no cause beside Proxmox's own reason", open(['backup.failed', { ...backupJob[1], guest: 'vm:7' }]), undefined],
+    [
+      'the cause of the current stage of an outage',
+      open(['quorum.lost', { cause: 'one-witness' }], ['cluster.unseen', { cause: 'token-forbidden' }]),
+      /^Its nodes respond, but the token lacks/,
+    ],
+    [
+      'that its beginning was not seen',
+      open(lost(unwatched)),
+      `It began at ${unwatchedRange}, while Quorum was not watching.`,
+    ],
+    [
+      'an unseen beginning only once',
+      apply([], 0, { kind: 'node.lost', node: 'pve1', ...unwatched }, web),
+      `web is down or unreachable since ${unwatchedRange}.`,
+    ],
+  ])('says %s', (_, incident, text) => {
+    expect(render(incident).text).toEqual(text instanceof RegExp ? expect.stringMatching(text) : text)
+  })
+
+  test('ends with what happens next and what to do, and has its details in the text', () => {
+    const announced = { id: 'w1', until: at(3600), why: 'New disks' }
+    const shown = forPeople(render({ ...open(['ha.disarmed', {}]), announced, previous: 'i-before' }))
+    expect(shown.text).toBe(
+      'Status: open, not acknowledged · Earlier incident: `incident show i-before` · Cluster: main',
+    )
+    expect(shown.fields).toEqual([
+      { name: 'Maintenance', value: 'New disks (maintenance window w1 until 1 Jan, 01:00 UTC): no alerts are sent' },
+      { name: 'What happens next', value: 'If a node fails, its guests are not restarted.' },
+      { name: 'What to do', value: 'When the work is done: `ha arm`' },
+    ])
+    expect(readField({ ...open(lost()), announced: untilBack }, 'Maintenance')?.value).toBe(
+      'Maintenance window w1 until the node is back: no alerts are sent',
+    )
+  })
+
+  test('has the buttons of its state, and says who has it and to whom it is offered', () => {
+    const cluster = report(['ha.disarmed', {}])
+    expect(listButtons(cluster.only)).toEqual(['Acknowledge', 'Note', 'Resolve'])
+
+    cluster.act(60, { kind: 'ack', by: 'web:ana' })
+    expect(listButtons(cluster.only)).toEqual(['Note', 'Resolve', 'Hand over', 'Take over'])
+    expect(readField(cluster.only, 'Status')).toEqual({
+      name: 'Status',
+      value: 'acknowledged by ana until 1 Jan, 01:01 UTC',
+    })
+
+    cluster.act(120, { kind: 'offer', by: 'web:ana', page: 'p1', to: 'luis', accounts: ['web:luis'] })
+    expect(listButtons(cluster.only)?.slice(2)).toEqual(['Hand over', 'Accept handover', 'Take over'])
+    expect(readField(cluster.only, 'Handover')?.value).toBe(
+      'ana asked luis to take over (1 Jan, 00:02 UTC). Not accepted yet.',
+    )
+
+    expect(readField(cluster.refresh(3660).only, 'Status')?.value).toBe('open, not acknowledged')
+  })
+
+  test('has buttons for five commands at most', () => {
+    const backups = [1, 2, 3, 4, 5, 6].map((vmid): Reported => ['backup.failed', { guest: `vm:${vmid}`, node: 'pve1' }])
+    const incident = open(...backups)
+    expect(listButtons(incident)?.slice(1, -2)).toEqual([1, 2, 3, 4, 5].map((vmid) => `Back up VM ${vmid}`))
+    expect(readField(incident, 'Not backed up')?.value).toContain('VM 6')
+  })
+
+  test('lists the last six recipients, each with the latest result', () => {
+    const notify = (incident: Incident, [to, result]: readonly [string, Notification['result']], i: number) =>
+      recordNotification(incident, { how: 'person', to, result, once: String(i) }, 0)
+    const others = ['b', 'c', 'd', 'e', 'f', 'g'].map((name) => [name, 'delivered'] as const)
+    const list = (...sent: Parameters<typeof notify>[1][]) =>
+      readField(sent.reduce(notify, open(lost())), 'On call')?.value.split('\n')
+
+    const failure = ['ana', 'failed'] as const
+    const delivery = ['ana (slack)', 'delivered'] as const
+    expect(list(failure, delivery)).toEqual(['Notified: ana (slack) (direct message)'])
+    expect(list(failure, ...others, delivery)).toEqual(
+      ['c', 'd', 'e', 'f', 'g', 'ana (slack)'].map((to) => `Notified: ${to} (direct message)`),
+    )
+  })
+
+  test('has the log of the latest failed start, until that guest runs', () => {
+    const fail = (type: string, raw: string): Reported => [
+      'task.failed',
+      { guest: 'vm:100', node: 'pve1', raw, values: { type } },
+    ]
+    const cluster = new Cluster().events(0, lost(), fail('qmstart', 'old'), fail('qmstart', 'one\ntwo'))
+    cluster.events(10, fail('qmigrate', 'not a start'))
+    expect(render(cluster.only).log).toEqual(['one', 'two'])
+    expect(render(cluster.refresh(20, { guests: [web] }).only).log).toBeUndefined()
+  })
+})
+
+describe('a resolved card', () => {
+  const named = (name: string, more: Partial<AffectedGuest>): AffectedGuest => ({
+    guest: `vm:${name}`,
+    name,
+    state: 'running',
+    ...more,
+  })
+  const resolvedWith = (...affected: AffectedGuest[]): Incident => ({ ...open(lost(), back), affected })
+
+  test('says what became of each guest, with the longest downtime first', () => {
+    const incident = resolvedWith(
+      named('web', { downSeconds: 90, signal: 'answers' }),
+      named('db', { downSeconds: 300 }),
+      named('dns', {}),
+      named('mail', { downSeconds: 20, signal: 'agent-silent' }),
+      named('old', { state: 'off', downSeconds: 500 }),
+      named('test', { state: 'off', isDeleted: true }),
+    )
+    expect(render(incident).text).toBe(
+      'web answers again. db and dns are running. mail has started, but its guest agent does not answer. ' +
+        'old was stopped on request. test was deleted. Downtime: db 5 min, web 1 min 30 s, mail 20 s.',
+    )
+    expect(render(incident).actions).toBeUndefined()
+  })
+
+  test('lists twelve downtimes, and offers to move back the guests that run elsewhere', () => {
+    const moved = Array.from({ length: 13 }, (_, i) =>
+      named(`g${i}`, { downSeconds: 50 - i, from: 'pve1', node: 'pve2' }),
+    )
+    expect(render(resolvedWith(...moved)).text).toMatch(/, g11 39 s and 1 more\.$/)
+    expect(listButtons(resolvedWith(...moved))).toEqual(['Move 13 guests back to pve1'])
+  })
+
+  test('claims nothing about the guests of an incident that did not follow them', () => {
+    expect(
+      render(new Cluster().events(0, ['guest.restarted', { guest: 'vm:100', node: 'pve1' }]).only).text,
+    ).toBeUndefined()
+  })
+
+  test('says who resolved it, what was still down, and who acknowledged it first', () => {
+    const cluster = new Cluster().events(60, lost({ at: at(0) }))
+    cluster.act(105, { kind: 'ack', by: 'web:ana' })
+    cluster.act(200, { kind: 'take', by: 'web:luis' })
+    cluster.act(660, { kind: 'resolve', by: 'web:eva' })
+    expect(render(cluster.only).text).toBe('Not seen running: web100 and web101. Acknowledged after 45 s by ana.')
+    expect(readField(cluster.only, 'Status')?.value).toBe('resolved by eva, 1 Jan, 00:11 UTC')
+    expect(measureResponseTimes(cluster.only)).toEqual({ mtta: 45, mttr: 600 })
+    expect(measureResponseTimes({ ...cluster.only, learntAt: at(700) })).toEqual({ mtta: 0, mttr: 0 })
+  })
+
+  test('says how long the node was offline', () => {
+    const { only } = report(lost()).events(330, back)
+    expect(render(only).title).toBe('Resolved: node pve1 was offline for 5 min 30 s')
+    expect(readField(only, 'Status')?.value).toBe('resolved automatically, 1 Jan, 00:05 UTC')
+  })
 })

@@ -1,6 +1,9 @@
+/** How events in Redis become incidents and cards, also with several workers, crashes and users who act at once. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { strings } from '../../../src/app/runtime.ts'
+import type { Card } from '../../../src/core/cards/outbox.ts'
 import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
+import type { Expectation, ExpectedChange } from '../../../src/core/expected.ts'
 import { Access } from '../../../src/core/roles.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import type { ObservedGuest } from '../../../src/features/incidents/affected.ts'
@@ -8,8 +11,10 @@ import { createRenderContext } from '../../../src/features/incidents/cards/incid
 import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../../../src/features/incidents/incident-service.ts'
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
+import { emptyTable, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import { severityOf } from '../../../src/features/watch/severity.ts'
+import type { KnownGuest } from '../../../src/features/watch/state.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
@@ -48,12 +53,19 @@ class WatchedInstallation extends Installation {
     const at = new Date(this.now).toISOString()
     const all = events.map(([kind, more]): ClusterEvent => {
       const severity = severityOf({ kind, ...more })
-      return { kind, cluster: 'main', key: `k${++this.#count}`, severity, at, ...more }
+      return { kind, cluster: 'main', key: `k${++this.#count}`, severity, at, seenAt: this.now, ...more }
     })
     expect(await this.log.append(lease!, await this.log.loadState(), {}, all)).not.toBe('conflict')
   }
 
-  process(redis?: Redis, restMs?: number) {
+  /** Records a poll that has just been made. `since` is when the cluster was last seen with quorum. */
+  async recordPoll(state: 'fresh' | 'stale' | 'unseen' = 'fresh', since = this.now): Promise<void> {
+    const lease = await this.log.acquireLease('watcher', 60_000)
+    const view = { state, since: new Date(since).toISOString(), clock: new Date(this.now).toISOString() }
+    await this.log.recordPoll(lease!, { at: this.now, watchedMs: 0, view })
+  }
+
+  process(redis?: Redis, more: Partial<ConstructorParameters<typeof IncidentUpdater>[0]> = {}) {
     const services = this.openProcess(redis)
     const updater = new IncidentUpdater({
       ...services,
@@ -67,8 +79,8 @@ class WatchedInstallation extends Installation {
       windows: async () => [],
       readCluster: async () => ({ isQuorate: true, isSplit: false, nodes: [], guests: this.guests }),
       pollMs: 2000,
-      restMs,
       incidentNow: services.now,
+      ...more,
     })
     return { ...services, updater }
   }
@@ -101,7 +113,7 @@ const win11: ObservedGuest = { guest: 'vm:100', name: 'Win11', node: 'pve1', run
 
 test('a worker that rests while nothing is open keeps a new incident up to date', async () => {
   const installation = new WatchedInstallation()
-  const { updater } = installation.process(undefined, 3600_000)
+  const { updater } = installation.process(undefined, { restMs: 3600_000 })
   const refreshes = vi.spyOn(updater, 'refresh').mock.settledResults
   updater.start(createLoops())
   await until(() => refreshes[0]?.type === 'fulfilled', 'the first refresh')
@@ -250,6 +262,19 @@ describe('people', () => {
     expect(installation.audited.map(({ kind }) => kind)).toEqual(people.map(() => 'acknowledged'))
   })
 
+  test('who resolves an incident is audited, and it leaves the list of open ones', async () => {
+    const { installation, incidents, id } = await startWithFailedNode()
+    const count = async (filter: object) => (await incidents.list({ limit: 5, ...filter })).length
+    expect([await count({ cluster: 'main', live: true }), await count({ cluster: 'other' })]).toEqual([1, 0])
+
+    await incidents.act(id, { kind: 'resolve', by: 'web:ana', text: 'scrapped' }, { target: 'web:ops' })
+    expect([await count({ live: true }), await count({})]).toEqual([0, 1])
+    expect(installation.audited).toMatchObject([
+      { kind: 'resolved', who: 'web:ana', cluster: 'main', target: 'web:ops', line: `incident resolve ${id} scrapped` },
+    ])
+    expect(Object.values(await installation.shownCards())).toContain('info Resolved by ana: scrapped')
+  })
+
   test('a click that is handled again after a crash counts once, another click of the same person counts too', async () => {
     const { installation, incidents, id } = await startWithFailedNode()
     const acts = async (once: string) => {
@@ -379,3 +404,313 @@ test.each(['problems', 'affected', 'timeline'])(
     expect(Object.values(await installation.shownCards())).toContain('failed Node pve2 offline')
   },
 )
+
+describe('a failure is shown as out of date', () => {
+  test.each([
+    ['the watcher has stopped', 'fresh', 30_000, 'failed'],
+    ['the watcher has stopped', 'fresh', 30_001, 'stale'],
+    ['quorum has been missing', 'stale', 8000, 'failed'],
+    ['quorum has been missing', 'stale', 8001, 'stale'],
+  ] as const)('or not, when %s (%s) for %i ms: %s', async (_, view, ms, expected) => {
+    const { installation, updater, id } = await startWithFailedNode()
+    await installation.recordPoll()
+    installation.now += ms
+    if (view === 'stale') await installation.recordPoll(view, installation.now - ms)
+    await updater.refresh()
+    expect((await installation.cards.get(keysOf(id)[0]!))!.message.state).toBe(expected)
+  })
+})
+
+describe('the events of a running job', () => {
+  /** An installation with a job that expects the loss of pve1, and its return within two minutes. */
+  function startWithJob(more: Partial<ExpectedChange> = {}) {
+    const installation = new WatchedInstallation()
+    const { now } = installation
+    const expectation: Expectation = {
+      job: 'reboot',
+      cluster: 'main',
+      changes: [{ kinds: ['node.lost', 'node.back'], nodes: ['pve1'], ...more }],
+      shown: { card: 'c', target: 'web:general', thread: 'c', language: 'en' },
+      from: now,
+      until: now + 60_000,
+      overBy: now + 120_000,
+    }
+    const job = { isRunning: true, showExpected: vi.fn(async (_: Expectation, __: ClusterEvent) => {}) }
+    const { updater, incidents } = installation.process(undefined, {
+      expectations: async () => (job.isRunning ? [expectation] : []),
+      showExpected: job.showExpected,
+      // In the lab, the incidents' clock differs from the real one, on which jobs have their deadlines.
+      incidentNow: () => installation.now + 600_000,
+    })
+    const listShown = () => job.showExpected.mock.calls.map(([of, { kind, node }]) => `${of.job} ${kind} ${node}`)
+    const listOpen = async () => (await incidents.list({ live: true, limit: 5 })).map(({ subject }) => subject).sort()
+    return { installation, job, updater, incidents, listShown, listOpen }
+  }
+
+  test('are shown in its thread, and only open an incident if their problem outlasts it', async () => {
+    const { installation, updater, incidents, listShown, listOpen } = startWithJob()
+    await installation.report(['node.lost', { node: 'pve1' }], ['node.lost', { node: 'pve2' }])
+    await updater.processEvents()
+    installation.now += 119_999
+    await updater.refresh()
+    expect(await listOpen()).toEqual(['node pve2'])
+
+    installation.now += 1
+    await updater.refresh()
+    expect(await listOpen()).toEqual(['node pve1', 'node pve2'])
+    expect(await incidents.listPending('main')).toEqual([])
+    expect(listShown()).toEqual(['reboot node.lost pve1'])
+    const [late] = await incidents.list({ limit: 1 })
+    expect(late).toMatchObject({ learntAt: '2026-01-01T00:12:00.000Z', openedAt: '2026-01-01T00:00:00.000Z' })
+    expect((await installation.cards.get(keysOf(late!.id)[0]!))!.message.text).toBe(
+      'Job reboot caused this on purpose. It lasts longer than predicted.',
+    )
+  })
+
+  test('are not shown if the job shuts down the whole cluster', async () => {
+    const { installation, updater, listShown, listOpen } = startWithJob({ wholeCluster: 'stays-down' })
+    await installation.report(['node.lost', { node: 'pve1' }])
+    await updater.processEvents()
+    expect([listShown(), await listOpen()]).toEqual([[], []])
+  })
+
+  test('are shown again if that has failed', async () => {
+    const { installation, updater, job, listShown } = startWithJob()
+    job.showExpected.mockRejectedValueOnce(new Error('killed'))
+    await installation.report(['node.lost', { node: 'pve1' }])
+    await expect(updater.processEvents()).rejects.toThrow('killed')
+    await updater.processEvents()
+    expect(listShown()).toHaveLength(2)
+  })
+
+  test('still end the problem of an incident', async () => {
+    const { installation, updater, job, listOpen } = startWithJob()
+    job.isRunning = false
+    await installation.report(['node.lost', { node: 'pve1' }])
+    await updater.processEvents()
+    job.isRunning = true
+    await installation.report(['node.back', { node: 'pve1' }])
+    await updater.processEvents()
+    expect(await listOpen()).toEqual([])
+  })
+})
+
+describe('an incident', () => {
+  test('has the configured severity, the window that covers it, and what depends on a lost storage', async () => {
+    const installation = new WatchedInstallation()
+    const window = { cluster: 'main', from: installation.now, until: installation.now + 60_000, by: 'web:ana' }
+    let windows = [{ ...window, id: 'mute-of-a-replaced-guest', node: 'pve1' }]
+    const dependents = { neighbours: ['nas'], assumedGroups: [], guests: [], hasUnreadGuests: false }
+    const { updater, incidents } = installation.process(undefined, {
+      severities: { 'storage.lost': 'critical' },
+      windows: async () => windows,
+      async endMutesOfReplacedGuests() {
+        await installation.log.lastPoll()
+        windows = [{ ...window, id: 'w1', node: 'pve1' }]
+      },
+      addStorageDependents: async (events) => events.map((event) => ({ ...event, dependents })),
+    })
+    const read = async () => (await incidents.list({ limit: 1 }))[0]!
+    await installation.report(['storage.lost', { storage: 'nas', node: 'pve1' }])
+    await updater.processEvents()
+    expect(await read()).toMatchObject({ severity: 'critical', announced: { id: 'w1' }, problems: [{ dependents }] })
+
+    await updater.refresh()
+    expect((await read()).announced?.id).toBe('w1')
+    installation.now += 60_000
+    await updater.refresh()
+    expect((await read()).announced).toBeUndefined()
+  })
+
+  test('of a node learns who must power it on, and that HA or Ceph has failed since', async () => {
+    const installation = new WatchedInstallation()
+    const power = { refresh: async () => {}, listManualNodes: async (nodes: readonly string[]) => [...nodes] }
+    const { updater, incidents } = installation.process(undefined, { power })
+    await installation.report(failover[0]!, ['ha.disarmed', {}])
+    installation.now += 600_000
+    await installation.report(['ceph.unavailable', {}], ['lrm.dead', { node: 'pve3' }])
+    await updater.processEvents()
+    await updater.refresh()
+    expect((await incidents.list({ limit: 5 })).find(({ node }) => node === 'pve1')).toMatchObject({
+      manualPowerNodes: ['pve1', 'pve3'],
+      haGap: 'disarmed',
+      deadLrmNodes: ['pve3'],
+      cephOutage: { kind: 'ceph.unavailable' },
+    })
+  })
+
+  test('names the guests that the watcher knew, even if the cluster cannot be read', async () => {
+    const installation = new WatchedInstallation()
+    const inventory = new TableDraft<KnownGuest>(emptyTable)
+    inventory.set('vm:100', { name: 'web', node: 'pve1', isRunning: true })
+    inventory.set('vm:101', { name: 'archive', node: 'pve1', isRunning: false })
+    inventory.set('vm:102', { name: 'db', node: 'pve2', isRunning: true })
+    await installation.report(failover[0]!, ['backup.failed', { guest: 'vm:102', node: 'pve2' }])
+    const { log } = installation
+    await log.append(
+      (await log.acquireLease('watcher', 60_000))!,
+      await log.loadState(),
+      { inventory: inventory.value },
+      [],
+    )
+
+    await installation
+      .process(undefined, { readCluster: () => Promise.reject(new Error('timeout')) })
+      .updater.processEvents()
+    expect(Object.values(await installation.shownCards())).toEqual(
+      expect.arrayContaining([
+        'failed Node pve1 offline: 1 VM affected',
+        'warning Backup of VM 102 (db) failed on pve2',
+      ]),
+    )
+  })
+
+  test.each([
+    ['the cluster is read', 'readCluster', 1],
+    ['the windows are read', 'windows', 2],
+  ])('keeps an acknowledgement that arrives while %s', async (_, slowStep, attempts) => {
+    const { installation, incidents, id } = await startWithFailedNode()
+    const read = async <Result>(step: string, result: Result) => {
+      if (step === slowStep) await incidents.act(id, { kind: 'ack', by: 'web:ana', once: 'click' }, {})
+      return result
+    }
+    const readCluster = vi.fn(() => read('readCluster', { isQuorate: true, isSplit: false, nodes: [], guests: [] }))
+    const { updater } = installation.process(undefined, { readCluster, windows: () => read('windows', []) })
+    const at = new Date(installation.now).toISOString()
+    await updater.report([{ kind: 'node.fenced', cluster: 'main', node: 'pve1', key: 'own', severity: 'warning', at }])
+
+    const { state, timeline } = (await incidents.get(id))!
+    expect([state, timeline.at(-1)?.event?.key]).toEqual(['acknowledged', 'own'])
+    expect(readCluster).toHaveBeenCalledTimes(attempts)
+  })
+
+  test("gets a job's own event after the watcher's earlier ones, also if another worker interferes", async () => {
+    const installation = new WatchedInstallation()
+    const { updater, incidents, store } = installation.process()
+    vi.spyOn(store, 'commit').mockResolvedValueOnce(false)
+    await installation.report(failover[0]!)
+    const at = new Date(installation.now).toISOString()
+    await updater.report([{ kind: 'node.back', cluster: 'main', node: 'pve1', key: 'own', severity: 'info', at }])
+    expect(await incidents.list({ limit: 5 })).toMatchObject([{ state: 'resolved' }])
+  })
+
+  test('is not opened again when its events are replayed long after its end', async () => {
+    const { installation, updater, incidents, store } = await startWithFailedNode()
+    await installation.report(['node.back', { node: 'pve1' }])
+    await updater.processEvents()
+    const before = await incidents.list({ limit: 5 })
+    installation.now += 30 * 60_000
+    expect(await store.recent('main', installation.now)).toHaveLength(1)
+    installation.now += 1
+    expect(await store.recent('main', installation.now)).toEqual([])
+
+    await installation.keyspace.redis.del(`${installation.keyspace.prefix}:incidents:cursor:main`)
+    const commit = store.commit.bind(store)
+    // A conflict would be retried forever.
+    vi.spyOn(store, 'commit').mockImplementation(async (...args) => (await commit(...args)) || expect.unreachable())
+    await updater.processEvents()
+    expect(await incidents.list({ limit: 5 })).toEqual(before)
+  })
+
+  test('about a dead guest is diagnosed once', async () => {
+    const installation = new WatchedInstallation()
+    const diagnose = vi.fn(async () => new Map())
+    const { updater } = installation.process(undefined, { diagnose })
+    await installation.report(['guest.died', { guest: 'vm:100', node: 'pve2' }], failover[0]!)
+    await updater.processEvents()
+    for (let round = 0; round < 2; round++) {
+      await updater.refresh()
+      await updater.diagnoseFaults()
+    }
+    expect(diagnose.mock.calls).toMatchObject([[[{ key: 'died vm:100' }], { aborted: false }]])
+  })
+})
+
+describe('posting', () => {
+  /** An installation whose outbox records what is put into it, and rejects the cards for which `fails` holds. */
+  function startRecording(fails = (_: Card) => false) {
+    const installation = new WatchedInstallation()
+    const put: Card[] = []
+    const outbox = { put: async (card: Card) => (fails(card) ? Promise.reject(new Error('full')) : put.push(card) > 0) }
+    const log = { error: vi.fn() }
+    const { updater } = installation.process(undefined, { outbox, log })
+    /** Applies events, and returns what that has posted to a channel, without the incident's ID in the keys. */
+    async function post(target: string, ...events: [EventKind, Partial<ClusterEvent>][]) {
+      put.length = 0
+      await installation.report(...events)
+      await updater.processEvents()
+      const cards = put.filter((card) => card.target === target)
+      return JSON.parse(JSON.stringify(cards).replaceAll(/i-[a-z0-9]{8}/g, 'ID')) as Card[]
+    }
+    return { installation, updater, put, log, post }
+  }
+
+  test('puts the card before its replies, each change with a higher order, and no reply twice', async () => {
+    const { post } = startRecording()
+    const reply = { thread: 'ID.web.general', message: { thread: 'ID.web.general' } }
+    const first = await post('web:general', failover[0]!)
+    expect(first).toMatchObject([
+      { key: 'ID.web.general', order: 1 },
+      { key: 'ID.web.general.1', ...reply },
+    ])
+    expect(first[0]).not.toHaveProperty('cluster')
+    expect(await post('web:general', failover[1]!)).toMatchObject([{ order: 2 }, { key: 'ID.web.general.2', ...reply }])
+  })
+
+  test('in Slack, the end of a step edits the reply about its beginning, and an implied event is left out', async () => {
+    const { post } = startRecording()
+    const [, , fencing] = await post('slack:C1', failover[0]!, failover[1]!)
+    const margin = (spare: number): [EventKind, object] => ['quorum.margin', { values: { margin: spare } }]
+    const [, ...replies] = await post(
+      'slack:C1',
+      margin(0),
+      ['node.fenced', { node: 'pve1' }],
+      failover[2]!,
+      ['guest.running', { guest: 'vm:100', node: 'pve2' }],
+      ['node.back', { node: 'pve1' }],
+      margin(1),
+    )
+    expect([fencing!, ...replies].map(({ key }) => key)).toEqual(
+      [2, 3, 2, 5, 5, 7].map((line) => `ID.slack.C1.${line}`),
+    )
+    expect(replies[1]!.order).toBeGreaterThan(fencing!.order)
+  })
+
+  test.each([
+    [8, 8, 'HA restarts VM 7 on pve2'],
+    [9, 1, 'HA restarts 9 guests on other nodes'],
+  ])('%i recoveries at once get %i replies', async (count, replyCount, lastTitle) => {
+    const { post } = startRecording()
+    await post('web:general', failover[0]!)
+    const recoveries = Array.from({ length: count }, (_, i): [EventKind, object] => [
+      'guest.recovered',
+      { guest: `vm:${i}`, from: 'pve1', to: 'pve2' },
+    ])
+    const [, ...replies] = await post('web:general', ...recoveries)
+    expect([replies.length, replies.at(-1)?.message.title]).toEqual([replyCount, lastTitle])
+  })
+
+  test("the card of a power cut has its cluster, which the UPS rule's buttons need", async () => {
+    expect((await startRecording().post('web:general', ['ups.on-battery', {}]))[0]).toMatchObject({ cluster: 'main' })
+  })
+
+  test('a card that fails holds up no other, and its own cluster posts it after five seconds', async () => {
+    let failingNode = 'pve1'
+    const { installation, updater, put, log, post } = startRecording(
+      ({ message }) => message.event?.node === failingNode,
+    )
+    expect(await post('web:general', failover[0]!, ['node.lost', { node: 'pve2' }])).toHaveLength(2)
+    expect(log.error).toHaveBeenCalledOnce()
+    installation.now += 4999
+    await updater.refresh()
+    installation.now += 1
+    await expect(updater.refresh()).rejects.toThrow('full')
+
+    failingNode = 'none'
+    put.length = 0
+    await installation.process(undefined, { cluster: 'other' }).updater.refresh()
+    await updater.refresh()
+    await updater.refresh()
+    expect(put.map(({ message }) => message.event?.node)).toEqual(['pve1', 'pve1', 'pve1', 'pve1'])
+  })
+})
