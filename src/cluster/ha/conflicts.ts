@@ -200,7 +200,12 @@ function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities,
 
   const unplacedSids = sids.filter((sid) => !tryToPlace(sid, new Set()))
   if (unplacedSids.length === 0) return []
-  return [createConflict('ha-apart-no-room', name, { sids: unplacedSids.join(', ') })]
+
+  // Name a strict rule too, so that a change of it is refused. `applyChanges` puts a changed rule last.
+  const strictRule = enabled.nodeAffinities.findLast(
+    (rule) => rule.strict && rule.sids.some((sid) => sids.includes(sid)),
+  )
+  return [createConflict('ha-apart-no-room', name, { sids: unplacedSids.join(', '), other: strictRule?.name ?? '' })]
 }
 
 /** Checks that the guests of a `together` rule have at least one node that all their node affinities select. */
