@@ -101,10 +101,9 @@ export async function planSavingGroup(
 
   const addedGuests = findNamedGuests(snapshot, args.guests ?? '', cluster)
   const group: NodeGroup = {
-    name: currentGroup.name,
+    ...currentGroup,
     nodes: args.nodes === undefined ? currentGroup.nodes : resolveNodes(facts, args.nodes),
     strict: args.restricted ?? currentGroup.strict,
-    avoidsNodes: currentGroup.avoidsNodes,
     nofailback: args.nofailback ?? currentGroup.nofailback,
     sids: [...new Set([...currentGroup.sids, ...addedGuests.map(sidOf)])].sort(),
   }
