@@ -15,7 +15,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
     'no-space-for-copy',
     'room-unknown',
   ],
-  'test/cluster/ha/failover-gaps.test.ts': ['ha-no-failback'],
+  'test/cluster/ha/group-words.test.ts': ['ha-no-failback'],
   'test/cluster/ha/upgrade.test.ts': ['ha-groups-not-migrated'],
   'test/core/evidence/hidden-lists.test.ts': ['list-hidden'],
   'test/commands/read-backs.test.ts': ['update-votes-unread'],

@@ -26,6 +26,8 @@ export async function openCluster(pve: '8.4' | '9.2', guests: readonly TestGuest
   onTestFinished(() => harness.close())
   const { proxmox } = harness
   const { cluster } = harness.sim
+  // The simulator would take three real seconds for each request to a node that has failed.
+  cluster.clock.pause = async () => {}
 
   for (const { vmid, name, node, bridgeOn } of guests) {
     const bridge = bridgeOn ? `vmbr${vmid}` : 'vmbr0'

@@ -1,228 +1,48 @@
-/** What the commands that change HA say about failover, about HA's own migrations, and about the guests of a group. */
-import { describe, expect, onTestFinished, test } from 'vitest'
-import type { Order } from '../../../src/core/order.ts'
-import type { ChangeEffect, Worker } from '../../../src/core/worker.ts'
-import { nextSteps } from '../../../src/features/drills/next-step/offer-step.ts'
-import { visibleText } from '../../card-text.ts'
-import { done, openHaHarness, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
-import { CommandHarness, catalogue, strings } from '../../commands/fixtures/harness.ts'
+/**
+ * What a change of HA says about a guest that could not fail over because of votes, rules or its disk.
+ * `failover-gaps.long.test.ts` has the further repairs.
+ */
+import { expect, onTestFinished, test } from 'vitest'
+import { done, warningsOf } from '../../commands/fixtures/ha-harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { wrapClient } from '../../commands/fixtures/read-each-once.ts'
+import { openSite } from './groups/group-site.ts'
 
-/** Three nodes, with the VMs web (100), db (101) and mail (102) on pve1. */
-async function openSite(pve: '8.4' | '9.2' = '9.2') {
-  const harness = await openHaHarness({ pve })
+test('a guest is named on the result if its node has two of three votes', async () => {
+  const harness = await CommandHarness.open({ scenario: 'pair', speed: 0 })
   onTestFinished(() => harness.close())
-  const { nodes, clock } = harness.sim.cluster
+  harness.sim.cluster.clock.pause = async () => {}
+  const { config } = harness.sim.cluster.nodes[0]!
+  delete config.corosync!.qdevice
+  config.corosync!.nodes[0]!.votes = 2
+  const vmid = [...config.guests.values()].find((guest) => config.ha.resources.has(`vm:${guest.vmid}`))!.vmid
+  await done(harness, `ha remove ${vmid}`)
 
-  /** Runs a line to its end, and lets the cluster's lists catch up. */
-  async function run(line: string) {
-    const card = await done(harness, line)
-    expect(card.error, line).toBeUndefined()
-    await clock.advance(20)
-    return { planned: warningsOf(card), outcome: card.outcome!, warnings: card.outcome!.warnings ?? [] }
-  }
-
-  return {
-    harness,
-    nodes,
-    run,
-    keysOf: (vmid: number) => nodes[0]!.config.guests.get(vmid)!.keys,
-    /** Connects web to a bridge that only these nodes have. */
-    useBridgeOf(...names: string[]): void {
-      for (const node of nodes.filter(({ name }) => names.includes(name)))
-        node.interfaces.push({ iface: 'vmbr1', type: 'bridge', active: 1, autostart: 1 })
-      nodes[0]!.config.guests.get(100)!.keys.net0 = 'virtio=BC:24:11:00:00:01,bridge=vmbr1'
-    },
-    /** Types the line of the card's button, and expects that `impact` then leaves no HA guest down. */
-    async expectRepair({ actions = [] }: { actions?: { line?: string }[] }, line: string): Promise<void> {
-      expect(actions.map((action) => action.line)).toEqual([line])
-      expect((await run(line)).warnings).toEqual([])
-
-      for (const { name } of nodes) {
-        const rows = (await harness.say(`impact ${name}`)).table?.rows.map((row) => row.join(' ')) ?? []
-        for (const row of rows.filter((text) => !text.includes('Not managed'))) expect(row).toContain('restarts on')
-      }
-    },
-  }
-}
-
-describe('a guest that could not fail over', () => {
-  test('is named on the plan, the result and in health if its group has no node to spare for an apart rule', async () => {
-    const { harness, run, expectRepair } = await openSite()
-    expect((await run('ha group create big nodes:pve2,pve3 guests:web,db')).warnings).toEqual([])
-
-    const spanish = visibleText(await harness.say('ha apart web db --explain', 'admin', 'es'))
-    expect(spanish).toMatch(/quedarían sin funcionar si fallara su nodo\..*Para corregirlo: `ha gr/)
-    const { planned, outcome, warnings } = await run('ha apart web db')
-    expect(warnings).toEqual([expect.stringMatching(/^web and db would each stay down.*apart-100-101/)])
-    expect(planned.at(-1)).toMatch(/would each stay down.*To repair it: `ha group set big nodes:pve1,pve2,pve3`$/)
-
-    const health = async () => visibleText(await harness.say('health ha'))
-    expect(await health()).toMatch(/2 guests stay down if their node fails.*: web and db/)
-    await expectRepair(outcome, 'ha group set big nodes:pve1,pve2,pve3')
-    expect(await health()).not.toContain('down')
-  })
-
-  test('is named if the change is to a guest that a rule ties it to', async () => {
-    const { run, expectRepair } = await openSite()
-    await run('ha add web guests:db')
-    await run('ha together web db')
-
-    const { outcome, warnings } = await run('ha prefer only pve1 guests:web strict:true')
-    expect(warnings).toEqual([expect.stringMatching(/^web and db would each stay down/)])
-    await expectRepair(outcome, 'ha group set only nodes:pve1,pve2')
-  })
-
-  test('gets a smaller rule if as many guests must be apart as there are nodes', async () => {
-    const { run, expectRepair } = await openSite()
-    await run('ha add web guests:db,mail')
-    await expectRepair((await run('ha apart web db mail')).outcome, 'ha apart 100 101 name:apart-100-101-102')
-  })
-
-  describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
-    test('gets a second node for its restricted group, and no drill until then', async () => {
-      const { harness, run, expectRepair } = await openSite(pve)
-      const order = { card: 'c-1', path: 'ha add', values: {}, cluster: 'main', language: 'en' } as Order
-      Object.assign(order, { values: { guest: 'web' }, requester: 'web:admin', target: 'web:general' })
-      const findNextStep = async () =>
-        (await nextSteps.addToResult({ title: 'Added', state: 'ok' }, order, harness.services)).actions?.[0]?.line
-      await run('ha group create only pve1 restricted:true guests:db,mail')
-
-      expect((await harness.say('ha add web group:only')).state).toBe('queued')
-      const { outcome, warnings } = await run('ha add web group:only')
-      expect(warnings).toEqual([expect.stringMatching(/^web would stay down if pve1 failed\. .* only /)])
-      expect(await findNextStep()).toBeUndefined()
-
-      await expectRepair(outcome, 'ha group set only nodes:pve1:1,pve2')
-      expect(await findNextStep()).toBe('drill run pve1')
-    })
-
-    test('gets a group without the node that lacks its bridge', async () => {
-      const { run, useBridgeOf, expectRepair } = await openSite(pve)
-      useBridgeOf('pve1', 'pve3')
-      expect((await run('ha add web anyway:true')).warnings).toEqual([])
-
-      const { planned, outcome, warnings } = await run('ha group create dmz pve1:3,pve2:2,pve3:1 guests:web')
-      expect(warnings).toEqual([expect.stringMatching(/^web would stay down if pve1 failed\..*vmbr1/)])
-      expect(planned).toContain(warnings[0])
-      await expectRepair(outcome, 'ha group set dmz nodes:pve1:3,pve3:1')
-    })
-  })
-
-  test('gets the line that moves its local disk', async () => {
-    const { harness, run, expectRepair } = await openSite()
-    await harness.machine(103, 'local', { running: true, config: { scsi0: 'local-lvm:1' } })
-    await expectRepair((await run('ha add local anyway:true')).outcome, 'vm disk move 103 scsi0 storage:Storage')
-  })
-
-  test('is named on the result if its node has two of three votes', async () => {
-    const harness = await CommandHarness.open({ scenario: 'pair' })
-    onTestFinished(() => harness.close())
-    const { config } = harness.sim.cluster.nodes[0]!
-    delete config.corosync!.qdevice
-    config.corosync!.nodes[0]!.votes = 2
-    const vmid = [...config.guests.values()].find((guest) => config.ha.resources.has(`vm:${guest.vmid}`))!.vmid
-    await done(harness, `ha remove ${vmid}`)
-
-    const { outcome } = await done(harness, `ha add ${vmid}`)
-    expect(outcome?.warnings).toEqual([expect.stringMatching(/would stay down if pve1 failed\..*no quorum.*`quorum`$/)])
-  })
-
-  test('is unknown, with the reason, if the cluster cannot be read', async () => {
-    const { harness, run } = await openSite()
-    await run('ha add web')
-    wrapClient(harness, (name, call) => (name === 'storageConfig' ? () => Promise.reject(new Error('lost')) : call))
-
-    expect(warningsOf(await harness.say('ha set web restart:2'))).toEqual([
-      'Whether HA could restart web on another node is unknown: no usable answer arrived in time.',
-    ])
-  })
+  const { outcome } = await done(harness, `ha add ${vmid}`)
+  expect(outcome?.warnings).toEqual([expect.stringMatching(/would stay down if pve1 failed\..*no quorum.*`quorum`$/)])
 })
 
-describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
-  test('a migration by HA to a CPU with fewer features needs a confirmation', async () => {
-    const { harness, nodes, run, keysOf } = await openSite(pve)
-    await run('ha add web guests:db')
-    keysOf(100).cpu = 'host'
-    nodes[1]!.hardware = { ...nodes[1]!.hardware, cpuFlags: 'fpu svm' }
+test('a guest is named if the change is to a guest that a rule ties it to', async () => {
+  const site = await openSite('9.2', { managed: ['web', 'db'], together: ['web', 'db'] })
+  const { outcome } = await site.run('ha group create only pve1 guests:web restricted:true')
 
-    const card = await harness.say('ha group create amd nodes:pve2:2,pve3:1 guests:web')
-    expect(card.state).toBe('waiting')
-    expect(warningsOf(card)[0]).toMatch(/^HA would migrate web live from pve1 to pve2, which can fail or crash it/)
-
-    for (const rest of ['pve2:2,pve3:1 guests:db', 'pve3 guests:web', 'pve2 guests:web nofailback:true'])
-      expect((await harness.say(`ha group create other ${rest}`)).state, rest).toBe('queued')
-  })
-
-  test('the result of a group change names each guest once, and says where it runs', async () => {
-    const { harness, run } = await openSite(pve)
-    await run('ha add web guests:db')
-    await run('ha group create front pve2:2,pve1:1 guests:db')
-
-    expect((await run('ha set web group:front')).outcome).toMatchObject({
-      title: 'web is in HA group front and runs on pve2 (migrated from pve1)',
-      summary: { fields: [{ name: 'Group', value: 'prefers pve2:2 pve1:1' }] },
-    })
-    await done(harness, 'vm stop mail')
-    expect((await run('ha group set front pve3:2,pve2:1 guests:mail')).outcome).toMatchObject({
-      title: 'HA group front saved',
-      summary: { fields: [{ value: 'Migrated from pve2 to pve3: web, db\nStopped on pve1: mail' }, {}] },
-    })
-    expect((await run('ha group set front nofailback:true')).outcome.summary?.fields.map(({ value }) => value)).toEqual(
-      ['Running on pve3: web, db\nStopped on pve1: mail', 'prefers pve3:2 pve2:1', 'no'],
-    )
-    const left = await done(harness, 'ha set db group:none', 'operator', { strings: strings.es })
-    expect(left.outcome?.title).toBe('db no está en ningún grupo de HA y se ejecuta en pve3')
-  })
+  expect(outcome?.warnings).toEqual([expect.stringMatching(/^web and db would each stay down/)])
+  expect(outcome?.actions?.map(({ line }) => line)).toEqual(['ha group set only nodes:pve1,pve2'])
 })
 
-test('before Proxmox VE 9, ha add refuses a failback that it cannot set', async () => {
-  const { harness, run } = await openSite('8.4')
-  await run('ha group create front pve1')
+test('a guest with a local disk gets the line that moves it', async () => {
+  const site = await openSite('9.2', { managed: ['web'] })
+  site.guest('web').keys.scsi0 = 'local-lvm:vm-100-disk-0,size=1G'
 
-  expect((await harness.say('ha add web group:front failback:false')).error).toMatchObject({
-    code: 'ha-no-failback',
-    commands: ['ha prefer front pve1 failback:false'],
-  })
-  expect((await harness.say('ha add web failback:false')).error?.code).toBe('ha-no-failback')
-  expect((await harness.say('ha add web group:front failback:true')).state).toBe('queued')
+  const { outcome } = await site.run('ha group create shop pve1:2,pve2:1 guests:web')
+  expect(outcome?.actions?.map(({ line }) => line)).toEqual(['vm disk move 100 scsi0 storage:Storage'])
 })
 
-describe('a guest that is added with a group', () => {
-  test.each(['ha add web group:front', 'ha group set front guests:web'])(
-    'by %s is ignored by HA until its rule exists, and a job that stops before that can be finished',
-    async (line) => {
-      const { harness, nodes } = await openSite()
-      await done(harness, 'ha group create front pve2,pve3 restricted:true')
-      const { ha } = nodes[0]!.config
-      const describeConfig = () => `${ha.resources.get('vm:100')?.keys.state} ${[...ha.rules.keys()]}`.trim()
-      await harness.say(line)
-      const job = harness.enqueued.at(-1)!
+test('the failover is unknown, with the reason, if the cluster cannot be read', async () => {
+  const site = await openSite('9.2', { managed: ['web'] })
+  wrapClient(site.harness, (name, call) => (name === 'storageConfig' ? () => Promise.reject(new Error('lost')) : call))
 
-      const seen: string[] = []
-      const stopAfter = (writeCount: number) => ({
-        async applyOnce(_: string, { isDone, send }: ChangeEffect) {
-          if (await isDone()) return 'there' as const
-          if (seen.length === writeCount) throw new Error('stopped')
-          await send()
-          seen.push(describeConfig())
-          return 'made' as const
-        },
-      })
-      const worker = catalogue.worker('ha-config') as Worker
-      const translate = (key: string) => key
-      const hookContext = { payload: job.payload, proxmox: harness.proxmox, translate } as never
-
-      for (const writeCount of [1, 2]) {
-        await expect(runJob(harness, job, undefined, stopAfter(writeCount))).rejects.toThrow('stopped')
-        expect(await worker.leftovers!(hookContext)).toContain('leftStaged')
-        expect(await worker.canResume!(hookContext)).toBe(true)
-      }
-      await runJob(harness, job, undefined, stopAfter(3))
-      await runJob(harness, job, undefined, stopAfter(3))
-
-      expect(seen).toEqual(['ignored', 'ignored front', 'started front'])
-      expect(await worker.canResume!(hookContext)).toBe(false)
-    },
-  )
+  expect(warningsOf(await site.say('ha group create shop pve1 guests:web nofailback:true'))).toEqual([
+    'Whether HA could restart web on another node is unknown: no usable answer arrived in time.',
+  ])
 })

@@ -75,3 +75,15 @@ test('the plan of a reboot says what the shutdown policy does', async () => {
     'migrate: VMs migrate live',
   )
 })
+
+test('before Proxmox VE 9, ha add refuses a failback that it cannot set', async () => {
+  const harness = await open('8.4')
+  await harness.proxmox.createHaGroup({ group: 'front', nodes: 'pve1' })
+
+  expect((await harness.say('ha add web group:front failback:false')).error).toMatchObject({
+    code: 'ha-no-failback',
+    commands: ['ha prefer front pve1 failback:false'],
+  })
+  expect((await harness.say('ha add web failback:false')).error?.code).toBe('ha-no-failback')
+  expect((await harness.say('ha add web group:front failback:true')).state).toBe('queued')
+})

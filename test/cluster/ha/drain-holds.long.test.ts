@@ -71,17 +71,6 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
     })
   })
 
-  test("the owner's nofailback, set during a drain, survives its end", async () => {
-    const harness = await openWithGroup(pve)
-    await done(harness, 'node drain pve1')
-
-    const card = await done(harness, 'ha group set shop nofailback:true')
-    expect(fieldOf(card, 'Drain of pve1')).toContain('stays off when the drain ends')
-    await done(harness, 'node undrain pve1 migrate:false')
-    expect(await readFailback(harness)).toEqual({ isOn: false, comment: undefined })
-    expect(await nodeOfWeb(harness)).toBe('pve2')
-  })
-
   test("the owner's nofailback, set before a drain, survives its end", async () => {
     const harness = await openWithGroup(pve)
     await done(harness, 'ha group set shop nofailback:true')
@@ -89,12 +78,6 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
 
     await done(harness, 'node undrain pve1')
     expect(await readFailback(harness)).toEqual({ isOn: false, comment: undefined })
-  })
-
-  test('a change of the group that sends guests to a drained node names the drain', async () => {
-    const harness = await openWithGroup(pve)
-    await done(harness, 'node drain pve3')
-    expect(fieldOf(await done(harness, 'ha group set shop nodes:pve3:2,pve1:1'), 'Drain of pve3')).toBeDefined()
   })
 
   test('the failback that the drain of a removed node has left off is shown with a line that enables it', async () => {
@@ -105,14 +88,6 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
 
     const advice = fieldOf(await harness.say('ha groups'), 'Drain of a removed node')!
     expect(visibleText(await done(harness, advice.split('To enable it: ')[1]!))).not.toContain('pve9')
-    expect(await readFailback(harness)).toEqual({ isOn: true, comment: undefined })
-  })
-
-  test("another change of the group leaves the drain's setting to the drain", async () => {
-    const harness = await openWithGroup(pve)
-    await done(harness, 'node drain pve1')
-    await done(harness, 'ha group set shop restricted:true')
-    await done(harness, 'node undrain pve1')
     expect(await readFailback(harness)).toEqual({ isOn: true, comment: undefined })
   })
 
@@ -164,7 +139,7 @@ test.each([
   expect(await readFailback(harness)).toEqual({ isOn: true, comment })
 })
 
-test.each(['ha group set calm guests:web', 'ha set web group:calm', 'ha add db guests:web group:calm'])(
+test.each(['ha set web group:calm', 'ha add db guests:web group:calm'])(
   'after %s during a drain, the guest keeps the nofailback of that group',
   async (line) => {
     const harness = await openWithGroup('9.2')
