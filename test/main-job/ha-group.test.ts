@@ -58,6 +58,7 @@ test.for([
   const listGroups = async () => (await run('ha groups')).table?.rows
 
   expect((await run('ha group create shop nodes:pve1:1,pve2:2 restricted:true')).state).toBe('ok')
+  for (const line of ['ha group create spare pve3', 'ha group delete spare']) expect((await run(line)).state).toBe('ok')
   expect(await listGroups()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'no', 'none']])
 
   const joined = await run('ha group set shop guests:web,db')

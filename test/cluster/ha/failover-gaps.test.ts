@@ -18,8 +18,11 @@ test('a guest is named on the result if its node has two of three votes', async 
   const vmid = [...config.guests.values()].find((guest) => config.ha.resources.has(`vm:${guest.vmid}`))!.vmid
   await done(harness, `ha remove ${vmid}`)
 
-  const { outcome } = await done(harness, `ha add ${vmid}`)
-  expect(outcome?.warnings).toEqual([expect.stringMatching(/would stay down if pve1 failed\..*no quorum.*`quorum`$/)])
+  const card = await done(harness, `ha group create shop pve1,pve2 guests:${vmid}`)
+  expect(warningsOf(card).join()).toContain('The cluster has only 2 nodes')
+  expect(card.outcome?.warnings).toEqual([
+    expect.stringMatching(/would stay down if pve1 failed\..*no quorum.*`quorum`$/),
+  ])
 })
 
 test('a guest is named if the change is to a guest that a rule ties it to', async () => {

@@ -1,10 +1,10 @@
 /** What the job of a group change does if Proxmox, HA or another admin doesn't do what the plan expects. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import create from '../../../../commands/ha/group/create.ts'
 import set from '../../../../commands/ha/group/set.ts'
 import type { Command } from '../../../../src/core/command.ts'
 import { listLineSubjects } from '../../../../src/core/work/subjects.ts'
-import type { Worker } from '../../../../src/core/worker.ts'
+import type { ChangeEffect, Worker } from '../../../../src/core/worker.ts'
 import { PveFault } from '../../../../src/simulator/base/fault.ts'
 import { Reply } from '../../../../src/simulator/base/reply.ts'
 import { migrateGroups } from '../../../../src/simulator/ha/group-migration.ts'
@@ -105,6 +105,35 @@ test('other changes of HA wait for the job, which interrupts no guest', async ()
   expect([worker.locks?.(payload as never), worker.interrupts?.(payload as never)]).toEqual([['ha'], []])
 })
 
+test('the audit trail gets each write as a step of its own, and the migrations raise no alert', async () => {
+  const site = await openSite('9.2', shop)
+  const steps: string[] = []
+  const expectChanges = vi.fn()
+  async function applyOnce(name: string, { call, id, send }: ChangeEffect, iteration: number) {
+    steps.push(`${name} ${iteration}: ${call} ${id}`)
+    await send()
+  }
+
+  await site.run('ha group create data pve3 guests:web,old', { applyOnce, expectChanges } as never)
+  expect(steps).toEqual([
+    'change 1: POST /cluster/ha/resources vm:103',
+    'change 2: DELETE /cluster/ha/rules shop',
+    'change 3: POST /cluster/ha/rules data',
+    'change 4: PUT /cluster/ha/resources vm:103',
+  ])
+  expect(expectChanges).toHaveBeenCalledWith([{ kinds: ['guest.moved'], guests: ['vm:100'] }], { forMs: 30 * 60_000 })
+})
+
+test.each(['stopped', 'disabled'])('a change to the state %s asks first, and names the guest', async (state) => {
+  const site = await openSite('8.4', { managed: ['web', 'old'] })
+  const card = await site.say(`ha set web state:${state}`)
+  expect([card.state, warningsOf(card)]).toEqual(['waiting', ['HA shuts down web.']])
+
+  await site.harness.click(card.key, 'confirm')
+  expect(worker.interrupts?.(site.harness.enqueued[0]!.payload as never)).toEqual([{ vmid: 100, effect: 'stops' }])
+  expect((await site.say('ha set old state:disabled')).state).toBe('queued')
+})
+
 test.each([
   ['create', create, { changes: ['group:shop'], uses: ['ha', 'guests-on:*'] }],
   ['set', set, { changes: ['group:shop', 'ha'], uses: ['guests-on:*'] }],
@@ -163,6 +192,23 @@ describe('while the job waits for HA', () => {
     const { outcome, waitedSeconds } = await runTimed(site, 'ha group set shop pve2 guests:old,mail')
     expect(outcome.warnings?.[0]).toBe('HA is to migrate web, which is still on pve1. See: why 100')
     expect(waitedSeconds).toBe(60)
+  })
+
+  test.each([
+    ['before it knows the migrations', 0, 'ha group set shop pve2'],
+    ['while it follows a migration', 2, 'ha group set shop pve2'],
+    ['while it waits for a new guest', 2, 'ha group set shop pve1,pve2 guests:mail'],
+    ['before it has looked where the guests are', 1, 'ha group set shop pve1'],
+  ])('the result is unknown if the HA status cannot be read %s', async (_, failingRead, line) => {
+    const site = await openSite('8.4', shop)
+    const job = await site.plan(line)
+    let failsAt = failingRead
+    site.intercept = async ({ path }, carryOut) => {
+      if (path.endsWith('/status/current') && failsAt-- <= 0) throw new PveFault(500, 'ipcc_send_rec failed')
+      return carryOut()
+    }
+
+    expect((await site.runJob(job)).verified).toMatchObject({ isKnown: false })
   })
 
   test('a request to stop ends the wait', async () => {

@@ -108,6 +108,14 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     ])
   })
 
+  test.each([
+    ['add pve3 to shop', 'pve1:2,pve2:1,pve3:1'],
+    ['remove pve2 from shop', 'pve1:2'],
+    ['make shop prefer pve2', 'pve2:3,pve1:2'],
+  ])('the sentence "%s" keeps the other nodes of the group', async (sentence, nodes) => {
+    expect(visibleText(await site.say(sentence))).toMatch(new RegExp(`ha group set shop (nodes:)?${nodes}(?![,:])`))
+  })
+
   test('the plan shows each setting before and after, and all guests of the group', async () => {
     const card = await site.say('ha group set shop pve1:2,pve3:1 restricted:false guests:dns')
     expect(visibleText(card)).toContain('shop: Nodes: gains pve3; loses pve2 → pve1:2 pve3:1')
@@ -211,6 +219,25 @@ test('one line adds up to ten guests to HA, not counting those that HA has alrea
 
   expect((await site.say(`ha group create big pve1 guests:${vmids}`)).error?.code).toBe('ha-too-many-guests')
   expect((await site.say(`ha group create big pve1 guests:web,${vmids.slice(1)}`)).state).toBe('queued')
+})
+
+test('a confirmation is asked again if the group has changed since the question', async () => {
+  const site = await openSite('8.4', { groups: { names: { nodes: 'pve1', guests: ['dns'] } } })
+  const { key } = await site.say('ha group set names pve2')
+  site.group('names')!.restricted = 1
+
+  expect((await site.harness.click(key, 'confirm')).message.state).toBe('waiting')
+  expect(site.harness.enqueued).toEqual([])
+})
+
+test('a name in other capitals is not taken for either of two groups', async () => {
+  const site = await openSite('8.4', {
+    groups: { Shop: { nodes: 'pve1', guests: ['web'] }, shop: { nodes: 'pve1', guests: ['db'] } },
+  })
+  expect((await site.say('ha group set SHOP pve1,pve2')).error?.code).toBe('ha-no-group')
+
+  await site.run('ha group set Shop pve1,pve2')
+  expect([site.group('Shop')?.nodes, site.group('shop')?.nodes]).toEqual(['pve1,pve2', 'pve1'])
 })
 
 test('a container that is stopped, or is due to move anyway, is no reason to ask', async () => {

@@ -201,6 +201,15 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     ])
   })
 
+  test('a guest that HA ignores stays where it is, and the result says so', async () => {
+    const site = await openSite(pve, { managed: ['web'] })
+    site.resource('web')!.state = 'ignored'
+    await site.pass(30)
+
+    const { outcome } = await site.run('ha group create shop pve2 guests:web')
+    expect(outcome?.title).toBe('web is in HA group shop and is ignored by HA on pve1')
+  })
+
   test('the job waits until HA runs each guest that it has added', async () => {
     const site = await openSite(pve)
     const { outcome } = await site.run('ha group create shop pve1,pve2,pve3 guests:web,mail,old')
@@ -288,5 +297,69 @@ describe('on Proxmox VE 9, where failback is a setting of each guest', () => {
     expect(site.group('not3')).toEqual({ ...avoiding, resources: 'vm:101' })
     await site.run('ha group set not3 guests:web')
     expect(site.group('not3')).toEqual({ ...avoiding, resources: 'vm:100,vm:101' })
+  })
+})
+
+describe('the other commands whose job is that of a group', () => {
+  const three: SiteSetup = { managed: ['web', 'db', 'mail'], together: ['web', 'db', 'mail'] }
+  const resourceRule = 'resources=vm:100,vm:102 rule=pair type=resource-affinity'
+
+  test.each<[string, SiteSetup, string[], string]>([
+    [
+      'ha apart web mail name:pair',
+      { managed: ['web', 'mail'] },
+      [`POST rules affinity=negative ${resourceRule}`],
+      'saved in the HA configuration',
+    ],
+    [
+      'ha remove mail',
+      three,
+      [
+        'PUT rules/together affinity=positive resources=vm:100,vm:101 type=resource-affinity digest',
+        'DELETE resources/vm:102',
+      ],
+      'removed from HA',
+    ],
+    [
+      'ha remove mail',
+      { managed: ['web', 'mail'], apart: ['web', 'mail'] },
+      ['DELETE rules/apart', 'DELETE resources/vm:102'],
+      'removed from HA',
+    ],
+    [
+      'ha add old group:shop restart:3 relocate:2 state:stopped',
+      shop,
+      [
+        'POST resources failback=1 max_relocate=2 max_restart=3 sid=vm:103 state=ignored',
+        'PUT rules/shop nodes=pve1:2,pve2:1 resources=vm:100,vm:101,vm:103 strict=0 type=node-affinity digest',
+        'PUT resources/vm:103 failback=1 max_relocate=2 max_restart=3 state=stopped digest',
+      ],
+      'stopped, managed by HA',
+    ],
+    [
+      'ha set db group:none',
+      shop,
+      ['PUT rules/shop nodes=pve1:2,pve2:1 resources=vm:100 strict=0 type=node-affinity digest'],
+      'saved in the HA configuration',
+    ],
+    ['ha group delete shop', shop, ['DELETE rules/shop'], 'deleted from the HA configuration'],
+  ])('`%s` sends what it says (case %#)', async (line, given, writes, now) => {
+    const site = await openSite('9.2', given)
+    const { outcome } = await site.run(line)
+    expect([site.writes, outcome?.values?.now]).toEqual([writes, now])
+  })
+
+  test('a stopped guest is started only after it has joined a group that Quorum had stored', async () => {
+    const site = await openSite('9.2', { managed: ['old'] })
+    Object.assign(site.resource('old')!, { comment: 'retired' })
+    await site.run('ha group create calm pve3:2,pve2 restricted:true nofailback:true')
+
+    const { outcome } = await site.run('ha set old group:calm state:started comment:none')
+    expect(site.writes).toEqual([
+      `PUT resources/vm:103 delete=comment failback=0 ${tries} state=stopped digest`,
+      'POST rules nodes=pve3:2,pve2 resources=vm:103 rule=calm strict=1 type=node-affinity',
+      `PUT resources/vm:103 failback=0 ${tries} state=started digest`,
+    ])
+    expect(outcome?.title).toBe('old is in HA group calm and runs on pve3')
   })
 })

@@ -1,3 +1,4 @@
+/** The model of HA's groups and rules: how nodes are parsed, changes are applied and conflicts are found. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { HaSnapshot } from '../../../src/cluster/guests/ha-state.ts'
