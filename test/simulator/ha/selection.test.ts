@@ -1,5 +1,5 @@
 /**
- * The rules by which the simulator's HA manager selects a node, one at a time. ha-decisions.test.ts has them together.
+ * The rules by which the simulator's HA manager selects a node, one at a time. ha-decisions.long.test.ts combines them.
  */
 import { expect, test } from 'vitest'
 import { readRules } from '../../../src/simulator/ha/rules.ts'
