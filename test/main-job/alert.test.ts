@@ -6,7 +6,7 @@
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
-import { readStoredState } from '../../src/features/watch/event-log.ts'
+import { readLastPoll, readStoredState } from '../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../src/features/watch/state.ts'
 import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { nodeByName, type SimCluster } from '../../src/simulator/model/model.ts'
@@ -16,6 +16,7 @@ import { Caller } from '../simulator/calls.ts'
 
 let installation: TestInstallation
 let cluster: SimCluster
+let store: Parameters<typeof readLastPoll>[0]
 let chat: LocalBot
 let worker: LocalWorker | undefined
 
@@ -75,7 +76,7 @@ beforeAll(async () => {
 
   chat = await installation.bot('alert', buildSettings(), { labTime })
   await replaceWorker()
-  const store = { ...installation.openKeyspace('alert'), cluster: 'main' }
+  store = { ...installation.openKeyspace('alert'), cluster: 'main' }
   const knowsGuests = async () => (await readStoredState<WatchState>(store)).state?.faults !== undefined
   await until(knowsGuests, 'the watcher to see the healthy cluster')
 })
@@ -144,6 +145,9 @@ test('it ends when the node is back and its guests run, and has had one card thr
   await advanceUntil(() => node('pve3').processes.has(100) && node('pve3').processes.has(101))
   await cluster.clock.advance(30)
   await replaceWorker()
+  await until(async () => (await readLastPoll(store))?.view.awaitedBoots === undefined, 'the end of the boot')
+  // An incident reads its guests again after six seconds on either clock.
+  await cluster.clock.advance(6)
 
   const { id, message } = await waitForCard(/^Resolved: node pve3 was offline for \d+ min/)
   expect(message).toMatchObject({ state: 'ok', incidentState: 'resolved' })
