@@ -284,10 +284,16 @@ describe('the job of a drill', () => {
 })
 
 test.each([
-  ['drill the node of web', 'drill run pve2 accept:db'],
-  ['pretend pve1 died', 'drill run pve1'],
-])('the sentence "%s" is offered as `%s`', async (sentence, command) => {
-  const { card } = await type(sentence, noChange)
+  ['drill the node of web', 0, ['drill run pve2 accept:db']],
+  ['pretend pve3 died', 5, ['drill run pve3 accept:g0,g1,g2,g3,g4 expect:nothing']],
+  ['pretend pve3 died', 6, []],
+])('the sentence "%s", with %i guests without HA on pve3, offers %j', async (sentence, count, commands) => {
+  const addGuests: Change = (drill) => {
+    for (let i = 0; i < count; i++) drill.addGuest(`vm:30${i}`, `g${i}`, 'running', {}, 'pve3')
+  }
 
-  expect(card.actions?.map(({ line }) => line)).toContain(command)
+  const { card } = await type(sentence, settled(addGuests))
+
+  const offered = card.actions!.flatMap(({ line }) => line?.match(/^drill run .*accept:.*/) ?? [])
+  expect([...new Set(offered)]).toEqual(commands)
 })

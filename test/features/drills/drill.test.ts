@@ -1,5 +1,7 @@
+/** The rules of a drill as functions: its safety checks, its reasons to stop, its downtimes and its verdicts. */
 import { expect, test } from 'vitest'
 import { strings } from '../../../src/app/runtime.ts'
+import type { CephLoss } from '../../../src/cluster/ceph/loss.ts'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
 import { type Prediction, predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
@@ -13,7 +15,7 @@ import { compareWithPrediction, correctMeasurement, measureGuest } from '../../.
 import { findStopReason, hasRecovered } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Baseline } from '../../../src/features/drills/job/prepare.ts'
-import type { DrillReport } from '../../../src/features/drills/report/report.ts'
+import type { DrillGuest, DrillReport } from '../../../src/features/drills/report/report.ts'
 import { reportCard, reportMarkdown } from '../../../src/features/drills/report/report-card.ts'
 import { drillBands } from '../../../src/features/drills/report/report-picture.ts'
 import { en } from '../../../src/text/en.ts'
@@ -65,6 +67,14 @@ function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
   }
 }
 
+const ceph = (verdict: CephLoss['verdict']): CephLoss => ({ verdict, isDegraded: false, values: {} })
+
+/** Returns facts in which the prediction for the one guest is changed. */
+function predicting(change: Partial<Prediction>): Partial<NodeFaultFacts> {
+  const { impact } = facts()
+  return { impact: { ...impact, predictions: [{ ...impact.predictions[0]!, ...change }] } }
+}
+
 const codesOf = (of: NodeFaultFacts, result = 'fail') =>
   checkNodeFault(of).flatMap((check) => (check.result === result ? [check.code] : []))
 
@@ -105,6 +115,17 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
     ['means'],
   ],
   ['two nodes', { model: site({ nodes: nodes.slice(0, 2) }) }, ['quorum']],
+  ['one node', { model: site({ nodes: nodes.slice(0, 1) }) }, ['second-node']],
+  ['its Redis lives there', { own: { kind: 'not-found', redisNodes: ['pve1'] } }, ['lives']],
+  ['the bot and its Redis live elsewhere', { own: { kind: 'node', node: 'pve2', redisNodes: ['pve3'] } }, []],
+  ['a layout of Ceph that is not understood', { cephLoss: ceph('unknown-rule') }, ['ceph-read']],
+  ['Ceph would lose its monitors', { cephLoss: ceph('no-quorum') }, ['ceph-copies']],
+  ['Ceph has no data there', { cephLoss: ceph('no-data') }, []],
+  ['a live migration to an older CPU', predicting({ code: 'cpu' }), ['cpu']],
+  ['a failback to an older CPU', predicting({ failbackRisk: 'cpu' }), ['cpu']],
+  ['a rule that is not understood', predicting({ code: 'rule-unknown' }), ['moves-unknown']],
+  ['a guest that is already moving', predicting({ code: 'is-moving' }), ['moves-unknown']],
+  ['a guest that is stopped and started elsewhere', predicting({ outcome: 'relocates' }), []],
 ])('failed checks: %s', (_, more, codes) => expect(codesOf(facts(more))).toEqual(codes))
 
 test.each<[Partial<NodeFaultFacts>, boolean]>([
@@ -122,6 +143,22 @@ test('what warns: the last margin, what hears no request, a person who must star
   })
   expect(codesOf(of, 'warn')).toEqual(['margin', 'acpi', 'restore'])
 })
+
+test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
+  [
+    'five nodes',
+    { model: site({ nodes: [...nodes, ...['pve4', 'pve5'].map((name) => ({ ...nodes[0]!, name }))] }) },
+    [],
+  ],
+  ['four nodes', { model: site({ nodes: [...nodes, { ...nodes[0]!, name: 'pve4' }] }) }, ['margin']],
+  ['a fresh replica', predicting({ replica: 'synced' }), ['margin', 'replica']],
+  ['an outdated replica', predicting({ replica: 'stale' }), ['margin', 'replica', 'replica-stale']],
+  [
+    'a place of the bot that is not found',
+    { own: { kind: 'unknown', stated: '9', redisNodes: [] } },
+    ['margin', 'own-place'],
+  ],
+])('warnings: %s', (_, more, codes) => expect(codesOf(facts(more), 'warn')).toEqual(codes))
 
 const baseline: Baseline = {
   at: 1000,
@@ -152,11 +189,23 @@ test.each<[string, Partial<Snapshot>, string | undefined]>([
   ['quorum', { quorate: false }, 'quorum-gone'],
   ['a guest in error that was not', { services: { 'vm:100': { node: 'pve2', state: 'error' } } }, 'guest-error'],
   ['a guest that nobody predicted', { services: { 'vm:200': { node: 'pve2', state: 'fence' } } }, 'unpredicted'],
+  [
+    'nothing while HA fences the guest of its node',
+    { services: { 'vm:100': { node: 'pve1', state: 'fence' } } },
+    undefined,
+  ],
 ])('stops for %s', (_, more, code) => expect(findStopReason(baseline, snapshot(more))?.code).toBe(code))
+
+test('a storage drill stops if its own node goes offline', () => {
+  const impact = { ...baseline.impact, kind: 'storage' } as const
+  expect(findStopReason({ ...baseline, impact }, snapshot())).toEqual({ code: 'unpredicted', about: 'pve1' })
+})
 
 test('recovered when the node is gone and every guest that moves runs elsewhere', () => {
   expect(hasRecovered(baseline, snapshot(), 1050)).toBe(true)
   expect(hasRecovered(baseline, snapshot(), undefined)).toBe(false)
+  expect(hasRecovered(baseline, snapshot({ online: baseline.online }), 1050)).toBe(false)
+  expect(hasRecovered(baseline, snapshot({ running: { 'vm:100': { node: 'pve1', uptime: 900 } } }), 1050)).toBe(false)
   expect(hasRecovered(baseline, snapshot({ running: {} }), 1050)).toBe(false)
   expect(hasRecovered(baseline, snapshot({ services: { 'vm:100': { node: 'pve2', state: 'starting' } } }), 1050)).toBe(
     false,
@@ -204,6 +253,28 @@ test.each(['OK', 'WARNINGS: 1'])('downtime is measured by tasks that end with %s
   ).toMatchObject({ downSeconds: 0 })
 })
 
+test('downtime runs from the last stop of the guest on its node to its first successful start elsewhere', () => {
+  const tasks = [
+    task('qmshutdown', 'pve1', 1005, 1020),
+    task('qmstop', 'pve1', 1020, 1024),
+    task('qmstop', 'pve3', 1060, 1062),
+    { ...task('qmshutdown', 'pve1', 1030, 1040), id: '101' },
+    task('qmstart', 'pve1', 1001, 1003),
+    { ...task('qmstart', 'pve3', 1070, 1072), exit: 'start failed' },
+    task('qmstart', 'pve2', 1080, 1084),
+  ]
+  expect(measureGuest(prediction, baseline, snapshot({ tasks }), cut(1030), 2).downSeconds).toBe(60)
+})
+
+test.each([
+  [68, [], 0],
+  [67, [], undefined],
+  [5000, [task('qmstart', 'pve2', 1080, 1084)], undefined],
+])('100 s into a drill, a VM with an uptime of %i s and the tasks %j has the downtime %s', (uptime, tasks, seconds) => {
+  const seen = snapshot({ running: { 'vm:100': { node: 'pve2', uptime } }, tasks })
+  expect(measureGuest({ ...prediction, outcome: 'migrates' }, baseline, seen, cut(1002), 2).downSeconds).toBe(seconds)
+})
+
 test('the tasks of the node itself replace an estimate when it is back', () => {
   const seen = measureGuest(prediction, baseline, snapshot(), { at: 1045, uncertainty: 20 }, 2)
   expect(seen).toMatchObject({ downSeconds: 45, uncertaintySeconds: 23 })
@@ -217,6 +288,8 @@ test('the tasks of the node itself replace an estimate when it is back', () => {
     uncertaintySeconds: 3,
   })
   expect(correctMeasurement(prediction, baseline, seen, [], end)).toEqual(seen)
+  // A container is stopped again when it fails back, which is after its downtime.
+  expect(correctMeasurement(prediction, baseline, seen, [task('vzshutdown', 'pve1', 1150, 1160)], end)).toEqual(seen)
 })
 
 test('a guest that waited for its node was down until it ran there again', () => {
@@ -236,12 +309,25 @@ test('a guest that waited for its node was down until it ran there again', () =>
 })
 
 test.each([
-  [{ to: 'pve2', downSeconds: 70 }, 'as-predicted'],
-  [{ to: 'pve2', downSeconds: 700 }, 'late'],
+  [{ to: 'pve2', downSeconds: 180 }, 'as-predicted'],
+  [{ to: 'pve2', downSeconds: 181 }, 'late'],
   [{ to: 'pve3', downSeconds: 70 }, 'elsewhere'],
   [{}, 'not-back'],
   [{ to: 'pve2' }, 'unknown'],
 ])('%o is %s', (seen, verdict) => expect(compareWithPrediction(prediction, seen, 180)).toBe(verdict))
+
+test.each<[Partial<Prediction>, Partial<DrillGuest>, DrillGuest['verdict']]>([
+  [{ possibleTargets: ['pve2', 'pve3'] }, { to: 'pve3', downSeconds: 70 }, 'as-predicted'],
+  [{ outcome: 'waits' }, { downSeconds: 700 }, 'as-predicted'],
+  [{ outcome: 'waits' }, { to: 'pve2' }, 'elsewhere'],
+  [{ outcome: 'stalls' }, { probeSeconds: 46 }, 'as-predicted'],
+  [{ outcome: 'stalls' }, { probeSeconds: 45 }, 'went-on'],
+  [{ outcome: 'stalls' }, {}, 'in-place'],
+  [{ outcome: 'stays' }, { probeSeconds: 46 }, 'hit'],
+  [{ outcome: 'stays' }, { to: 'pve2' }, 'elsewhere'],
+])('predicted %j and measured %j is %s', (predicted, seen, verdict) =>
+  expect(compareWithPrediction({ ...prediction, ...predicted }, seen, 180)).toBe(verdict),
+)
 
 const report: DrillReport = {
   id: 'j-1',
@@ -287,6 +373,19 @@ test('a report in both languages, as Markdown, and as what a picture of it shows
     ['pve1', ['leaving', 'down', 'up']],
     ['Win|11 (vm:100)', ['up', 'down', 'up']],
   ])
+})
+
+test.each<[Partial<DrillGuest>, string, string]>([
+  [{ downSeconds: 119 }, '2 guests started, the slowest in 119 s', 'ok'],
+  [{ downSeconds: 69 }, '2 guests started, the slowest in 70 s', 'ok'],
+  [{ downSeconds: 300, predicted: { outcome: 'down' } }, 'Win|11 started in 70 s', 'ok'],
+  [{ signal: 'silent' }, '2 guests started, but not all have answered', 'warning'],
+])('with a second guest %j, the title of a report says: %s', (second, detail, state) => {
+  const guests = [...report.guests, { ...report.guests[0]!, sid: 'vm:101', name: 'db', ...second }]
+
+  const card = reportCard({ ...report, guests }, { strings: strings.en, language: 'en', tz: 'UTC' })
+
+  expect(card).toMatchObject({ title: `Drill passed: node pve1 shut down, ${detail}`, state })
 })
 
 test.each([

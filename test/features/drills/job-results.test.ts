@@ -172,12 +172,14 @@ test('a guest that recovers later than planned fails the drill, and alerts once 
   const drill = await SteppedDrill.open()
   drill.after('pve2 off', () => drill.setRule('pve2', { strict: '1' }))
   drill.after('pve2 off', () => drill.setRule('pve2:2,pve3:1'), 270)
+  drill.incidents = [{ incident: 'i-1', ackSeconds: 30 }, { incident: 'i-2' }, { incident: 'i-3', ackSeconds: 90 }]
 
   const { outcome, report } = await drill.run('drill run pve2 accept:db')
 
   drill.expectDelay('pve2 off', 'alert', 240)
   expect(drill.list(/alert/)).toEqual(['alert', 'no alert'])
   expect(report).toMatchObject({ verdict: 'failed', settled: true, guests: [{ verdict: 'late' }, {}] })
+  expect(report.mttaSeconds).toBe(60)
   expect(outcome?.warnings).toEqual(['Not everything happened as predicted.'])
 })
 
@@ -223,6 +225,32 @@ test('a VM that halts on its new node, or dies before the last check, has not re
   expect(outcome?.values?.title).toBe('Drill failed: node pve2 shut down')
   expect(report).toMatchObject({ settled: false, guests: [{ verdict: 'not-back' }, { verdict: 'not-back' }] })
   expect(report.endedAt - report.startedAt).toBeLessThan(300)
+})
+
+test('a guest that was off and ignores two requests to shut down again is left running, and named', async () => {
+  const drill = await SteppedDrill.open((drill) => {
+    drill.addGuest('vm:105', 'old', 'stopped', { onboot: '1', acpi: '0', agent: '0' })
+  })
+  drill.stepSeconds = 15
+
+  const { report } = await drill.run('drill run pve2 accept:db')
+
+  expect(drill.list(/qemu\/105/)).toEqual(Array(2).fill('POST /nodes/pve2/qemu/105/status/shutdown'))
+  expect(drill.listRunning()[105]).toBe('pve2')
+  expect(report).toMatchObject({ verdict: 'failed', stoppedAgain: [] })
+  expect(report.left).toContain(
+    'old (vm:105) was off before the drill and is running now. To shut it down: vm shutdown 105',
+  )
+})
+
+test('a guest that does not answer when its storage is back fails the drill', async () => {
+  const drill = await SteppedDrill.open()
+  drill.probes = { 'vm:100': 0 }
+  drill.after('Storage pve2 cut', () => (drill.probes['vm:100'] = Number.POSITIVE_INFINITY))
+
+  const { report } = await drill.run('drill run pve2 kind:storage storage:Storage')
+
+  expect(report).toMatchObject({ verdict: 'failed', left: ['Not as before: vm:100. See: status'] })
 })
 
 test('a cluster that cannot be read in the end is not "as before"', async () => {
@@ -272,6 +300,16 @@ test('with Ceph, noout is set before the shutdown and removed when all copies ar
   const field = { name: 'Ceph', value: expect.stringContaining('noout was set meanwhile, and is removed') }
   expect(outcome?.fields).toContainEqual(field)
   expect(outcome?.summary?.fields).toContainEqual(field)
+})
+
+test('a noout that an admin has set stays', async () => {
+  const drill = await openWithCeph()
+  drill.site.config.ceph!.flags.add('noout')
+  drill.stopRequest = { by: 'web:ana' }
+
+  await drill.run('drill run pve2 accept:db')
+
+  expect(drill.list(/noout/)).toEqual([])
 })
 
 test('a Ceph disk that fails right before the fault stops the drill, which removes its noout', async () => {

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
 import { SteppedDrill, shutdownRequest } from './stepped-drill.ts'
@@ -134,6 +135,19 @@ describe('the drill stops', () => {
 
     expect(drill.secondsBetween(shutdownRequest, 'pve2 off')).toBeGreaterThan(150)
     expect(report).toMatchObject({ verdict: 'passed', stop: undefined })
+  })
+
+  test('if the storage is back early, and says who was without it', async () => {
+    const drill = await SteppedDrill.open()
+    const { cluster } = drill.site
+    drill.after('Storage pve2 cut', () => setStorageNetwork(cluster, cluster.shared.get('lvm:vg_array')!, 'up'), 40)
+
+    const { outcome } = await drill.run(storageCut)
+
+    expect(outcome?.warnings).toEqual([
+      'Storage @ pve2 was back before everything was measured',
+      expect.stringMatching(/up to [4-8]\d s without access to Storage: web \(vm:100\)\.$/),
+    ])
   })
 
   test('after 90 s if the storage stays available', async () => {

@@ -1,9 +1,10 @@
+/** How a drill reads the cluster, keeps its time and probes its guests. */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
 import { sumUnansweredSeconds } from '../../../src/features/drills/downtime-probes.ts'
 import type { WatcherSnapshot } from '../../../src/features/drills/drills.ts'
-import { DrillObserver } from '../../../src/features/drills/job/observe.ts'
+import { DrillObserver, readSurvivors, snapshotOfWatcher } from '../../../src/features/drills/job/observe.ts'
 import { ProxmoxClock } from '../../../src/features/drills/proxmox-clock.ts'
 import { probe } from '../../../src/features/watch/signals/probes.ts'
 
@@ -77,6 +78,52 @@ test('without a watcher it reads the cluster itself', async () => {
   expect(asked.filter((one) => one === 'look')).toHaveLength(3)
 })
 
+const manager = {
+  quorate: true,
+  nodes: { pve1: 'online', pve2: 'online', pve3: 'fence' },
+  lrms: {
+    pve1: { mode: 'restart', state: 'wait_for_agent_lock' },
+    pve2: { mode: 'active', state: 'wait_for_agent_lock' },
+    pve3: { mode: 'maintenance', state: 'active' },
+    pve4: { mode: 'shutdown', state: 'active' },
+  },
+  services: { 'vm:1': { node: 'pve2', state: 'started' }, 'vm:2': { node: 'pve1', state: 'stopped' } },
+}
+const status = { members: ['pve1', 'pve2', 'pve3', 'pve4'].map((name) => ({ name, online: name !== 'pve4' })) }
+
+test("in the watcher's snapshot, a node only counts as online once HA has seen it too", () => {
+  const ha = [{ type: 'service', sid: 'vm:1', node: 'pve2', state: 'started' }]
+  const tasks = [{ type: 'qmstart' }]
+
+  expect(snapshotOfWatcher({ ha, status, manager, tasks } as never)).toEqual({
+    quorate: true,
+    online: ['pve1', 'pve2'],
+    leaving: ['pve1', 'pve3', 'pve4'],
+    awaitingLock: ['pve2'],
+    services: { 'vm:1': { node: 'pve2', state: 'started' } },
+    tasks,
+  })
+  expect(snapshotOfWatcher({ status, manager } as never)).toBeUndefined()
+})
+
+test('the cluster is read through the other nodes, and has no quorum if HA says so', async () => {
+  const proxmox = {
+    clusterStatus: vi.fn(async () => status),
+    haStatus: vi.fn(async () => [{ type: 'quorum', quorate: false }]),
+    managerStatus: vi.fn(async () => manager),
+  }
+
+  expect(await readSurvivors(proxmox as never, 'pve4')).toMatchObject({ quorate: false })
+  for (const read of Object.values(proxmox)) expect(read.mock.calls).toMatchObject([[{ avoid: ['pve4'] }]])
+})
+
+test('what the watcher saw is dated to the time when it read the cluster', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  const { observer } = observe({ quorate: true, online: ['pve2'], leaving: [], services, ageMs: 2000 })
+
+  expect(await observer.takeSnapshot()).toMatchObject({ now: 1000, seenAt: 998 })
+})
+
 test('the speed of a simulated clock is known after two readings; a real clock is as fast as ours', () => {
   for (const [isReal, now] of [
     [false, 1200],
@@ -123,6 +170,8 @@ test('a probe is silent from the first failed question to the next answer', () =
     sumUnansweredSeconds('vm:1', [at(0, true), at(500, false), at(250, false), at(750, true), at(1000, false)]),
   ).toBe(500)
   expect(sumUnansweredSeconds('vm:1', [at(0, true), at(250, true)])).toBe(0)
+  const twice = [at(0, false), at(100, true), at(200, false), at(250, true), at(300, false), at(320, false)]
+  expect(sumUnansweredSeconds('vm:1', twice)).toBe(170)
 })
 
 test('a probe follows no redirect, and connects to no forbidden address, not even by a name', async () => {

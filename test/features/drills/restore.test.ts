@@ -1,3 +1,4 @@
+/** When a drill powers its node on again, both as part of its job and while Redis fails. */
 import { afterEach, expect, test, vi } from 'vitest'
 import type { PowerControl } from '../../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../../src/core/errors.ts'
@@ -14,10 +15,15 @@ const fault = { from: 1000, to: 1000, isCertain: true, isResumed: false }
 const aborted: Measurements = { guests: {}, timeline: [], stop: { code: 'aborted', about: 'web:ana' } }
 
 /**
- * Restores pve1 after a drill, of which each look at the cluster is given. Returns how it ended and what people were
- * asked.
+ * Restores pve1 after a drill, of which each look at the cluster is given, and fails if it has no `online`. Returns
+ * how it ended and what people were asked.
  */
-async function restoreAfter(kind: string, means: PowerControl['restore'], looks: Partial<Snapshot>[]) {
+async function restoreAfter(
+  kind: string,
+  means: PowerControl['restore'],
+  looks: Partial<Snapshot>[],
+  injected = fault,
+) {
   const asked: string[] = []
   const poweredOnAt: number[] = []
   let now = 0
@@ -51,11 +57,12 @@ async function restoreAfter(kind: string, means: PowerControl['restore'], looks:
     const look = looks.shift()!
     vi.advanceTimersByTime((look.now! - now) * 1000)
     now = look.now!
+    if (!look.online) throw new Error('no answer')
     return look
   }
   const observer = { takeSnapshot, clock: { now: () => 0 } }
   const drill = { context, observer, baseline: { managed: [] }, guests: [] } as unknown as Drill
-  return { restored: await restore(drill, fault, aborted), asked, poweredOnAt }
+  return { restored: await restore(drill, injected, aborted), asked, poweredOnAt }
 }
 
 const online = { online: ['pve1', 'pve2'], bootedAt: 10 }
@@ -70,6 +77,33 @@ test('an aborted reboot ends when the node has rebooted, not while it is still s
   ]
   const { restored } = await restoreAfter('reboot', 'lab', looks)
   expect(restored).toEqual({ at: 1090, node: 'back' })
+})
+
+test.each([
+  [true, 1200, 'back'],
+  [true, 1201, 'never-down'],
+  [false, 60, 'back'],
+  [false, 61, 'never-down'],
+])('if the shutdown was surely sent (%s) and the node is up after %i s, it ends as %s', async (isCertain, up, end) => {
+  const looks = [
+    { ...online, now: 1000 },
+    { ...online, now: 1000 + up },
+    { ...offline, now: 2300 },
+    { ...online, now: 2310 },
+  ]
+  const { restored } = await restoreAfter('shutdown', 'lab', looks, { ...fault, isCertain })
+  expect(restored.node).toBe(end)
+})
+
+test('a node is powered on after a minute in which the cluster could not be read, and again after 30 s', async () => {
+  const blind = [1030, 1060, 1061, 1091, 1092, 1122, 1123].map((now) => ({ now }))
+  const looks = [{ ...online, now: 1000 }, ...blind, { ...online, now: 1130 }]
+  expect((await restoreAfter('shutdown', 'redfish', looks)).poweredOnAt).toEqual([1061, 1092, 1123])
+})
+
+test('a reboot between two looks at the cluster is noticed by the time of the boot', async () => {
+  const looks = [1040, 1041].map((now) => ({ ...online, now, bootedAt: 1030 }))
+  expect((await restoreAfter('reboot', 'lab', looks)).restored).toEqual({ at: 1041, node: 'back' })
 })
 
 test('a person is asked at once to power on a node that nothing else can, but not one that reboots', async () => {
@@ -114,6 +148,41 @@ test('while Redis fails the node is restored without it, also if the drill waits
   await done
 })
 
+test.each([
+  ['is disconnected', 'reconnecting'],
+  ['hangs', 'ready'],
+] as const)('while Redis %s, the node is restored after 8 s and then every 15 s', async (_, status) => {
+  vi.useFakeTimers()
+  const restoredAt: number[] = []
+  const restoreNode = async () => {
+    restoredAt.push(performance.now() / 1000)
+    throw new Error('the cluster does not answer')
+  }
+  const readJobState = () => new Promise<never>(() => {})
+
+  void restoreWhileRedisFails({ redis: { status }, readJobState, about: {}, restore: restoreNode, log: { warn() {} } })
+  await vi.advanceTimersByTimeAsync(40_000)
+
+  expect(restoredAt).toEqual([8, 23, 38])
+})
+
+test('the node of a drill that Redis has lost is given up after 15 minutes', async () => {
+  vi.useFakeTimers()
+  const restoring = restoreWhileRedisFails({
+    redis: { status: 'ready' },
+    readJobState: async () => 'lost',
+    about: {},
+    restore: async () => 'unfinished',
+    log: { warn: () => {} },
+  })
+  let endedAtMs = 0
+  void restoring.then(() => (endedAtMs = performance.now()))
+
+  await vi.advanceTimersByTimeAsync(20 * 60_000)
+
+  expect(Math.floor(endedAtMs / 60_000)).toBe(15)
+})
+
 test('a drill that Redis has lost is restored until its node has booted, and then left alone', async () => {
   vi.useFakeTimers()
   let tries = 0
@@ -133,6 +202,7 @@ test('a drill that Redis has lost is restored until its node has booted, and the
 
 test.each([
   ['migrate', 'webhook', 'webhook'],
+  ['reboot', 'webhook', 'not-needed'],
   ['network', 'webhook', 'not-needed'],
   ['network', 'redfish', 'redfish'],
   ['shutdown', 'wake', 'wake'],

@@ -29,6 +29,7 @@ import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import type { Scenario } from '../../../src/simulator/scenarios.ts'
 import drillWorker from '../../../workers/drills/drill.ts'
 import { strings } from '../../commands/fixtures/harness.ts'
+import { readEachOnce } from '../../commands/fixtures/read-each-once.ts'
 import { openSite, type Site } from '../../guards/guard-case.ts'
 
 /** How a job ended. A failed job has `error`, and the lines of its card in `leftovers`. */
@@ -57,6 +58,8 @@ export class SteppedDrill {
   stopRequest: StopRequest | undefined
   /** The user who has typed `drill done`. */
   handledBy: string | undefined
+  /** The incidents that the drill did not predict. */
+  incidents: NonNullable<DrillReport['answered']> = []
   /** The guests that have a probe, by HA ID, each with the seconds that its service needs after a start. */
   probes: Record<string, number> = {}
 
@@ -182,6 +185,8 @@ export class SteppedDrill {
   /** Types the command as an operator, and confirms it. */
   async order(line: string): Promise<void> {
     const { harness } = this.site
+    // The click plans the drill again, from the same answers.
+    readEachOnce(harness)
     const plan = await harness.say(line)
     expect(plan.error).toBeUndefined()
     await harness.click(plan.key, 'confirm')
@@ -331,7 +336,7 @@ export class SteppedDrill {
       },
       postEvent: async ({ kind, node }: { kind: string; node: string }) => this.#note(`${kind} ${node}`),
       reportEvents: async (_cluster: string, _proxmox: unknown, events: ClusterEvent[]) => this.events.push(...events),
-      incidentsOf: async () => [],
+      incidentsOf: async () => this.incidents,
       noteHelpAsked: async () => this.#note('drill done allowed'),
       handledBy: async () => this.handledBy,
     }
