@@ -1,6 +1,8 @@
 /** What a typed `drill run` refuses, what it warns of, and what it asks people to approve. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import type { OwnJob } from '../../../src/core/work/own-work.ts'
+import { createProxmox } from '../../../src/proxmox/client.ts'
+import { KnownNodes } from '../../../src/proxmox/http/known-nodes.ts'
 import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
@@ -65,6 +67,14 @@ const setService =
   (sid: string, state: string): Change =>
   ({ site }) =>
     Object.assign(site.config.ha.manager.service_status![sid]!, { state })
+
+const connectToPve2Only: Change = ({ site: { harness } }) => {
+  const { endpoints, readToken: token, ca, connect } = harness.sim
+  const nodes = Object.assign(new KnownNodes(), { connectInProcess: connect, learn: () => {} })
+  const client = createProxmox({ cluster: 'main', endpoints: [endpoints[1]!], nodes, auth: { token }, tls: { ca } })
+  onTestFinished(() => client.close())
+  harness.services.clusters.get = () => client
+}
 
 /** Lets the cluster settle for a minute after the change. */
 const settled =
@@ -145,6 +155,7 @@ describe('a drill is refused', () => {
       (drill) => Object.assign(drill, { failing: /ceph\/(?:osd|pool)/ }) && addCeph(drill.site.cluster),
       'It is unknown whether Ceph keeps enough copies',
     ],
+    ['Quorum only has the address of this node', line, connectToPve2Only, 'reaches the cluster only through pve2'],
     ['nothing can cut the power', `${line} kind:power`, restoreBy('wake'), 'Nothing here can cut the power of pve2'],
     ['the network of a real node is to be cut', `${line} kind:network`, restoreBy('redfish'), 'Only the lab can'],
     ['the storage of a real node is to be cut', storageLine, restoreBy('redfish'), 'Only the lab can'],
@@ -234,7 +245,7 @@ test.each([
     line,
     ['Shut down pve2 as a drill?', 'web will be down until HA starts it on pve3', 'db has no HA', 'within: 4 min'],
   ],
-  ['drill run pve1 kind:power', ['Cut the power of pve1 as a drill?', 'within: 5 min']],
+  ['drill run pve1 kind:power --explain', ['Cut the power of pve1 as a drill?', 'within: 5 min', 'chassis power off']],
   [`${line} kind:reboot expect:nothing --explain`, ['Reboot pve2', 'pvesh create /nodes/pve2/status --command reboot']],
   [`${line} --explain`, ['pvesh create /nodes/pve2/status --command shutdown']],
   [storageLine, ['Cut pve2 off from Storage as a drill?', 'cut off for: 1 min 30 s']],
@@ -267,15 +278,23 @@ describe('the job of a drill', () => {
   })
 
   const openIncident: Change = ({ site }) => site.harness.incidents.begin('i-1', { kind: 'node.lost' })
-  const closeIncidents: Change = ({ site }) => Object.assign(site.harness.incidents, { list: async () => [] })
+  const closeIncident: Change = async ({ site }) =>
+    Object.assign((await site.harness.incidents.get('i-1'))!, { state: 'resolved' })
+  const setOnboot: Change = (drill) => drill.addGuest('vm:105', 'old', 'stopped', { onboot: '1' })
 
   test.each<[string, Change, Change, number]>([
     ['its guest would go to another node', noChange, (drill) => drill.setRule('pve2:3,pve1:2'), 0],
     ['there is a new warning', noChange, openIncident, 0],
-    ['a warning has gone', openIncident, closeIncidents, 1],
+    ['a warning has gone', openIncident, closeIncident, 1],
+    [
+      'the only new warning is of a guest that the drill stops again',
+      (drill) => drill.addGuest('vm:105', 'old', 'stopped'),
+      setOnboot,
+      1,
+    ],
   ])('is only queued for the confirmed plan, or a safer one: %s', async (_, before, meanwhile, jobCount) => {
     const { drill, card } = await type(line, before)
-    meanwhile(drill)
+    await meanwhile(drill)
 
     await drill.site.harness.click(card.key, 'confirm')
 

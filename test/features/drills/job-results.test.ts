@@ -4,6 +4,7 @@ import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { crashGuest, haltVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
+import { startTask } from '../../../src/simulator/system/tasks.ts'
 import { SteppedDrill, shutdownRequest } from './stepped-drill.ts'
 
 /** Asserts that a reported time is within `tolerance` seconds of what happened in the simulator. */
@@ -26,6 +27,9 @@ test('a shutdown drill measures each guest, and leaves the cluster as it found i
     drill.addGuest('vm:105', 'old', 'stopped', { onboot: '1' })
     drill.addGuest('vm:106', 'spare', 'stopped')
     drill.addGuest('vm:300', 'build', 'running', {}, 'pve3')
+    // A start that failed before the drill is none of its business.
+    const start = { type: 'qmstart', id: '100', user: 'root@pam' }
+    startTask(drill.site.cluster, drill.site.node(1), start, () => Promise.reject(new Error('got timeout')))
   })
   drill.probes = { 'vm:100': 10, 'vm:102': Number.POSITIVE_INFINITY }
 
@@ -172,6 +176,8 @@ test('a guest that recovers later than planned fails the drill, and alerts once 
   const drill = await SteppedDrill.open()
   drill.after('pve2 off', () => drill.setRule('pve2', { strict: '1' }))
   drill.after('pve2 off', () => drill.setRule('pve2:2,pve3:1'), 270)
+  drill.probes = { 'vm:100': 0 }
+  drill.after('pve2 off', () => (drill.probes['vm:100'] = Number.POSITIVE_INFINITY))
   drill.incidents = [{ incident: 'i-1', ackSeconds: 30 }, { incident: 'i-2' }, { incident: 'i-3', ackSeconds: 90 }]
 
   const { outcome, report } = await drill.run('drill run pve2 accept:db')
@@ -180,7 +186,7 @@ test('a guest that recovers later than planned fails the drill, and alerts once 
   expect(drill.list(/alert/)).toEqual(['alert', 'no alert'])
   expect(report).toMatchObject({ verdict: 'failed', settled: true, guests: [{ verdict: 'late' }, {}] })
   expect(report.mttaSeconds).toBe(60)
-  expect(outcome?.warnings).toEqual(['Not everything happened as predicted.'])
+  expect(outcome?.warnings).toEqual(['Not everything happened as predicted.', 'web: no answer since its start'])
 })
 
 test('guests that fail to start are announced with the reason, and the one left off opens an incident', async () => {
@@ -224,7 +230,22 @@ test('a VM that halts on its new node, or dies before the last check, has not re
 
   expect(outcome?.values?.title).toBe('Drill failed: node pve2 shut down')
   expect(report).toMatchObject({ settled: false, guests: [{ verdict: 'not-back' }, { verdict: 'not-back' }] })
+  expect(report.guests.map(({ downSeconds }) => downSeconds)).toEqual([undefined, undefined])
   expect(report.endedAt - report.startedAt).toBeLessThan(300)
+})
+
+test('a guest that does not fail back is awaited for 15 minutes, and one that cannot be read is not called down', async () => {
+  const drill = await SteppedDrill.open(({ site }) => {
+    site.config.ha.resources.get('vm:100')!.keys.failback = '1'
+  })
+  drill.after('100 started on pve3', () => drill.setRule('pve3:2,pve2:1'))
+  drill.site.beforeStep.set('verify', () => Object.assign(drill, { stepSeconds: 60, failing: /102\/status\/current/ }))
+
+  const { report } = await drill.run('drill run pve2 accept:db')
+
+  drill.expectDelay('102 started on pve2', 'alert', 15 * 60)
+  expect(report.verdict).toBe('failed')
+  expect(report.left).toEqual([expect.stringContaining('It is unknown whether'), 'Not as before: vm:100. See: status'])
 })
 
 test('a guest that was off and ignores two requests to shut down again is left running, and named', async () => {

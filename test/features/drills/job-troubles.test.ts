@@ -103,6 +103,22 @@ describe('the drill stops', () => {
     drill.expectDelay('pve2 off', 'power pve2 on', 15 + seconds - 5)
   })
 
+  test('after 20 minutes without a recovery, and not for a single wrong reading', async () => {
+    const drill = await SteppedDrill.open()
+    drill.stepSeconds = 30
+    drill.after('pve2 off', () => drill.setRule('pve2', { strict: '1' }))
+    for (const seconds of [60, 180]) {
+      drill.after('pve2 off', () => (drill.misreading = { quorate: false }), seconds - 1)
+      drill.after('pve2 off', () => (drill.misreading = {}), seconds + 29)
+    }
+    drill.after('power pve2 on', drill.crash)
+
+    await drill.run(powerCut)
+
+    expect(drill.steps.measure?.result).toMatchObject({ stop: { code: 'timeout' } })
+    drill.expectDelay('pve2 off', 'power pve2 on', 30 + 20 * 60)
+  })
+
   test('after 90 s if the node ignores the shutdown, and sends nothing more', async () => {
     const drill = await SteppedDrill.open()
     drill.ignored = /shutdown/
@@ -238,9 +254,20 @@ describe('restoring the node', () => {
       const { error } = await drill.run(powerCut)
 
       expect(error?.code).toBe('device-failed')
+      expect(drill.list(/^drill\.ended/)).not.toEqual([])
       expect(drill.list(faultRequest)).toEqual(['power pve2 off', 'power pve2 on'])
     },
   )
+
+  test('does not call a webhook that returned an error and left the node on', async () => {
+    const drill = await SteppedDrill.open()
+    drill.restore = 'webhook'
+    drill.deviceErrors.add('off')
+    drill.ignored = /pve2 off/
+
+    expect((await drill.run(powerCut)).leftovers?.[0]).toBe('pve2 is online.')
+    expect(drill.list(faultRequest)).toEqual(['power pve2 off'])
+  })
 
   test('reconnects a storage every 10 s, and asks for help and alerts after 3 minutes', async () => {
     const drill = await SteppedDrill.open()
@@ -280,6 +307,7 @@ describe('after a crash of the worker', () => {
   /** Crashes a power drill 20 s after the fault, and lets Redis lose the steps that match `lostSteps`. */
   async function crashAfterFault(lostSteps: RegExp): Promise<SteppedDrill> {
     const drill = await SteppedDrill.open()
+    drill.probes = { 'vm:100': 0 }
     await drill.order(powerCut)
     // The time until the approval must not count as downtime.
     await drill.pass(100)
@@ -300,6 +328,8 @@ describe('after a crash of the worker', () => {
 
     expect(drill.list(faultRequest)).toEqual(['power pve2 off', 'power pve2 on'])
     expect(report.verdict).toBe('passed')
+    // The probe's samples were lost with the worker.
+    expect(report.guests[0]).not.toHaveProperty('probeSeconds')
     const { downSeconds = 0, uncertaintySeconds = 0 } = report.guests[0]!
     const error = Math.abs(downSeconds - drill.secondsBetween('pve2 off', '100 started on pve3'))
     expect(error).toBeLessThanOrEqual(uncertaintySeconds + 2)
@@ -316,6 +346,21 @@ describe('after a crash of the worker', () => {
     expect(drill.timesOf('power pve2 off')).toHaveLength(1)
     expect(report).toMatchObject({ verdict: 'stopped', stop: expect.stringContaining('could not see the cluster') })
     expect(drill.listRunning()[102]).toBe('pve2')
+  })
+
+  test.each([
+    [shutdown, '100 shut-down on pve2', shutdownRequest],
+    [`${shutdown} kind:network`, 'network pve2 cut', 'network pve2 cut'],
+  ])('`%s` does not repeat a fault that has not taken the node offline yet', async (line, crashAfter, request) => {
+    const drill = await SteppedDrill.open()
+    drill.after(crashAfter, drill.crash)
+    await drill.run(line)
+    for (const step of ['inject', 'inject#2', 'inject#3']) delete drill.steps[step]
+    drill.after(crashAfter, drill.crash)
+
+    await drill.start()
+
+    expect(drill.list(faultRequest)).toEqual([request])
   })
 
   test('the node is powered on even if Redis has lost the whole drill', async () => {

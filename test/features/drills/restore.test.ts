@@ -2,6 +2,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import type { PowerControl } from '../../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../../src/core/errors.ts'
+import type { Message } from '../../../src/core/message.ts'
 import { restoreWhileRedisFails } from '../../../src/features/drills/job/dead-man-switch.ts'
 import type { Measurements } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
@@ -40,11 +41,12 @@ async function restoreAfter(
     },
     translate: (key: string) => key,
     userError: UserError.unchecked,
-    postInThread: async (_: string, { title }: { title: string }) => void asked.push(title),
+    postInThread: async (_: string, { title, text }: Message) => void asked.push(`${title}: ${text}`),
     endExpectation: async () => {},
     powerDevices: {
       powerControl: () => ({ restore: means }),
       switchPower: async () => void poweredOnAt.push(now),
+      switchNetwork: async () => {},
       testPower: async () => {},
     },
     drills: {
@@ -113,7 +115,7 @@ test('a person is asked at once to power on a node that nothing else can, but no
     { ...offline, now: 1050 },
     { ...online, now: 1090 },
   ]
-  expect((await restoreAfter('shutdown', 'person', looks())).asked).toEqual(['person'])
+  expect((await restoreAfter('shutdown', 'person', looks())).asked).toEqual(['person: how-person personText'])
   expect((await restoreAfter('reboot', 'person', looks())).asked).toEqual([])
 })
 
@@ -125,6 +127,18 @@ test.each([
   const looks = [1000, 1040, 1080, 1120, 1160, 1200].map((now) => ({ ...offline, now }))
   const { poweredOnAt } = await restoreAfter(kind, 'webhook', [...looks, { ...online, now: 1240 }])
   expect(poweredOnAt).toEqual(expected)
+})
+
+test.each([
+  ['shutdown', 'lab', 'lab'],
+  ['migrate', 'webhook', 'webhook'],
+  ['network', 'webhook', 'person'],
+] as const)('five minutes after a %s with %s, people get the advice for %s', async (kind, means, advice) => {
+  const looks = (last: number) => [1000, 1000, 1200, last].map((now) => ({ ...offline, now }))
+  const askedAt = async (now: number) => (await restoreAfter(kind, means, [...looks(now), { ...online, now }])).asked
+
+  expect(await askedAt(1300)).toEqual([])
+  expect(await askedAt(1301)).toEqual([`person: how-${advice} personText`])
 })
 
 test('while Redis fails the node is restored without it, also if the drill waits for another attempt, until it has ended', async () => {

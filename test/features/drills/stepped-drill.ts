@@ -42,6 +42,13 @@ interface DrillEnd {
 
 export const shutdownRequest = 'POST /nodes/pve2/status shutdown'
 
+/** Starts a task, and asserts that a resumed job would recognize it by the effect's description. */
+async function startTask({ node, types, id, send }: TaskEffect): Promise<string> {
+  const upid = await send()
+  expect(upid).toMatch(new RegExp(`^UPID:${node}:.*:(?:${types.join('|')}):${id}:`))
+  return upid
+}
+
 export class SteppedDrill {
   readonly site: Site
   /** How far the clock advances each time that the worker waits. */
@@ -55,6 +62,8 @@ export class SteppedDrill {
   /** Makes Proxmox and the power device accept the matching requests and do nothing. */
   ignored: RegExp | undefined
   hasWatcher = true
+  /** What the watcher wrongly reports. */
+  misreading: Partial<WatcherSnapshot> = {}
   stopRequest: StopRequest | undefined
   /** The user who has typed `drill done`. */
   handledBy: string | undefined
@@ -278,7 +287,7 @@ export class SteppedDrill {
       powerDevices: this.#createDevices(),
       runStep,
       applyOnce: (name: string, effect: ChangeEffect, n?: number) => runStep(name, () => apply(effect), n),
-      startTaskOnce: (name: string, { send }: TaskEffect, n?: number) => runStep(`task:${name}`, send, n),
+      startTaskOnce: (name: string, task: TaskEffect, n?: number) => runStep(`task:${name}`, () => startTask(task), n),
       waitForTask: (_name: string, upid: string) => this.#waitForTask(upid),
       pollUntil: (read: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) => this.#poll(read, timeoutMs),
       readStopRequest: async () => this.stopRequest,
@@ -353,7 +362,7 @@ export class SteppedDrill {
       config.ha.manager.service_status,
     ])
     if (state !== this.#watched?.state) this.#watched = { state, snapshot: readSurvivors(harness.reader, 'pve2') }
-    return this.#watched.snapshot
+    return { ...(await this.#watched.snapshot), ...this.misreading }
   }
 
   #isAnswering(sid: string): boolean {
