@@ -67,7 +67,10 @@ describe('if something changes after the checks, Proxmox rejects the join and th
 describe('once corosync lists the host', () => {
   test('a failed task leaves a half-done join, and the card says how to undo it', async () => {
     site.rootCalls.pve3 = (real) => ({
-      task: async (upid) => ({ ...(await real.task(upid)), exit: site.entryOf('pve3') && 'unexpected status' }),
+      async task(upid) {
+        const task = await real.task(upid)
+        return site.entryOf('pve3') ? { ...task, exit: 'unexpected status' } : task
+      },
     })
 
     const { error } = await site.join('cluster join pve3')
@@ -125,6 +128,8 @@ describe("the new node's API", () => {
   })
 
   test('that cannot be restarted gets the shell commands, and typing the join again repairs it', async () => {
+    const { clock } = site.sim.cluster
+    const startedAt = clock.now()
     site.node('pve3').failsJoin = true
     const refusal = new UserError('root-password', { place: 'pve3' })
     site.rootCalls.pve3 = () => ({ restartService: () => Promise.reject(refusal) })
@@ -140,6 +145,18 @@ describe("the new node's API", () => {
     expect(warnings).toEqual([expect.stringContaining('Restarting pveproxy on pve3 created it.')])
     expect(site.node('pve3').lacksCertificate).toBeUndefined()
     expect(site.joinRequests).toHaveLength(1)
+    // Neither job has waited the 15 minutes that a slow API gets.
+    expect(clock.now() - startedAt).toBeLessThan(900)
+  })
+
+  test("is not restarted on another machine, to which the member's entry in quorum.yaml leads", async () => {
+    site.node('pve2').lacksCertificate = true
+    site.hosts[1] = { ...site.hosts[2]!, name: 'pve2' }
+
+    const { error } = await site.join('cluster join pve2')
+
+    expect(error?.code).toBe('join-without-certificate')
+    expect(site.calls.filter(({ path }) => path.endsWith('/restart'))).toEqual([])
   })
 })
 

@@ -7,6 +7,7 @@ import type { StorageEntry } from '../../../src/simulator/model/storages.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { NAS } from '../../../src/simulator/scenarios.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
+import { until } from '../../until.ts'
 import { JoinSite, passwordOf } from './join-site.ts'
 
 const site = JoinSite.forEachTest()
@@ -158,18 +159,21 @@ describe('a join', () => {
   })
 
   test('keeps the numbers of the links, and takes a typed address or else a free one in each network', async () => {
+    site.addLink(0, '10.8.0')
     site.addLink(2, '10.9.0')
     site.addLink(7, '10.7.0')
     site.entryOf('pve1')!.ring1 = '10.9.0.11'
     site.entryOf('pve2')!.ring1 = '10.9.0.12'
     site.addAddress('pve1', '10.9.0.11/24')
-    for (const address of ['10.7.0.3', '10.7.0.4', '10.9.0.3', '10.9.0.4']) site.addAddress('pve3', `${address}/24`)
+    for (const address of ['10.7.0.3', '10.7.0.4', '10.8.0.3', '10.9.0.3', '10.9.0.4'])
+      site.addAddress('pve3', `${address}/24`)
     site.node('pve3').clockAhead = -5
 
     await site.join('cluster join pve3 link7:10.7.0.4')
 
-    const rings = { ring0: '172.16.1.105', ring1: '10.9.0.3', ring2: '10.9.0.4', ring7: '10.7.0.4' }
+    const rings = { ring0: '10.8.0.3', ring1: '10.9.0.3', ring2: '10.9.0.4', ring7: '10.7.0.4' }
     expect(site.entryOf('pve3')).toMatchObject(rings)
+    expect(site.joinRequests).toMatchObject([{ hostname: '172.16.1.103' }])
   })
 
   test('warns of a cluster of two nodes, and of a pinned fingerprint that is now out of date', async () => {
@@ -183,6 +187,25 @@ describe('a join', () => {
       'The cluster has two nodes: if one fails, quorum is lost.',
       expect.stringMatching(/^Add the new fingerprint of pve3, reported by pve1,/),
     ])
+  })
+
+  test('of a blueprint does not warn of two nodes if another host joins next', async () => {
+    const job = await site.order('cluster join pve3')
+
+    const { warnings } = await site.run({ ...job, payload: { host: 'pve2', lose: false, more: true } })
+
+    expect(warnings).toEqual(['It was already a member. Nothing was changed.'])
+  })
+
+  test.each([
+    [40, []],
+    [3600, [expect.stringMatching(/^pve3 does not show the certificate yet/)]],
+  ])('waits a minute for the new certificate, which the node shows after %i s', async (seconds, warnings) => {
+    const { clock } = site.sim.cluster
+    const shownAt = clock.now() + seconds
+    const root = { ...site.openRoot(), shows: async () => clock.now() >= shownAt }
+
+    expect((await site.join('cluster join pve3', { root })).warnings).toEqual(warnings)
   })
 
   test('with lose:yes has a command for each storage that the node has lost or lacks', async () => {
@@ -235,6 +258,29 @@ describe('a join', () => {
     expect(second.warnings).toEqual(['It was already a member. Nothing was changed.'])
     expect(site.joinRequests).toHaveLength(1)
   })
+})
+
+test.each(['name', 'address'])('the log of a join by %s is still read after the certificate changes', async (by) => {
+  site.answers = [passwordOf('pve3'), passwordOf('pve1')]
+  const savedLines: string[] = []
+  const { shows } = site.openRoot()
+  const oldCertificate = site.node('pve3').certificate
+  const hasNewCertificate = async () => {
+    const { certificate } = site.node('pve3')
+    return certificate !== oldCertificate && shows('pve3', certificate.fingerprint)
+  }
+
+  await site.join(`cluster join ${by === 'name' ? 'pve3' : site.addressOf('pve3')}`, {
+    saveTaskLog: async (_upid: string, lines: string[]) => void savedLines.push(...lines),
+    async startTaskOnce(_step: string, { send }: TaskEffect) {
+      const upid = await send()
+      await site.sim.cluster.clock.advance(20)
+      await until(hasNewCertificate, 'the new certificate')
+      return upid
+    },
+  })
+
+  expect(savedLines).toContain("successfully added node 'pve3' to cluster.")
 })
 
 describe('a join by address', () => {

@@ -30,15 +30,16 @@ describe('the plan', () => {
   })
 
   test('goes through the second member if the first is off, with its address and fingerprint', async () => {
+    site.addLink(0, '10.8.0')
     site.entryOf('pve2')!.votes = 2
     await site.powerOff('pve1')
 
-    const card = await site.plan('cluster join pve3 link0:172.16.1.105 --explain')
+    const card = await site.plan('cluster join pve3 link0:10.8.0.3 --explain')
 
     const { fingerprint } = site.node('pve2').certificate
     expect(fieldOf(card, 'Joins through')).toBe('pve2 (172.16.1.104)')
     expect(fieldOf(card, 'By hand, in a shell')).toBe(
-      `pvecm add 172.16.1.104 --link0 172.16.1.105 --fingerprint ${fingerprint}   # pve3`,
+      `pvecm add 172.16.1.104 --link0 10.8.0.3 --fingerprint ${fingerprint}   # pve3`,
     )
   })
 
@@ -177,6 +178,12 @@ describe('a member', () => {
       const card = await site.plan(`cluster join ${name}`)
       expect(card).toMatchObject({ state: 'ok', title: `${name} is already a member of office` })
     }
+  })
+
+  test('is not called one on its own word, when no other member responds', async () => {
+    await site.powerOff('pve2', 'pve3')
+
+    expect((await refusalOf('cluster join pve1'))?.code).toBe('no-quorum')
   })
 
   test('is recognised by its address on a second link', async () => {

@@ -119,13 +119,13 @@ export class JoinSite {
   /** Gives a node another network card, with an address such as `10.9.0.1/24`. */
   addAddress(name: string, cidr: string): void {
     const { interfaces } = this.node(name)
-    const [address, netmask] = cidr.split('/')
+    const [address = '', netmask = ''] = cidr.split('/')
     const iface = `eno${interfaces.length}`
     interfaces.push({ iface, type: 'eth', method: 'static', active: 1, priority: 9, address, netmask, cidr })
   }
 
-  /** Gives the cluster another corosync link, on which pve1 has `NETWORK.1/24` and pve2 has `NETWORK.2/24`. */
-  addLink(number: 1 | 2 | 7, network: string): void {
+  /** Sets a corosync link of the cluster, on which pve1 has `NETWORK.1/24` and pve2 has `NETWORK.2/24`. */
+  addLink(number: 0 | 1 | 2 | 7, network: string): void {
     for (const entry of this.node('pve1').config.corosync!.nodes) {
       entry[`ring${number}`] = `${network}.${entry.nodeid}`
       this.addAddress(entry.name, `${network}.${entry.nodeid}/24`)
@@ -140,7 +140,7 @@ export class JoinSite {
 
   /** Lets plans see the hosts' network cards, as they do if a root worker is running. */
   measureHosts(): void {
-    this.harness.services.measureHosts = createHostMeasurer(this.#openRoot(), { get: () => this.harness.proxmox })
+    this.harness.services.measureHosts = createHostMeasurer(this.openRoot(), { get: () => this.harness.proxmox })
   }
 
   plan = (line: string) => this.harness.say(line, 'admin')
@@ -162,7 +162,7 @@ export class JoinSite {
   async run(job: Enqueued, overrides: object = {}): Promise<JobEnd> {
     const cardFields: Field[] = []
     const context = {
-      root: this.#openRoot(),
+      root: this.openRoot(),
       translate: translateJoinText,
       pollUntil: this.#pollUntil,
       addCardFields: async (fields: Field[]) => void cardFields.push(...fields),
@@ -197,7 +197,7 @@ export class JoinSite {
     }
   }
 
-  #openRoot(): RootAccess {
+  openRoot(): RootAccess {
     const config = { hosts: this.hosts, clusters: [this.clusterEntry] } as unknown as Config
     const root = openRoot(config, new Map(), { get: () => this.harness.proxmox }, 'main')
     return {
