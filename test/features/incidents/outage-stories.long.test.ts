@@ -7,8 +7,8 @@ import { hasFailedOnBusyGuest } from '../../../src/features/watch/busy-guests.ts
 import { newState } from '../../../src/features/watch/state.ts'
 import type { Task } from '../../../src/proxmox/port.ts'
 import { TaskLogReply, TasksReply } from '../../../src/proxmox/replies/task.ts'
+import { buttons, field, guests, mail, startLab } from './cards/outage-site.ts'
 import type { OutageLab } from './outage-lab.ts'
-import { buttons, field, guests, mail, startLab } from './outage-site.ts'
 
 describe('a loss of quorum', () => {
   test('is one incident that predicts self-fencing and stays open until the VM without HA runs again', async () => {

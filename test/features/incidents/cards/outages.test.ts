@@ -1,7 +1,7 @@
 /** What the card says about the nodes and guests of a simulated cluster that loses a node or its quorum. */
 import { describe, expect, test, vi } from 'vitest'
-import type { Message } from '../../../src/core/message.ts'
-import { visibleText } from '../../card-text.ts'
+import type { Message } from '../../../../src/core/message.ts'
+import { visibleText } from '../../../card-text.ts'
 import { buttons, field, guests, mail, startLab } from './outage-site.ts'
 
 describe('a loss of quorum', () => {

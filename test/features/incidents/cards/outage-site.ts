@@ -1,6 +1,6 @@
 /** The cluster of the outage stories, and helpers to read its cards. */
-import type { Message } from '../../../src/core/message.ts'
-import { type LabGuest, OutageLab } from './outage-lab.ts'
+import type { Message } from '../../../../src/core/message.ts'
+import { type LabGuest, OutageLab } from '../outage-lab.ts'
 
 export const guests: LabGuest[] = [
   { vmid: 100, name: 'web', node: 'pve1', start: 'ha' },
