@@ -81,6 +81,14 @@ describe.each([
     expect([question.state, message.state]).toEqual(['waiting', 'queued'])
     expect(site.harness.enqueued.at(-1)!.payload).toMatchObject({ node: 'pve2' })
   })
+
+  test('changes if it has become full while the user was asked', async () => {
+    site.addGuest(100, { name: 'app' })
+    const question = await site.say(source)
+    site.setRow('node/pve2', { mem: 32 * GiB })
+    const { message } = await site.harness.click(question.key, 'confirm')
+    expect(fieldOf(message, 'Node')).toBe('pve3')
+  })
 })
 
 test('a refusal compares the sizes, and suggests the largest open node that fits', async () => {

@@ -10,6 +10,8 @@ import { Crash, useSite } from './site.ts'
 const site = useSite()
 type Job = Awaited<ReturnType<typeof site.queue>>
 
+const unproven = 'VMID 100 has an unfinished guest, which may be that of another client.'
+
 const vmidsOfApp = () => site.named('app').map(({ vmid }) => vmid)
 const listCreations = () =>
   site.writes
@@ -35,6 +37,9 @@ async function crashIn(job: Job, steps: RegExp, seconds: number): Promise<void> 
   await expect(job.run()).rejects.toBeInstanceOf(Crash)
   job.afterSend = undefined
   await site.cluster.clock.advance(seconds)
+
+  // Proxmox may write the description last, so an unfinished guest must be recognized without it.
+  for (const guest of site.config.guests.values()) if (guest.lock === 'create') guest.keys = {}
 }
 
 describe.each([
@@ -99,6 +104,7 @@ describe.each([
     const job = await queue()
     await job.fail()
     expect(listCreations()).toHaveLength(count)
+    expect(new Set(listCreations()).size > 1, 'whether it looked above the lowest VMID').toBe(count > 1)
     expect(await leftoversOf(job)).toContainEqual({ undone: 'create' })
   })
 
@@ -131,20 +137,32 @@ describe.each([
     expect([listCreations(), vmidsOfApp()]).toEqual([[100], [100]])
   })
 
-  test.each([0.35, 30])("does not adopt another job's VM of the same name, %d s after that began", async (seconds) => {
-    const [other, job] = [await queue(), await queue()]
-    site.beforeCall = ({ method }) => {
-      if (method === 'POST') throw fail('no space left on device')
-    }
+  /** Returns a job that has lost its steps, while another job's VM 100 of the same name is so many seconds old. */
+  async function loseStepsBesideOther(seconds: number, args = ''): Promise<Job> {
+    const [other, job] = [await queue(), await queue(`start:false ${args}`)]
+    beforeCreation(() => {
+      throw fail('no space left on device')
+    })
     await job.fail()
-    site.beforeCall = undefined
-    await crashIn(other, creation, seconds)
-
     job.forget()
+    await crashIn(other, creation, seconds)
+    return job
+  }
+
+  test.each([0.35, 30])("does not adopt another job's VM of the same name, %d s after that began", async (seconds) => {
+    const job = await loseStepsBesideOther(seconds)
     job.claimedByOthers = ['vmid:100']
     expect(await job.worker.hasActed!(job.hookContext as never)).toBe(false)
     await job.run()
-    expect(vmidsOfApp()).toEqual([100, 101])
+    expect([vmidsOfApp(), job.hookContext.results.listIterations('choose')]).toEqual([[100, 101], [1]])
+  })
+
+  test('does not adopt an unfinished VM that another token is creating', async () => {
+    const job = await loseStepsBesideOther(0.35)
+    const task = site.node('pve1').tasks[0]!
+    Object.assign(task, { tokenid: 'terraform', upid: task.upid.replace(/![^:]+/, '!terraform') })
+    await job.run()
+    expect([vmidsOfApp(), job.hookContext.results.listIterations('choose')]).toEqual([[100, 101], [1]])
   })
 
   test('keeps its plan after a loss of data, once its VM exists', async () => {
@@ -186,7 +204,12 @@ describe.each([
     expect(await notesOf(job)).not.toContain('vm start')
 
     takeVmid(100)
-    expect(await notesOf(job)).toBe('VMID 100 has an unfinished guest, which may be that of another client.')
+    expect(await notesOf(job)).toBe(unproven)
+
+    site.config.guests.delete(100)
+    await site.cluster.clock.advance(5)
+    await site.harness.proxmox.createGuest('pve1', 'qemu', { vmid: 100 })
+    expect(await notesOf(job)).toBe(unproven)
   })
 
   test("does not claim another client's unfinished guest after its own task failed and cleaned up", async () => {
@@ -194,8 +217,20 @@ describe.each([
     site.node('pve1').local.get('local-lvm')!.lockedUntil = Infinity
     await job.fail()
     site.addGuest(100, {}, { lock: 'clone' })
-    expect(await notesOf(job)).toBe('VMID 100 has an unfinished guest, which may be that of another client.')
+    expect(await notesOf(job)).toBe(unproven)
+
+    // The cluster's list doesn't show a guest on another node yet.
+    takeVmid(100)
+    site.setRow('qemu/100', { vmid: 999 })
+    expect(await notesOf(job)).toMatch(/unknown.*100/)
   })
+})
+
+test('the disk that a failed creation has left is named, with the command that removes it', async () => {
+  site.node('pve2').local.get('local-lvm')!.failsEfiDisks = true
+  const job = await site.queue('preset:windows-11 storage:local-lvm')
+  await job.fail()
+  expect(await notesOf(job)).toContain('`storage delete local-lvm:vm-100-disk-0 node:pve2`')
 })
 
 describe('the retry of a VM from a template', () => {

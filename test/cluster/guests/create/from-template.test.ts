@@ -83,7 +83,7 @@ test.each([
 
 test("the template's first card and its system disk are changed, whatever their keys are", async () => {
   const keys = site.keysOf(9001)
-  changeTemplate({ net1: 'e1000=BC:24:11:00:00:01,bridge=vmbr3', virtio1: keys.scsi0, boot: 'order=virtio1' })
+  changeTemplate({ net1: 'e1000=BC:24:11:00:00:01,bridge=vmbr3,trunks=5', virtio1: keys.scsi0, boot: 'order=virtio1' })
   delete keys.net0
   delete keys.scsi0
   site.node('pve3').interfaces.push({ iface: 'vmbr3', type: 'bridge', bridge_ports: 'eno2' })
@@ -91,7 +91,7 @@ test("the template's first card and its system disk are changed, whatever their 
   await createStopped('ip:10.0.0.9/24 vlan:7 disk:4608M')
   expect(site.named('app')).toMatchObject([{ node: 'pve3' }])
   expect(site.keysOf(100)).toMatchObject({
-    net1: expect.stringMatching(/^e1000=.*,bridge=vmbr3,tag=7$/),
+    net1: expect.stringMatching(/^e1000=.*,bridge=vmbr3,tag=7,trunks=5$/),
     ipconfig1: 'ip=10.0.0.9/24',
     virtio1: expect.stringContaining('size=4608M'),
   })
