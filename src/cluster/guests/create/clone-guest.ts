@@ -151,7 +151,8 @@ async function findStartedClone(context: CloneContext, sourceNode: string): Prom
   if (!job.mayHaveActed) return undefined
   for (const task of await listCloneTasks(context, sourceNode)) {
     const vmid = await waitForNewVmid(context, { upid: task.upid, running: task.endtime === undefined })
-    if (vmid === undefined) continue
+    const isWantedVmid = payload.vmid === undefined || payload.vmid === vmid
+    if (vmid === undefined || !isWantedVmid) continue
     if (await isCreatedBy(proxmox, { node, kind, vmid }, job.id)) return { vmid, node }
     // A clone in progress has no description yet, so treat it as ours unless another job has reserved its VMID.
     if (task.endtime === undefined && (await claim(`vmid:${vmid}`))) return { vmid, node }

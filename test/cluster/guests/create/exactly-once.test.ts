@@ -165,6 +165,12 @@ describe.each([
     expect([vmidsOfApp(), job.hookContext.results.listIterations('choose')]).toEqual([[100, 101], [1]])
   })
 
+  test('does not adopt an unfinished VM with another VMID than the typed one', async () => {
+    const job = await loseStepsBesideOther(0.35, 'vmid:150')
+    await job.run()
+    expect(vmidsOfApp()).toEqual([100, 150])
+  })
+
   test('keeps its plan after a loss of data, once its VM exists', async () => {
     const job = await queue()
     await crashIn(job, creation, 30)
