@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import type { TaskFilter } from '../../../src/proxmox/calls/task.ts'
 import { PveError, Unreachable } from '../../../src/proxmox/errors/errors.ts'
 import type { Proxmox, Task, TaskLog, Upid } from '../../../src/proxmox/port.ts'
@@ -246,10 +246,59 @@ describe('a task', () => {
     expect(stateOf(task)).toMatchObject({ exit: 'OK' })
   })
 
-  test('whose state has not changed is not published each round', async () => {
+  test('whose state has not changed is published every three seconds', async () => {
     board.track(cluster.add('pve1').upid)
-    await rounds(9)
-    expect(board.published.length).toBeLessThanOrEqual(4)
+    await rounds(3)
+    expect(board.published).toHaveLength(1)
+    await rounds(1)
+    expect(board.published).toHaveLength(2)
+  })
+
+  test('whose own status cannot be read is unknown, and has not ended', async () => {
+    const task = cluster.add('pve1')
+    board.track(task.upid)
+    const response = { endpoint: '', status: 595, reason: '', text: 'No route to host', fields: {} }
+    cluster.task = () => Promise.reject(new PveError({ method: 'GET', path: '/status' }, response))
+
+    await poller.round(() => settle().then(() => {}))
+
+    expect(stateOf(task)).toMatchObject({ running: true, unknownSince: clock.now() })
+  })
+
+  test('whose log has its last line is asked for its status before the others', async () => {
+    const tasks = Array.from({ length: 6 }, () => cluster.add('pve1'))
+    const ended = Object.assign(tasks[4]!, { exit: 'OK', listLags: true, log: ['TASK OK'] })
+    for (const task of tasks) board.track(task.upid, task === ended)
+
+    await rounds(2)
+
+    expect(stateOf(ended)).toMatchObject({ running: false, exit: 'OK' })
+  })
+
+  test('that ended by its own status gets its end time from a later list', async () => {
+    const ended = Object.assign(cluster.add('pve1'), { exit: 'OK', endtime: 5_009, listLags: true })
+    for (const { upid } of [ended, cluster.add('pve1')]) board.track(upid)
+    await rounds(1)
+    expect(stateOf(ended).exit).toBe('OK')
+
+    ended.listLags = false
+    await rounds(1)
+
+    expect(stateOf(ended).endtime).toBe(5_009)
+  })
+
+  test('is not published by a process that has lost the lease while its request was under way', async () => {
+    board.track(cluster.add('pve3').upid)
+    cluster.hung = []
+    const round = poller.round()
+    await settle()
+    board.leads = false
+    await poller.round()
+
+    for (const respond of cluster.hung) respond()
+    await round
+
+    expect(board.published).toEqual([])
   })
 })
 
@@ -358,6 +407,47 @@ describe('logs', () => {
 })
 
 describe('requests', () => {
+  test('list the tasks since the oldest one, with room for 50 others, and more if one was missing', async () => {
+    const list = vi.spyOn(cluster, 'tasks')
+    const acquireLease = vi.spyOn(board, 'acquireLease')
+    const [, missing] = [cluster.add('pve1'), cluster.add('pve1')]
+    for (const { upid } of cluster.running) board.track(upid)
+    missing.isUnlisted = true
+
+    await rounds(2)
+
+    const [first, second] = list.mock.calls.map(([, filter]) => filter)
+    expect(first).toEqual({ source: 'all', since: 5_001, limit: 52 })
+    expect(second?.limit).toBeGreaterThan(500)
+    expect(acquireLease).toHaveBeenCalledWith(5_000)
+  })
+
+  test('for a status and a log follow the list after half a second, unless the list has failed', async () => {
+    for (const node of ['pve1', 'pve2']) board.track(cluster.add(node).upid, true)
+    cluster.down.add('pve1')
+    poller.start()
+    await settle()
+
+    await clock.advance(499)
+    expect(cluster.requests).toEqual(['list pve1', 'list pve2'])
+    await clock.advance(1)
+    expect(cluster.requests.slice(2)).toEqual(['status pve2', 'log pve2'])
+    await poller.stop()
+  })
+
+  test('for a log that cannot be read end with their task', async () => {
+    const task = cluster.add('pve1')
+    board.track(task.upid, true)
+    const readLog = vi.spyOn(cluster, 'taskLog').mockRejectedValue(new Error('unreadable'))
+    await rounds(2)
+    task.exit = 'OK'
+
+    await rounds(5)
+
+    expect(stateOf(task).exit).toBe('OK')
+    expect(readLog).toHaveBeenCalledTimes(3)
+  })
+
   test('stay under nodes + 3 in every second, with 300 tasks that begin and end', async () => {
     const nodes = ['pve1', 'pve2', 'pve3']
     for (let second = 0; second < 60; second++) {
