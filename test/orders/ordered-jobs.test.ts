@@ -1,0 +1,248 @@
+/** Tests what a typed line hands to its command, and what the command's plan hands to its job. */
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { answer, type Command, planAction } from '../../src/core/command.ts'
+import type { GuestPlacement } from '../../src/core/order.ts'
+import { replan } from '../../src/orders/replan.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
+import { withNewcomer } from '../fixtures/toy-cluster.ts'
+import { changedToy, minuteMs } from './changed-toy.ts'
+
+let testRedis: TestRedis
+
+beforeAll(async () => {
+  testRedis = await TestRedis.start()
+})
+afterAll(() => testRedis.close())
+
+const placement: GuestPlacement = { name: 'web1', memoryBytes: 1, nodes: ['pve2', 'pve3'], prefers: 'usual' }
+
+describe('a command', () => {
+  test('gets its arguments, its cluster, its caller and the place of the line', async () => {
+    const { say, services } = changedToy(testRedis)
+    const plan = vi.spyOn(services.catalogue.commandAt('toy change'), 'plan')
+
+    await say('slack:U1', 'toy change 100 node:pve2', { target: 'slack:C1', thread: 'c-root', locales: ['es'] })
+    await say('web:root', 'toy change 101 at:in 2h')
+
+    const caller = { identity: 'slack:U1', role: 'operator', language: 'es', tz: 'America/Guayaquil' }
+    const place = { cluster: 'main', channel: 'slack:C1', thread: 'c-root', path: 'toy change' }
+    expect(plan.mock.calls[0]![0]).toMatchObject({
+      ...place,
+      args: { vmid: 100, node: 'pve2' },
+      caller,
+      isForLater: false,
+    })
+    expect(plan.mock.calls[0]![0].strings.actions.cancel).toBe('Cancelar')
+    expect(plan.mock.lastCall![0]).toMatchObject({ caller: { role: 'admin', tz: 'UTC' }, isForLater: true })
+  })
+
+  test('is planned on the node that its question showed, when the user confirms', async () => {
+    const { say, click, services, changePlans } = changedToy(testRedis)
+    changePlans('toy risk', { placement })
+    const plan = vi.spyOn(services.catalogue.commandAt('toy risk'), 'plan')
+
+    await click('web:ana', await say('web:ana', 'toy risk 100'), 'confirm')
+
+    expect(plan.mock.calls.map(([{ plannedNodes }]) => plannedNodes)).toEqual([undefined, ['pve2']])
+  })
+
+  test('that runs out of time says that Proxmox is slow', async () => {
+    const { say, message, services, cluster, changeCommand } = changedToy(testRedis)
+    const proxmox = cluster.port()
+    const { startSeries } = proxmox.pace
+    vi.spyOn(proxmox.pace, 'startSeries').mockImplementation((wait) =>
+      startSeries.call(proxmox.pace, wait, wait === 'plan' ? AbortSignal.abort(new Error('time is up')) : undefined),
+    )
+    services.clusters.get = () => proxmox
+    changeCommand('toy read', { plan: async ({ signal }) => Promise.reject(signal.reason) })
+
+    expect((await message(await say('web:ana', 'toy read')))?.error?.code).toBe('proxmox-slow')
+  })
+
+  test('whose answer came from a node without quorum says so', async () => {
+    const { say, message, services, cluster } = changedToy(testRedis)
+    services.clusters.get = () => Object.assign(cluster.port(), { nodeReadWithoutQuorum: () => 'pve3' })
+
+    expect((await message(await say('web:ana', 'toy read')))?.fields).toMatchObject([
+      { name: 'Seen from', value: expect.stringContaining('pve3, which has no quorum') },
+    ])
+  })
+
+  test.each([
+    [100, ['Warning', 'Warning']],
+    [101, ['Warning']],
+  ])('that stops VM 100 while Quorum runs in VM %i has the fields %j', async (vmid, warnings) => {
+    const { say, message, services } = changedToy(testRedis)
+    services.power.findOwnPlace = () => ({ kind: 'guest', vmid })
+    Object.assign(services.catalogue.worker('start')!, { interrupts: () => [{ vmid: 100, effect: 'stops' }] })
+
+    const { fields } = (await message(await say('web:ana', 'toy risk 100')))!
+
+    expect(fields?.map(({ name }) => name)).toEqual(['Digest', ...warnings])
+    expect(fields?.at(-1)?.value).toBe('careful')
+  })
+
+  test.each([
+    ['slack:C1', 'slack:U1'],
+    ['slack:D1', undefined],
+  ])('with a private answer in %s restricts it to %s', async (target, onlyTo) => {
+    const { say, cards, changeCommand } = changedToy(testRedis)
+    changeCommand('toy read', { plan: () => answer({ title: 'A secret', isPrivate: true }) })
+
+    expect((await cards.get(await say('slack:U1', 'toy read', { target })))?.onlyTo).toBe(onlyTo)
+  })
+})
+
+describe('a job', () => {
+  test('has the facts of its plan, and the time of its line on the clock of its node', async () => {
+    const { say, recordOf, changePlans, cluster, time, message } = changedToy(testRedis)
+    const facts = { isCumulative: true, usesHa: false, drilled: { nodes: ['pve3'], vmids: [7] }, placement }
+    changePlans('toy change', { ...facts, running: 'Changing 100', role: 'operator' })
+    cluster.clocks.pve2 = 5000
+    const askedAt = time.ms - 20_000
+
+    const card = await say('web:ana', 'toy change 100 node:pve2', { at: askedAt })
+
+    expect(await recordOf(card)).toMatchObject({
+      ...facts,
+      id: card.replace('c-', 'j-'),
+      worker: 'start',
+      payload: { vmid: 100, node: 'pve2' },
+      title: 'Changing 100',
+      role: 'operator',
+      node: 'pve2',
+      askedAt,
+      since: 4980,
+      seen: { atSeconds: 5000 },
+      isConfirmed: false,
+      approvedBy: [],
+      requesterName: 'ana',
+    })
+    expect(await message(card)).toMatchObject({ state: 'queued', request: { by: 'ana' } })
+  })
+
+  test('that was confirmed keeps its node, and says who confirmed it', async () => {
+    const { say, click, recordOf, changePlans } = changedToy(testRedis)
+    changePlans('toy risk', { placement, usesHa: true })
+    const card = await say('web:ana', 'toy risk 100')
+
+    await click('web:ana', card, 'confirm')
+
+    const record = await recordOf(card)
+    expect(record).toMatchObject({ isConfirmed: true, usesHa: true, placement: { nodes: ['pve2'] } })
+    expect(record?.shows.at(-1)).toEqual({ name: 'Decision', value: 'Confirmed by ana' })
+  })
+
+  test('that is scheduled keeps its node, and counts as ordered at its time', async () => {
+    const { say, recordOf, changePlans, cluster, time } = changedToy(testRedis)
+    changePlans('toy change', { placement, running: 'Changing 100', essentials: { memory: 1 } })
+    time.ms -= time.ms % minuteMs
+
+    const record = await recordOf(await say('web:ana', 'toy change 100 at:in 2h'))
+
+    const dueAtMs = time.ms + 120 * minuteMs
+    const times = { dueAtMs, askedAt: dueAtMs, since: cluster.now + 7200 }
+    expect(record).toMatchObject({ ...times, title: 'changes 100', placement: { nodes: ['pve2'] } })
+    expect(record?.essentials).toHaveProperty('memory')
+  })
+
+  test("without a node is timed by Quorum's clock", async () => {
+    const { say, recordOf, changePlans, time } = changedToy(testRedis)
+    changePlans('toy change', { node: '' })
+
+    expect((await recordOf(await say('web:ana', 'toy change 100')))?.since).toBe(time.ms / 1000)
+  })
+
+  test.each([
+    [true, 400, true],
+    [true, 401, false],
+    [false, 400, false],
+  ])('that needs root: %s, with %i characters of shell commands, keeps them: %s', async (needsRoot, length, isKept) => {
+    const { say, recordOf, changePlans, services } = changedToy(testRedis)
+    const shell = ['x'.repeat(length - 3), 'ls']
+    changePlans('toy change', { explain: { shell, clicks: [] } })
+    Object.assign(services.catalogue.worker('start')!, { needsRoot: () => needsRoot })
+
+    expect((await recordOf(await say('web:ana', 'toy change 100')))?.shellLines).toEqual(isKept ? shell : undefined)
+  })
+
+  test.each(['audit', 'card'])('is not queued if its %s cannot be stored', async (store) => {
+    const { say, recordOf, services } = changedToy(testRedis)
+    const { audit } = services
+    const fail = () => Promise.reject(new Error('Redis is full'))
+    if (store === 'card') vi.spyOn(services.outbox, 'put').mockImplementationOnce(fail)
+    else services.audit = (entry) => (entry.kind === 'ordered' ? fail() : audit(entry))
+
+    expect(await recordOf(await say('web:ana', 'toy change 100'))).toBeUndefined()
+  })
+
+  test.each([
+    ['toy risk', 'replaced'],
+    ['toy change', 'go'],
+  ])('of %s whose plan has changed before it starts has the result %s', async (path, kind) => {
+    const { say, click, recordOf, toys, services } = changedToy(testRedis)
+    const card = await say('web:ana', `${path} 100`)
+    if (path === 'toy risk') await click('web:ana', card, 'confirm')
+    const job = (await recordOf(card))!
+    expect(await replan(job, services, async () => {})).toMatchObject({ kind: 'go' })
+
+    toys.digest = 'd2'
+
+    expect(await replan(job, services, async () => {})).toMatchObject({ kind })
+  })
+
+  test('is not queued if its VMID has gone to another guest since the question', async () => {
+    const { say, click, recordOf, changePlans, services, cluster } = changedToy(testRedis)
+    changePlans('toy risk', {
+      job: { worker: services.catalogue.worker('start')!, payload: { vmid: 100, name: 'web1' } },
+    })
+    const card = await say('web:ana', 'toy risk 100')
+    services.clusters.get = () => withNewcomer(cluster, cluster.now + 1)
+
+    expect((await click('web:ana', card, 'confirm'))?.error?.code).toBe('another-guest')
+    expect(await recordOf(card)).toBeUndefined()
+  })
+})
+
+describe('an action without a job', () => {
+  const image = { alt: 'A screen', url: 'https://example.org/screen.png' }
+  const showScreen: Command['plan'] = () =>
+    planAction({
+      title: 'Show the screen',
+      fields: [],
+      explain: { shell: [], clicks: [] },
+      isPrivate: true,
+      act: async () => ({ title: 'The screen', state: 'ok', image }),
+    })
+
+  test('runs through the guard against repeating it', async () => {
+    const { say, services, toys } = changedToy(testRedis)
+    const once = vi.spyOn(services, 'once').mockResolvedValue()
+
+    const card = await say('web:ana', 'toy act')
+
+    expect(once.mock.calls).toMatchObject([[{ card, who: 'web:ana', path: 'toy act' }, expect.any(Function)]])
+    expect(toys.acts).toBe(0)
+  })
+
+  test('with a private result shows it only to its requester', async () => {
+    const { say, cards, changeCommand } = changedToy(testRedis)
+    changeCommand('toy act', { plan: showScreen })
+
+    expect(await cards.get(await say('web:ana', 'toy act'))).toMatchObject({ onlyTo: 'web:ana', message: { image } })
+  })
+
+  test('that was confirmed in a channel shows its result there, but its picture only to its requester', async () => {
+    const { say, click, cards, changeCommand, readAudit } = changedToy(testRedis)
+    changeCommand('toy act', { plan: showScreen, risk: 'endangers' })
+    const card = await say('web:ana', 'toy act')
+
+    await click('web:ana', card, 'confirm')
+
+    const { onlyTo, message } = (await cards.get(card))!
+    expect([onlyTo, message.title, message.image]).toEqual([undefined, 'The screen', undefined])
+    expect(message.fields).toEqual([{ name: 'Decision', value: 'Confirmed by ana' }])
+    expect(await cards.get(`${card}-private`)).toMatchObject({ onlyTo: 'web:ana', message: { image } })
+    expect((await readAudit()).map(({ kind }) => kind)).toEqual(['asked', 'confirmed', 'ordered'])
+  })
+})

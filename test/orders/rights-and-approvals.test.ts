@@ -1,0 +1,308 @@
+/** Tests the boundaries of roles, confirmations and approvals, from a typed line to the start of its job. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { answer, type RunPlan } from '../../src/core/command.ts'
+import type { Grant } from '../../src/core/roles.ts'
+import { findJobRefusal } from '../../src/orders/rights.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
+import { changedToy, minuteMs } from './changed-toy.ts'
+
+let testRedis: TestRedis
+
+beforeAll(async () => {
+  testRedis = await TestRedis.start()
+})
+afterAll(() => testRedis.close())
+
+type Toy = ReturnType<typeof changedToy>
+
+const readError = async ({ message }: Toy, card: string) => (await message(card))?.error?.code
+
+async function confirmDestroy({ say, click }: Toy): Promise<string> {
+  const card = await say('web:ana', 'toy destroy 100')
+  await click('web:ana', card, 'confirm')
+  return card
+}
+
+async function readJobRefusal({ services, recordOf }: Toy, card: string): Promise<string | undefined> {
+  return (await findJobRefusal({ ...services, proxmox: services.clusters }, (await recordOf(card))!))?.code
+}
+
+describe('a role', () => {
+  test.each<[string, Partial<Grant>, boolean, string | undefined]>([
+    ['its cluster and channel', { clusters: ['main'], channels: ['web:room'] }, false, undefined],
+    ['another cluster', { clusters: ['south'] }, false, 'not-allowed'],
+    ['another channel', { channels: ['web:other'] }, false, 'not-allowed'],
+    ['a pool', { pools: ['lab'] }, false, 'not-allowed'],
+    ['its cluster, in a command for the whole installation', { clusters: ['main'] }, true, 'not-allowed'],
+    ['nothing, in a command for the whole installation', {}, true, undefined],
+  ])('that is limited to %s', async (_, limits, isForEverything, code) => {
+    const toy = changedToy(testRedis)
+    toy.grants.push({ role: 'operator', who: ['web:eva'], ...limits })
+    if (isForEverything) toy.changeCommand('toy change', { everything: true })
+
+    const card = await toy.say('web:eva', 'toy change 100')
+
+    expect(await readError(toy, card)).toBe(code)
+    expect((await toy.recordOf(card)) === undefined).toBe(code !== undefined)
+  })
+
+  test.each([
+    ['its plan', (toy: Toy) => toy.changePlans('toy change', { role: 'admin' })],
+    ['its requester', (toy: Toy) => toy.changeCommand('toy change', { requesterRole: 'admin' })],
+  ])("that a command asks of %s counts, although the command's own is lower", async (_, requireAdmin) => {
+    const toy = changedToy(testRedis)
+    requireAdmin(toy)
+
+    expect(await readError(toy, await toy.say('web:ana', 'toy change 100'))).toBe('not-allowed')
+    expect(await toy.recordOf(await toy.say('web:root', 'toy change 100'))).toBeDefined()
+  })
+
+  test('is checked before the user is asked for a cluster or shown a form', async () => {
+    const toy = changedToy(testRedis, { clusters: ['north', 'south'] })
+
+    expect(await readError(toy, await toy.say('web:eva', 'toy change 100'))).toBe('not-allowed')
+    expect(await readError(toy, await toy.say('web:eva', 'toy change cluster:north'))).toBe('not-allowed')
+  })
+
+  test("of an operator is needed to cancel or retry a job, and that of a viewer to read the job's log", async () => {
+    const { say, click, jobOf } = changedToy(testRedis)
+    const card = await say('web:ana', 'toy change 100')
+
+    expect((await click('web:nobody', card, 'log'))?.error?.code).toBe('not-allowed')
+    expect(await click('web:eva', card, 'log')).toMatchObject({ state: 'info' })
+    expect((await click('web:eva', card, 'cancel'))?.error?.code).toBe('not-allowed')
+    await click('web:luis', card, 'cancel')
+    expect((await click('web:eva', card, 'retry'))?.error?.code).toBe('not-allowed')
+    expect(await jobOf(card)).toMatchObject({ state: 'cancelled' })
+  })
+
+  test('that a plan required is still needed when its job starts', async () => {
+    const toy = changedToy(testRedis)
+    toy.changePlans('toy change', { role: 'admin' })
+    const card = await toy.say('web:root', 'toy change 100')
+    expect(await readJobRefusal(toy, card)).toBeUndefined()
+
+    toy.grants[2] = { role: 'operator', who: ['web:root'] }
+
+    expect(await readJobRefusal(toy, card)).toBe('not-allowed')
+  })
+
+  test('of an approver counts in the channel of the click, until the job starts', async () => {
+    const toy = changedToy(testRedis, { approvals: { destroys: 2 } })
+    toy.grants.push({ role: 'operator', who: ['web:eva'], channels: ['web:other'] })
+    const card = await confirmDestroy(toy)
+
+    expect((await toy.click('web:eva', card, 'approve'))?.error?.code).toBe('not-allowed')
+    await toy.click('web:eva', card, 'approve', { target: 'web:other' })
+    await toy.click('web:luis', card, 'approve')
+    expect(await readJobRefusal(toy, card)).toBeUndefined()
+
+    toy.grants.pop()
+    expect(await readJobRefusal(toy, card)).toBe('not-allowed')
+  })
+})
+
+describe('a confirmation', () => {
+  test.each<[string, Partial<RunPlan>, string[]]>([
+    ['endangers', { risk: 'endangers' }, ['confirm']],
+    ['destroys', { risk: 'destroys' }, ['confirm', 'approve']],
+    ['changes access', { approval: 'access' }, ['confirm', 'approve']],
+  ])('is needed for a harmless command whose plan %s', async (_, changes, steps) => {
+    const { say, click, recordOf, changePlans } = changedToy(testRedis)
+    changePlans('toy change', changes)
+    const card = await say('web:ana', 'toy change 100')
+
+    for (const step of steps) {
+      expect(await recordOf(card)).toBeUndefined()
+      await (step === 'confirm' ? click('web:ana', card, 'confirm') : click('web:luis', card, 'approve'))
+    }
+
+    expect(await recordOf(card)).toBeDefined()
+  })
+
+  test.each([
+    [0, undefined],
+    [1, 'expired'],
+  ])('that comes 15 minutes and %i ms after its question gets the error %s', async (lateMs, code) => {
+    const { say, click, message, time } = changedToy(testRedis)
+    const card = await say('web:ana', 'toy risk 100')
+    expect((await message(card))?.text).toContain('ana must confirm within 15 minutes')
+
+    time.ms += 15 * minuteMs + lateMs
+
+    expect((await click('web:ana', card, 'confirm'))?.error?.code).toBe(code)
+  })
+
+  test('counts only for the plan of its button', async () => {
+    const { say, click, message, recordOf, toys } = changedToy(testRedis)
+    const card = await say('web:ana', 'toy risk 100')
+    const readButton = async () => ({ plan: (await message(card))!.actions![0]!.plan! })
+    const oldButton = await readButton()
+    toys.digest = 'd2'
+    await click('web:ana', card, 'confirm', oldButton)
+
+    expect((await click('web:ana', card, 'confirm', oldButton))?.error?.code).toBe('old-plan')
+    await click('web:ana', card, 'confirm', await readButton())
+    expect(await recordOf(card)).toBeDefined()
+  })
+
+  test.each<[string, boolean, (plan: Partial<RunPlan>, toy: Toy) => unknown]>([
+    ['another risk', false, (plan) => Object.assign(plan, { risk: 'endangers' })],
+    [
+      'another payload',
+      false,
+      (plan, { services }) =>
+        Object.assign(plan, { job: { worker: services.catalogue.worker('start'), payload: { vmid: 7 } } }),
+    ],
+    ['only fewer warnings', true, (plan) => Object.assign(plan, { state: 'calmer', riskierStates: ['d1'] })],
+  ])('of a plan that has %s by then starts its job: %s', async (_, starts, change) => {
+    const toy = changedToy(testRedis)
+    const changes: Partial<RunPlan> = {}
+    toy.changePlans('toy risk', changes)
+    const card = await toy.say('web:ana', 'toy risk 100')
+    change(changes, toy)
+
+    await toy.click('web:ana', card, 'confirm')
+
+    expect((await toy.message(card))?.state).toBe(starts ? 'queued' : 'waiting')
+  })
+
+  test('of a change that is no longer needed shows the answer and closes the question', async () => {
+    const { say, click, message, changeCommand } = changedToy(testRedis)
+    const card = await say('web:ana', 'toy risk 100')
+    changeCommand('toy risk', { plan: () => answer({ title: 'It runs already' }) })
+
+    await click('web:ana', card, 'confirm')
+
+    expect(await message(card)).toMatchObject({ title: 'It runs already', state: 'info' })
+    expect((await click('web:ana', card, 'confirm'))?.error?.code).toBe('nothing-waits')
+  })
+
+  test('of an offer starts a risky job at once, unless the plan has changed since the offer', async () => {
+    const { say, click, message, toys, services } = changedToy(testRedis)
+    async function accept(line: string, digest: string) {
+      const offer = await say('web:ana', line)
+      const { id, plan } = (await message(offer))!.actions!.find((action) => action.id === 'confirm')!
+      toys.digest = digest
+      await click('web:ana', offer, id, { event: line.slice(-3), plan: plan! })
+      return message(`c-${services.hash(line.slice(-3))}`)
+    }
+
+    expect(await accept('toy rsik 100', 'd1')).toMatchObject({ state: 'queued' })
+    expect(await accept('toy destory 101', 'd1')).toMatchObject({ actions: [{ id: 'approve' }, {}, {}] })
+    expect(await accept('toy chagne 102', 'd2')).toMatchObject({ text: expect.stringContaining('changed') })
+  })
+})
+
+describe('an approval', () => {
+  test.each([
+    [0, undefined],
+    [1, 'expired'],
+  ])('has 15 minutes from the last decision: %i ms later, it gets the error %s', async (lateMs, code) => {
+    const { say, click, time } = changedToy(testRedis, { approvals: { destroys: 2 } })
+    const card = await say('web:ana', 'toy destroy 100')
+    time.ms += 15 * minuteMs
+    await click('web:ana', card, 'confirm')
+    time.ms += 15 * minuteMs
+    expect(await click('web:luis', card, 'approve')).toBeUndefined()
+
+    time.ms += 15 * minuteMs + lateMs
+
+    expect((await click('web:rosa', card, 'approve'))?.error?.code).toBe(code)
+  })
+
+  test('is needed as often as the strictest class of the plan demands, and the card counts down', async () => {
+    const toy = changedToy(testRedis, { approvals: { destroys: 1, access: 2 } })
+    toy.changePlans('toy destroy', { approval: 'access' })
+    const card = await confirmDestroy(toy)
+    expect((await toy.message(card))?.text).toContain('still needed: 2, from people with the role operator: luis, rosa')
+
+    await toy.click('web:luis', card, 'approve')
+    expect((await toy.message(card))?.text).toContain('still needed: 1')
+    await toy.click('web:rosa', card, 'approve')
+
+    expect(await toy.recordOf(card)).toMatchObject({ approvedBy: ['web:luis', 'web:rosa'] })
+  })
+
+  test('no longer counts when its approver has lost the role', async () => {
+    const toy = changedToy(testRedis, { approvals: { destroys: 2 } })
+    const card = await confirmDestroy(toy)
+    await toy.click('web:rosa', card, 'approve')
+    toy.grants[0] = { role: 'operator', who: ['ana', 'luis'] }
+
+    await toy.click('web:luis', card, 'approve')
+    expect(await toy.recordOf(card)).toBeUndefined()
+    await toy.click('web:root', card, 'approve')
+
+    expect(await toy.recordOf(card)).toMatchObject({ approvedBy: ['web:luis', 'web:root'] })
+  })
+
+  test('is refused from an unknown account on another platform, which may be the requester', async () => {
+    const toy = changedToy(testRedis)
+
+    const reply = await toy.click('slack:U9', await confirmDestroy(toy), 'approve')
+
+    expect(reply?.error?.code).toBe('perhaps-one-person')
+  })
+
+  test.each([
+    [-1, 'solo-too-early'],
+    [0, undefined],
+    [15 * minuteMs, undefined],
+    [15 * minuteMs + 1, 'expired'],
+  ])('by the requester alone, %i ms after the end of the wait, gets the error %s', async (afterMs, code) => {
+    const toy = changedToy(testRedis, { soloMs: 5 * minuteMs })
+    toy.grants.splice(0, toy.grants.length, { role: 'operator', who: ['ana'] })
+    const card = await confirmDestroy(toy)
+
+    toy.time.ms += 5 * minuteMs + afterMs
+
+    expect((await toy.click('web:ana', card, 'confirm'))?.error?.code).toBe(code)
+  })
+
+  test('is not asked for in a direct message if no channel would show the request', async () => {
+    const toy = changedToy(testRedis)
+
+    const card = await toy.say('slack:U1', 'toy destroy 100', { target: 'slack:D1' })
+
+    expect(await toy.message(card)).toMatchObject({ state: 'refused' })
+  })
+
+  test('is in the audit trail with each step that led to its job', async () => {
+    const toy = changedToy(testRedis)
+    const card = await confirmDestroy(toy)
+
+    await toy.click('web:luis', card, 'approve', { target: 'web:other' })
+
+    const { id, plan: hash } = (await toy.recordOf(card))!
+    const order = {
+      cluster: 'main',
+      card,
+      path: 'toy destroy',
+      line: 'toy destroy 100',
+      plan: { title: 'destroys 100', hash },
+    }
+    const [ana, luis] = [{ identity: 'web:ana' }, { identity: 'web:luis' }]
+    expect(await toy.readAudit()).toMatchObject([
+      { ...order, kind: 'asked', who: ana },
+      { ...order, kind: 'confirmed', who: ana },
+      { ...order, kind: 'approved', who: luis, approvals: [luis] },
+      { ...order, kind: 'ordered', who: ana, approvals: [luis], job: id },
+    ])
+  })
+
+  test.each([
+    ['web:luis', 'reject', 'rejected'],
+    ['web:root', 'cancel', 'dropped'],
+  ] as const)('that %s ends with %s is audited as %s, and its line does not run again', async (who, action, kind) => {
+    const toy = changedToy(testRedis)
+    const type = () => toy.say('web:ana', 'toy destroy 100', { event: 'e1' })
+    const card = await type()
+    await toy.click('web:ana', card, 'confirm')
+
+    await toy.click(who, card, action)
+    await type()
+
+    expect((await toy.readAudit()).at(-1)).toMatchObject({ kind, who: { identity: who } })
+  })
+})
