@@ -192,7 +192,15 @@ export class GroupSite {
         await this.pass(haRoundSeconds)
       }
     }
-    return { translate, pollUntil } as Overrides
+
+    // Like the job runner, run each iteration of a step only once, so that two which share a number show.
+    const results = new Map<string, unknown>()
+    async function runStep(name: string, work: () => Promise<unknown>, iteration = 1): Promise<unknown> {
+      const key = `${name} ${iteration}`
+      if (!results.has(key)) results.set(key, await work())
+      return results.get(key)
+    }
+    return { translate, pollUntil, runStep } as Overrides
   }
 }
 

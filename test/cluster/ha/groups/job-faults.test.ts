@@ -167,6 +167,14 @@ describe('while the job waits for HA', () => {
     expect(waitedSeconds).toBeGreaterThan(90)
   })
 
+  test('a container that HA has moved is waited for until it runs again', async () => {
+    const site = await openSite('8.4', { groups: { names: { nodes: 'pve1', guests: ['dns'] } } })
+    await site.run('ha group set names pve2')
+
+    const status = (await site.harness.proxmox.haStatus()).find(({ sid }) => sid === 'ct:200')
+    expect([status?.node, status?.state, site.cluster.nodes[1]!.processes.has(200)]).toEqual(['pve2', 'started', true])
+  })
+
   test('a migration that fails is not waited for again, and the guest is named', async () => {
     const site = await openSite('9.2', shop)
     site.guest('web').keys.hostpci0 = '0000:01:00.0'
