@@ -23,7 +23,7 @@ const sids = { web: 'vm:100', db: 'vm:101', mail: 'vm:102', old: 'vm:103', dns: 
 type GuestName = keyof typeof sids
 type Overrides = Partial<RunContext<unknown, never>>
 
-export interface GroupSetup {
+interface GroupSetup {
   nodes: string
   guests: GuestName[]
   restricted?: true
