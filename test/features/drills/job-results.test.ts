@@ -218,19 +218,23 @@ test('guests that fail to start are announced with the reason, and the one left 
   expect(drill.secondsBetween('posted start.102.pve2', 'drill.ended pve2')).toBeLessThan(60)
 })
 
-test('a VM that halts on its new node, or dies before the last check, has not recovered', async () => {
-  const drill = await SteppedDrill.open()
+test('a VM that halts on its new node, or fails before the last check, has not recovered', async () => {
+  const drill = await SteppedDrill.open((drill) => drill.addGuest('vm:101', 'app', 'ha'))
   const { cluster } = drill.site
   cluster.listeners.add((event) => {
     if (event.kind === 'guest' && event.vmid === 100 && event.change === 'started') haltVm(cluster, 100)
   })
-  drill.site.beforeStep.set('verify#4', () => crashGuest(cluster, 102))
+  drill.site.beforeStep.set('verify#4', () => {
+    haltVm(cluster, 101)
+    crashGuest(cluster, 102)
+  })
 
   const { outcome, report } = await drill.run('drill run pve2 accept:db')
 
   expect(outcome?.values?.title).toBe('Drill failed: node pve2 shut down')
-  expect(report).toMatchObject({ settled: false, guests: [{ verdict: 'not-back' }, { verdict: 'not-back' }] })
-  expect(report.guests.map(({ downSeconds }) => downSeconds)).toEqual([undefined, undefined])
+  expect(report.settled).toBe(false)
+  const results = report.guests.map(({ verdict, downSeconds }) => [verdict, downSeconds])
+  expect(results).toEqual(Array(3).fill(['not-back', undefined]))
   expect(report.endedAt - report.startedAt).toBeLessThan(300)
 })
 

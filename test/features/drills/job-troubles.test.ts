@@ -287,6 +287,7 @@ describe('restoring the node', () => {
 
   test('without Redis powers it on, waits for its boot and starts the guests without HA once', async () => {
     const drill = await SteppedDrill.open((drill) => drill.addGuest('vm:104', 'app', 'running', { onboot: '1' }))
+    drill.site.node(2).bootGaps = { startall: 60 }
     drill.after('pve2 stopping', drill.crash)
     await drill.run('drill run pve2 accept:db,app')
 
