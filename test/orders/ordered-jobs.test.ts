@@ -1,7 +1,9 @@
 /** Tests what a typed line hands to its command, and what the command's plan hands to its job. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { answer, type Command, planAction } from '../../src/core/command.ts'
+import { commandButton, type Message } from '../../src/core/message.ts'
 import type { GuestPlacement } from '../../src/core/order.ts'
+import { readLine, readOrder } from '../../src/orders/read-order.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { withNewcomer } from '../fixtures/toy-cluster.ts'
@@ -201,6 +203,95 @@ describe('a job', () => {
 
     expect((await click('web:ana', card, 'confirm'))?.error?.code).toBe('another-guest')
     expect(await recordOf(card)).toBeUndefined()
+  })
+})
+
+describe('a line', () => {
+  test.each([
+    ['y'.repeat(90), 'y'.repeat(80)],
+    [`toy ${'y'.repeat(90)}`, `toy ${'y'.repeat(76)}`],
+  ])('that is no command is quoted with at most 80 characters', (text, given) => {
+    const { catalogue } = changedToy(testRedis)
+
+    expect(() => readLine(text, catalogue)).toThrow(
+      expect.objectContaining({ values: expect.objectContaining({ given }) }),
+    )
+  })
+
+  test("in an incident's thread means that incident only if the command asks for it and has no arguments", async () => {
+    const { services, changeCommand } = changedToy(testRedis)
+    services.alerts = { incidentOfThread: async () => 'i-7' } as never
+    changeCommand('toy change', { takesIncidentOfThread: true })
+    async function readValues(text: string) {
+      const typed = { event: 'e1', identity: 'web:ana', target: 'web:room', thread: 'i-7', text, locales: [] }
+      return (await readOrder(typed, { language: 'en', tz: 'UTC' }, services)).values
+    }
+
+    expect(await readValues('toy change')).toEqual({ incident: 'i-7' })
+    expect(await readValues('toy change 100')).toEqual({ vmid: '100' })
+    expect(await readValues('toy risk')).toEqual({})
+  })
+
+  test('of a pasted block knows the cards of the lines before it, and the lines after it', async () => {
+    const { services } = changedToy(testRedis)
+    const block = { event: 'e1#2', follows: ['e1'], laterLines: ['toy read'] }
+    const typed = { ...block, identity: 'web:ana', target: 'web:room', text: 'toy change 100', locales: [] }
+
+    const order = await readOrder(typed, { language: 'en', tz: 'UTC' }, services)
+
+    const hash = services.hash('e1')
+    expect(order).toMatchObject({ card: `c-2${hash}`, follows: [`c-${hash}`], laterLines: ['toy read'] })
+  })
+
+  test('whose time is ahead of the clock does not date its job into the future', async () => {
+    const { say, recordOf, cluster, time } = changedToy(testRedis)
+
+    expect((await recordOf(await say('web:ana', 'toy change 100', { at: time.ms + 9000 })))?.since).toBe(cluster.now)
+  })
+
+  test('cannot schedule an action that has no job', async () => {
+    const { say, message, toys } = changedToy(testRedis)
+
+    expect((await message(await say('web:ana', 'toy act at:in 2h')))?.state).toBe('refused')
+    expect(toys.acts).toBe(0)
+  })
+})
+
+describe('a button with a command', () => {
+  async function press(toy: ReturnType<typeof changedToy>, line: string) {
+    const button = commandButton(line, 'Go')
+    const message: Message = { title: 'Offers', state: 'info', actions: [button] }
+    await toy.outbox.put({ key: 'c-list', target: 'web:room', cluster: 'main', order: 0, message })
+    await toy.click('web:ana', 'c-list', button.id, { event: 'e1' })
+    return {
+      isHidden: (await toy.cards.get('c-list'))?.hiddenActions !== undefined,
+      card: `c-${toy.services.hash('e1')}`,
+    }
+  }
+
+  test('runs it in the thread of its card, and is hidden once the job is queued', async () => {
+    const toy = changedToy(testRedis)
+
+    const { isHidden, card } = await press(toy, 'toy change 100')
+
+    expect(await toy.recordOf(card)).toMatchObject({ thread: 'c-list', requester: 'web:ana' })
+    expect(isHidden).toBe(true)
+  })
+
+  test.each([
+    ['changes', 'ok', true],
+    ['changes', 'failed', false],
+    ['changes', 'refused', false],
+    ['reads', 'ok', false],
+  ] as const)('whose action %s and ends as %s is hidden: %s', async (risk, state, isHidden) => {
+    const toy = changedToy(testRedis)
+    const plan = { title: 'Act', fields: [], explain: { shell: [], clicks: [] } }
+    toy.changeCommand('toy act', {
+      risk,
+      plan: () => planAction({ ...plan, act: async () => ({ title: 'Acted', state }) }),
+    })
+
+    expect(await press(toy, 'toy act')).toMatchObject({ isHidden })
   })
 })
 

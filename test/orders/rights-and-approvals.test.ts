@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { answer, type RunPlan } from '../../src/core/command.ts'
 import type { Grant } from '../../src/core/roles.ts'
+import { executeOrder } from '../../src/orders/flow/execute.ts'
+import { readOrder } from '../../src/orders/read-order.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { changedToy, minuteMs } from './changed-toy.ts'
@@ -133,6 +135,47 @@ describe('a confirmation', () => {
     expect((await click('web:ana', card, 'confirm'))?.error?.code).toBe(code)
   })
 
+  test('is needed for a harmless change whose values Quorum has proposed', async () => {
+    const { services, message } = changedToy(testRedis)
+    const typed = { event: 'e1', identity: 'web:ana', target: 'web:room', text: 'toy change 100', locales: [] }
+    const order = await readOrder(typed, { language: 'en', tz: 'UTC' }, services)
+
+    await executeOrder({ ...order, isProposed: true }, services)
+
+    expect(await message(order.card)).toMatchObject({
+      state: 'waiting',
+      actions: [{ id: 'confirm' }, { id: 'cancel' }],
+    })
+  })
+
+  test.each([
+    ['yes', 'queued', 'Confirmed: endangers 100'],
+    ['no', 'warning', 'Cancelled: endangers 100'],
+  ])('can be typed: "%s" makes the card %s, and gets a private reply', async (text, state, title) => {
+    const { say, message, cards, time } = changedToy(testRedis)
+    const card = await say('web:ana', 'toy risk 100')
+    time.ms += 1000
+
+    const reply = await say('web:ana', text)
+
+    expect((await message(card))?.state).toBe(state)
+    expect(await cards.get(reply)).toMatchObject({ onlyTo: 'web:ana', message: { title, replacedBy: card } })
+  })
+
+  test('that waits for other work needs the role again when that work has ended', async () => {
+    const toy = changedToy(testRedis)
+    const first = await toy.say('web:ana', 'toy change 100')
+    const second = await toy.say('web:ana', 'toy change 100')
+    expect(await toy.services.pendingOrders.find(second)).toMatchObject({ kind: 'wait' })
+    await toy.runs.setView((await toy.recordOf(first))!.id, { state: 'ok', endedAt: toy.time.ms })
+    toy.grants[0] = { role: 'viewer', who: ['ana'] }
+
+    await toy.click('web:ana', second, 'confirm', { endsWait: true })
+
+    expect(await readError(toy, second)).toBe('not-allowed')
+    expect(await toy.services.pendingOrders.find(second)).toBeUndefined()
+  })
+
   test('counts only for the plan of its button', async () => {
     const { say, click, message, recordOf, toys } = changedToy(testRedis)
     const card = await say('web:ana', 'toy risk 100')
@@ -258,6 +301,18 @@ describe('an approval', () => {
     toy.time.ms += 5 * minuteMs + afterMs
 
     expect((await toy.click('web:ana', card, 'confirm'))?.error?.code).toBe(code)
+  })
+
+  test('by typing a name is not replaced by a click on an offer', async () => {
+    const { say, click, message, grants, services } = changedToy(testRedis)
+    grants.splice(0, grants.length, { role: 'operator', who: ['ana'] })
+    Object.assign(services, { isSoloByName: true })
+    const offer = await say('web:ana', 'toy destory 100')
+    const { plan } = (await message(offer))!.actions!.find(({ id }) => id === 'confirm')!
+
+    await click('web:ana', offer, 'confirm', { event: 'e1', plan: plan! })
+
+    expect((await message(`c-${services.hash('e1')}`))?.form?.fields).toMatchObject([{ name: 'targetName' }])
   })
 
   test('is not asked for in a direct message if no channel would show the request', async () => {

@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 import { clickOn, type ShownCard } from '../../../src/chat/cards.ts'
 import { RateLimiter } from '../../../src/chat/slack/pace.ts'
+import { ResponseUrls } from '../../../src/chat/slack/response-urls.ts'
 import { Gone } from '../../../src/core/cards/sending.ts'
 import { type Message, offerCode } from '../../../src/core/message.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
@@ -130,6 +131,31 @@ describe('a public card', () => {
     await sender.post(card(), true, undefined)
 
     expect(shownIn('ops')).toHaveLength(1)
+  })
+})
+
+describe('after an error', () => {
+  test('that Quorum does not know, an edit may be retried four times before its message counts as gone', async () => {
+    const { post, edit } = newCard()
+    const posted = await post()
+    slack.error('chat.update', 'a_new_code', 5)
+
+    for (let retry = 1; retry <= 4; retry++) await expect(edit(posted)).rejects.not.toBeInstanceOf(Gone)
+    await expect(edit(posted)).rejects.toBeInstanceOf(Gone)
+  })
+
+  test.each([
+    ['ok', 1],
+    ['running', 0],
+  ] as const)('that rejects a card in the state %s in every form, its user gets %i notes', async (state, count) => {
+    const { type, post } = newCard()
+    await type()
+    const earlierCount = slack.ephemerals('luis').length
+    slack.error('chat.postMessage', 'msg_too_long', 2)
+
+    await expect(post({ state })).rejects.toBeInstanceOf(Gone)
+
+    expect(slack.ephemerals('luis')).toHaveLength(earlierCount + count)
   })
 })
 
@@ -311,6 +337,32 @@ describe('in a channel where the bot may not post', () => {
     expect(await shownDirectly()).toHaveLength(1)
   })
 
+  test('a response URL is used for 29 minutes', async () => {
+    let nowMs = 0
+    const urls = new ResponseUrls(() => nowMs)
+    const { payload } = await slack.slash('/pve', 'status', { user: 'luis', channel: 'private' })
+    urls.keep('c-1', String(payload.response_url), slack.users.luis!)
+    const send = () => urls.send('c-1', { text: 'An answer', blocks: [] })
+
+    nowMs = 29 * 60_000 - 1
+    expect(await send()).toBe(true)
+    nowMs += 1
+    expect(await send()).toBe(false)
+  })
+
+  test.each([
+    ['public', 'are in your direct messages'],
+    ['private', 'goes to your direct messages'],
+  ])('a %s answer with a file goes to the direct messages, and its user is told', async (audience, note) => {
+    const { type, post, shownPrivately, shownDirectly } = newCard('private')
+    await type()
+
+    await post({ files }, audience === 'private' ? { onlyTo: luis() } : {})
+
+    expect(await shownDirectly()).toHaveLength(1)
+    expect(shownPrivately().map(read)).toEqual([expect.stringContaining(note)])
+  })
+
   test('a job goes to the direct messages, and the channel shows its user the start and the result', async () => {
     const { type, post, edit, shownPrivately, shownDirectly } = newCard('private')
     await type()
@@ -363,6 +415,14 @@ describe('in a channel where the bot may not post', () => {
     expect(await shownDirectly()).toMatchObject([{ edits }])
   })
 
+  test('a question that was typed in the direct messages is edited without that check', async () => {
+    const { post, edit, shownDirectly } = newCard(await slack.dm('luis'), { refuseUnseenApproval: async () => true })
+
+    await edit(await post({ state: 'queued' }), { state: 'waiting' })
+
+    expect(await shownDirectly()).toMatchObject([{ edits: 1 }])
+  })
+
   test('an offer loses its buttons after a click', async () => {
     const { type, click, post, shownPrivately } = newCard('private')
     await type()
@@ -382,6 +442,19 @@ describe('files', () => {
     await sender.attach(card({ files }), await post({ files }), false)
 
     expect(shownIn('public')[0]!.replies).toMatchObject([{ text: expect.stringMatching(/\/invite @Quorum.*guests/s) }])
+  })
+
+  test('of a reply that Slack refuses are posted as text in the same thread', async () => {
+    const root = newCard()
+    const rootPosted = await root.post()
+    const { sender, card } = newCard()
+    const reply = card({ files }, { thread: root.key })
+    slack.error('files.getUploadURLExternal', 'missing_scope')
+
+    await sender.attach(reply, await sender.post(reply, false, rootPosted), false)
+
+    const { args } = slack.calls('chat.postMessage').at(-1)!
+    expect(args).toMatchObject({ thread_ts: tsOf(rootPosted), text: expect.stringMatching(/^a\.txt/) })
   })
 
   test('are not skipped on a retry because an earlier picture in the thread has the same title', async () => {

@@ -7,6 +7,7 @@ import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import type { Replanned } from '../../../src/orders/replan.ts'
+import type { Task } from '../../../src/proxmox/port.ts'
 import { visibleText } from '../../card-text.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
@@ -221,6 +222,31 @@ describe('the context of a worker', () => {
     expect(read).toHaveBeenCalledTimes(7)
   })
 
+  test('lets a poll outlast a cancellation only if it asks to', async () => {
+    const results: unknown[] = []
+    const site = scriptedJob(testRedis, async ({ pollUntil, signal }) => {
+      await site.jobService.cancel(jobId, 'web:luis')
+      await until(() => signal.aborted, 'the cancellation')
+      for (const outlastsCancel of [true, false]) {
+        const polling = pollUntil(async () => 'read', { intervalMs: 1, timeoutMs: 1, outlastsCancel })
+        results.push(await polling.catch(() => 'stopped'))
+      }
+    })
+
+    await site.run()
+
+    expect(results).toEqual(['read', 'stopped'])
+  })
+
+  test('counts steps instead of rounds if there is only one round', async () => {
+    const site = scriptedJob(testRedis, async ({ beginRound, runStep }) => {
+      beginRound({ n: 1, of: 1 })
+      await runStep('act', async () => true)
+    })
+
+    expect((await site.run()).progress).toMatchObject({ step: 2, of: 3 })
+  })
+
   test('saves the last 1000 lines of a log, without secrets', async () => {
     const lines = [...Array.from({ length: 1000 }, (_, i) => `line ${i + 1}`), 'password=hunter22']
     const site = scriptedJob(testRedis, ({ saveTaskLog }) => saveTaskLog('UPID:1', lines))
@@ -254,6 +280,26 @@ describe('the end of a job', () => {
 
     expect(await site.run()).toMatchObject({ state: 'warning' })
     expect(visibleText((await site.card(jobId))!).match(/No backup yet/g)).toHaveLength(1)
+  })
+
+  test('that was cancelled too late reads its result back, and says who asked', async () => {
+    const readBack = vi.fn(async () => true)
+    const site = scriptedJob(testRedis, ({ runStep }) => runStep('undo', readBack))
+    await site.queue()
+    await site.leaveBehind('intent:act', { state: 'sent', sentAt: site.clock.ms })
+    await site.jobService.cancel(jobId, 'web:luis')
+
+    expect(await site.run()).toMatchObject({ state: 'warning' })
+    expect(readBack).toHaveBeenCalledOnce()
+    expect(visibleText((await site.card(jobId))!)).toContain('web:luis asked to cancel, but it could no longer')
+  })
+
+  test('is a warning if its task had warnings', async () => {
+    const site = scriptedJob(testRedis, ({ waitForTask }) => waitForTask('act', task.upid))
+    const task: Task = site.cluster.begin('qmstart', '100', 'pve1')
+    site.cluster.end(task, 'WARNINGS: 1')
+
+    expect(await site.run()).toMatchObject({ state: 'warning' })
   })
 
   test('is a cancellation even if the worker swallows the error of a skipped step', async () => {

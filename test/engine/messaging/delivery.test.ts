@@ -55,6 +55,8 @@ function openOutbox() {
   })
 
   return {
+    redis,
+    prefix,
     outbox,
     cards,
     calls,
@@ -150,6 +152,19 @@ describe('a post', () => {
     expect(calls.slice(0, 3)).toEqual(['post one', 'refused a is_archived', 'retry two'])
   })
 
+  test('is not made for a card that was altered or put into another lane in Redis', async () => {
+    const { put, redis, prefix, deliver, delivered, calls } = openOutbox()
+    for (const key of ['altered', 'moved', 'a']) await put(key, {}, { key })
+    await redis.hset(`${prefix}:card:altered`, 'sealed', 'forged')
+    await redis.del(`${prefix}:lane:toy:room|moved`)
+    await redis.zadd(`${prefix}:lane:toy:room|a`, 0, 'moved')
+
+    deliver()
+    await delivered()
+
+    expect(calls).toEqual(['post a'])
+  })
+
   test('shows the card as it was adapted to the platform', async () => {
     const { put, deliver, delivered, calls } = openOutbox()
     await put('one')
@@ -185,6 +200,16 @@ describe('an edit', () => {
     expect(await cards.get('a')).toMatchObject({ posted: 'm2', replaced: { posted: 'm1', version: 3 } })
   })
 
+  test('that is stored while its progress is being rate-limited does not wait', async () => {
+    const { put, faults, delivered, calls } = await withMessage()
+    faults.set('edit m1 half', () => put('done').then(() => new Throttled(1e9)))
+
+    await put('half', { state: 'running' })
+    await delivered()
+
+    expect(calls).toEqual(['post one', 'edit m1 half', 'edit m1 done'])
+  })
+
   test('that moves the card is remembered for the next one', async () => {
     const { put, sender, delivered, cards } = await withMessage()
     vi.spyOn(sender, 'edit').mockResolvedValueOnce('moved' as never)
@@ -207,6 +232,17 @@ describe('files', () => {
     await attached()
 
     expect(calls).toEqual(['post one', 'attach m1', 'reattach m1', 'reattach m1'])
+  })
+
+  test('that the chat rejects are given up', async () => {
+    const { put, faults, deliver, attached, calls } = openOutbox()
+    faults.set('attach m1', () => new Gone('is_archived'))
+    await put('one', { files })
+
+    deliver()
+    await attached()
+
+    expect(calls).toEqual(['post one', 'attach m1'])
   })
 
   test.each([

@@ -1,3 +1,4 @@
+/** Tests that a job which has ended never runs again, even if someone puts it back into Redis. */
 import { appendFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,9 +10,9 @@ import { EndedJobs, orderLifetimeMs, startedOrderLifetimeMs } from '../../../src
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
 import { oneWorker } from '../../fixtures/one-worker.ts'
-import { until } from '../../fixtures/test-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyDispatch } from '../../fixtures/toy-dispatch.ts'
+import { until } from '../../until.ts'
 
 const dayMs = 24 * 3600_000
 let testRedis: TestRedis
