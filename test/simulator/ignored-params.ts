@@ -8,6 +8,8 @@ const harmless: Record<string, string[]> = {
   'GET /nodes/{node}/hardware/pci': ['pci-class-blacklist'],
   // The server checks the ticket when it upgrades the connection.
   'GET /nodes/{node}/qemu/{vmid}/vncwebsocket': ['vncticket'],
+  // A simulated download has no content to hash.
+  'POST /nodes/{node}/storage/{storage}/download-url': ['checksum-algorithm'],
   // These are only unread while the log is empty.
   'GET /nodes/{node}/tasks/{upid}/log': ['start', 'limit'],
   // It only changes the answer for a user with a second factor.

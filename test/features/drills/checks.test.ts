@@ -1,6 +1,7 @@
 /** What a typed `drill run` refuses, what it warns of, and what it asks people to approve. */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { OwnJob } from '../../../src/core/work/own-work.ts'
+import type { JobView } from '../../../src/core/worker.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import { KnownNodes } from '../../../src/proxmox/http/known-nodes.ts'
 import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
@@ -29,7 +30,7 @@ const addTask = (type: string, node: number) => (drill: SteppedDrill) =>
 
 /** Adds a job of Quorum that changes these subjects. */
 const addJob =
-  (changes: string[], more: Partial<OwnJob> = {}): Change =>
+  (changes: string[], more: Partial<OwnJob & JobView> = {}): Change =>
   ({ site }) => {
     const job = { id: 'j-7', worker: 'guest-power', title: '', cluster: 'main', requester: 'web:ana', createdAt: 0 }
     site.harness.jobs.views.push({

@@ -1,5 +1,6 @@
 /** How the watchers of several workers share one cluster: who polls and when, and what is stored in Redis. */
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
+import type { Round } from '../../../src/engine/loops/loop.ts'
 import { compareSnapshot } from '../../../src/features/watch/compare.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import type { ClusterSnapshot, PollTime } from '../../../src/features/watch/snapshot.ts'
@@ -253,7 +254,7 @@ describe('the loop', () => {
       },
       compare: (state, snapshot) => compareSnapshot('main', state, snapshot),
       onForged: () => {},
-    }).start(async (round) => void (await round()))
+    }).start((work) => work({} as Round))
     return { watcher, log, polledAt, leasedAt }
   }
 
