@@ -174,7 +174,8 @@ function checkNotAlsoTogether({ name, sids }: ResourceAffinity, enabled: Affinit
 /**
  * Checks that each guest of an `apart` rule can get its own node. Strict rules make this a bipartite matching problem.
  */
-function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
+function checkEnoughNodes(rule: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
+  const { name, sids } = rule
   if (sids.length > nodes.length) {
     return [createConflict('ha-apart-too-many', name, { count: sids.length, nodes: nodes.length })]
   }
@@ -199,13 +200,30 @@ function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities,
   }
 
   const unplacedSids = sids.filter((sid) => !tryToPlace(sid, new Set()))
-  if (unplacedSids.length === 0) return []
+  if (unplacedSids.length === 0) return checkEnoughSelectedNodes(rule, enabled, nodes)
 
   // Name a strict rule too, so that a change of it is refused. `applyChanges` puts a changed rule last.
   const strictRule = enabled.nodeAffinities.findLast(
-    (rule) => rule.strict && rule.sids.some((sid) => sids.includes(sid)),
+    (other) => other.strict && other.sids.some((sid) => sids.includes(sid)),
   )
   return [createConflict('ha-apart-no-room', name, { sids: unplacedSids.join(', '), other: strictRule?.name ?? '' })]
+}
+
+/**
+ * Checks that the node affinities of an `apart` rule's guests select at least as many nodes as they have such guests.
+ * Proxmox requires this even if they aren't strict (`check_negative_resource_affinity_node_affinity_consistency`).
+ */
+function checkEnoughSelectedNodes(
+  { name, sids }: ResourceAffinity,
+  { nodeAffinities }: Affinities,
+  nodes: readonly string[],
+): Conflict[] {
+  const memberRules = nodeAffinities.filter((rule) => rule.sids.some((sid) => sids.includes(sid)))
+  const boundSids = sids.filter((sid) => memberRules.some((rule) => rule.sids.includes(sid)))
+  const selectedNodes = nodes.filter((node) => memberRules.some((rule) => selectsNode(rule, node)))
+  if (selectedNodes.length >= boundSids.length) return []
+
+  return [createConflict('ha-apart-no-room', name, { sids: boundSids.join(', '), other: memberRules.at(-1)!.name })]
 }
 
 /** Checks that the guests of a `together` rule have at least one node that all their node affinities select. */

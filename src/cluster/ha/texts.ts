@@ -400,7 +400,7 @@ export const haErrorsEn = {
     hint: 'ha rules',
   },
   'ha-apart-no-room': {
-    says: 'Rule {rule} cannot be fulfilled: strict node affinity rules leave too few separate nodes for {sids}.',
+    says: 'Rule {rule} cannot be fulfilled: node affinity rules, strict or not, leave too few separate nodes for {sids}.',
     hint: 'ha rules',
   },
   'ha-several-priorities': {
@@ -554,7 +554,7 @@ export const haErrorsEs = defineTranslation(haErrorsEn, {
   'ha-apart-too-many':
     'La regla {rule} necesita un nodo distinto para cada uno de sus {count} guests, pero el clúster solo tiene {nodes} nodos.',
   'ha-apart-no-room':
-    'La regla {rule} no se puede cumplir: las reglas estrictas de afinidad de nodos dejan muy pocos nodos distintos para {sids}.',
+    'La regla {rule} no se puede cumplir: las reglas de afinidad de nodos, sean estrictas o no, dejan muy pocos nodos distintos para {sids}.',
   'ha-several-priorities': {
     says: 'La regla de afinidad de nodos {other} de {sids} tiene nodos con prioridades distintas. Proxmox no combina eso con reglas que mantienen guests juntos o separados.',
     hint: 'ha rules   # da la misma prioridad a todos los nodos de {other}',
