@@ -40,6 +40,7 @@ export interface Conflict {
     | 'ha-apart-no-room'
     | 'ha-several-priorities'
     | 'ha-no-common-node'
+    | 'ha-together-two-rules'
   rule: string
   values: Record<string, string | number>
 }
@@ -74,7 +75,7 @@ export function findConflicts(affinities: Affinities, context: RuleContext): Con
     ...resourceAffinities.flatMap((rule) => checkResourceAffinity(rule, context)),
     ...checkOneNodeAffinityPerGuest(enabled),
     ...apartRules.flatMap((rule) => checkEnoughNodes(rule, enabled, context)),
-    ...togetherRules.flatMap((rule) => checkCommonNode(rule, enabled, context)),
+    ...togetherRules.flatMap((rule) => checkCommonRule(rule, enabled, context)),
     ...apartRules.flatMap((rule) => checkNotAlsoTogether(rule, enabled)),
     ...enabled.resourceAffinities.flatMap((rule) => checkSinglePriority(rule, enabled)),
   ]
@@ -226,16 +227,20 @@ function checkEnoughSelectedNodes(
   return [createConflict('ha-apart-no-room', name, { sids: boundSids.join(', '), other: memberRules.at(-1)!.name })]
 }
 
-/** Checks that the guests of a `together` rule have at least one node that all their node affinities select. */
-function checkCommonNode({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
+/**
+ * Checks that the guests of a `together` rule are in at most one node affinity. Proxmox rejects several even if they
+ * have a node in common (`check_single_node_affinity_per_positive_resource_affinity_rule`).
+ */
+function checkCommonRule({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
   const members = listCompanions(enabled, sids[0] ?? '')
   const memberRules = enabled.nodeAffinities.filter((rule) => rule.sids.some((sid) => members.includes(sid)))
 
   const hasCommonNode = nodes.some((node) => memberRules.every((rule) => selectsNode(rule, node)))
-  if (memberRules.length === 0 || hasCommonNode) return []
+  if (memberRules.length === 0 || (memberRules.length === 1 && hasCommonNode)) return []
 
   const ruleNames = memberRules.map((rule) => rule.name)
-  return [createConflict('ha-no-common-node', name, { preferences: ruleNames.join(', '), other: ruleNames.at(-1)! })]
+  const code = hasCommonNode ? 'ha-together-two-rules' : 'ha-no-common-node'
+  return [createConflict(code, name, { preferences: ruleNames.join(', '), other: ruleNames.at(-1)! })]
 }
 
 /**

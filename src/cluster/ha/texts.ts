@@ -411,6 +411,10 @@ export const haErrorsEn = {
     says: 'Rule {rule} keeps guests together, but their node affinity rules ({preferences}) have no node in common.',
     hint: 'ha rules',
   },
+  'ha-together-two-rules': {
+    says: 'Rule {rule} keeps guests together, so Proxmox does not allow them in different node affinity rules ({preferences}). Put them in the same one.',
+    hint: 'ha rules',
+  },
   'ha-error-first': {
     says: '{name} is in the HA state "error". It has to be disabled once before HA accepts anything else.',
     hint: 'ha set {guest} state:disabled   # then: ha set {guest} state:started',
@@ -561,6 +565,8 @@ export const haErrorsEs = defineTranslation(haErrorsEn, {
   },
   'ha-no-common-node':
     'La regla {rule} mantiene guests juntos, pero sus reglas de afinidad de nodos ({preferences}) no tienen ningún nodo en común.',
+  'ha-together-two-rules':
+    'La regla {rule} mantiene guests juntos, así que Proxmox no los admite en reglas de afinidad de nodos distintas ({preferences}). Ponlos en la misma.',
   'ha-error-first': {
     says: '{name} está en el estado «error» de HA. Hay que desactivar su HA una vez antes de pedir otra cosa.',
     hint: 'ha set {guest} state:disabled   # luego: ha set {guest} state:started',
