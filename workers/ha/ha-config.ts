@@ -314,10 +314,11 @@ async function waitForState(context: Context, awaits: AwaitedGuest, savedOutcome
   const { payload, job, proxmox, pollUntil, translate, userError } = context
   // Poll until HA has either applied the state to each guest or given up on it.
   const guests = [awaits, ...(payload.alsoAwaits ?? [])]
-  const initialServices = await readServices(context, guests)
+  const initial = await observe(readServices(context, guests))
+  if (!initial.isKnown) return { verified: initial }
   const filterByProgress = (services: Service[], progress: Progress) =>
     services.filter(
-      ({ state }, index) => classifyProgress(awaits.state, initialServices[index]!.state, state) === progress,
+      ({ state }, index) => classifyProgress(awaits.state, initial.value[index]!.state, state) === progress,
     )
 
   async function readIfSettled(): Promise<Service[] | undefined> {
@@ -327,7 +328,9 @@ async function waitForState(context: Context, awaits: AwaitedGuest, savedOutcome
   const settled = await observe(pollUntil(readIfSettled, { intervalMs: 1000, timeoutMs: applyTimeoutMs }))
   if (!settled.isKnown) return { verified: settled }
   const hasTimedOut = settled.value === undefined
-  const services = settled.value ?? (await readServices(context, guests))
+  const latest = settled.value ? known(settled.value) : await observe(readServices(context, guests))
+  if (!latest.isKnown) return { verified: latest }
+  const services = latest.value
 
   const [failed] = filterByProgress(services, 'failed')
   if (failed) {

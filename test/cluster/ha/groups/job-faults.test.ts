@@ -205,6 +205,7 @@ describe('while the job waits for HA', () => {
   test.each([
     ['before it knows the migrations', 0, 'ha group set shop pve2'],
     ['while it follows a migration', 2, 'ha group set shop pve2'],
+    ['when it begins to wait for a new guest', 1, 'ha group set shop pve1,pve2 guests:mail'],
     ['while it waits for a new guest', 2, 'ha group set shop pve1,pve2 guests:mail'],
     ['before it has looked where the guests are', 1, 'ha group set shop pve1'],
   ])('the result is unknown if the HA status cannot be read %s', async (_, failingRead, line) => {
@@ -217,6 +218,18 @@ describe('while the job waits for HA', () => {
     }
 
     expect((await site.runJob(job)).verified).toMatchObject({ isKnown: false })
+  })
+
+  test('the result is unknown if the HA status cannot be read after the wait has timed out', async () => {
+    const site = await openSite('8.4', shop)
+    const job = await site.plan('ha group set shop pve1,pve2 guests:mail')
+    async function pollUntil(check: () => Promise<unknown>) {
+      const value = await check()
+      if (value === undefined) site.intercept = () => Promise.reject(new PveFault(500, 'ipcc_send_rec failed'))
+      return value
+    }
+
+    expect((await site.runJob(job, { pollUntil } as never)).verified).toMatchObject({ isKnown: false })
   })
 
   test('a request to stop ends the wait', async () => {
