@@ -1,12 +1,14 @@
 /** Tests what a typed line hands to its command, and what the command's plan hands to its job. */
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { answer, type Command, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { commandButton, type Message } from '../../src/core/message.ts'
 import type { GuestPlacement } from '../../src/core/order.ts'
 import { readLine, readOrder } from '../../src/orders/read-order.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { withNewcomer } from '../fixtures/toy-cluster.ts'
+import { until } from '../until.ts'
 import { changedToy, minuteMs } from './changed-toy.ts'
 
 let testRedis: TestRedis
@@ -46,6 +48,49 @@ describe('a command', () => {
     await click('web:ana', await say('web:ana', 'toy risk 100'), 'confirm')
 
     expect(plan.mock.calls.map(([{ plannedNodes }]) => plannedNodes)).toEqual([undefined, ['pve2']])
+  })
+
+  test("sees only its own cluster's hosts", async () => {
+    const { say, services } = changedToy(testRedis, { clusters: ['north', 'south'] })
+    services.entriesOf = (cluster) => ({ hosts: [{ name: `host of ${cluster}` }] }) as never
+    const plan = vi.spyOn(services.catalogue.commandAt('toy read'), 'plan')
+
+    await say('web:ana', 'toy read cluster:south')
+
+    expect(plan.mock.lastCall![0].services.hosts).toEqual([{ name: 'host of south' }])
+  })
+
+  test('that takes 1.2 s says that it reads the cluster, until its answer replaces that', async () => {
+    const { say, message, toys, services } = changedToy(testRedis)
+    const timeouts = vi.spyOn(globalThis, 'setTimeout')
+    onTestFinished(() => timeouts.mockRestore())
+    let progress: Message | undefined
+    toys.before = async () => {
+      timeouts.mock.calls.findLast(([, delayMs]) => delayMs === 1200)![0]()
+      progress = await until(() => message(`c-${services.hash('e1')}`), 'the progress')
+    }
+
+    const card = await say('web:ana', 'toy read', { event: 'e1' })
+
+    expect(progress).toMatchObject({ title: 'toy read', state: 'running', text: expect.stringContaining('main') })
+    expect(await message(card)).toMatchObject({ title: 'read main', state: 'info' })
+  })
+
+  test.each([
+    ['unknown-guest', '100', true],
+    ['unknown-guest', '101', false],
+    ['guest-locked', '100', false],
+  ])('that is refused with %s for %s names the unfinished job on guest 100: %s', async (code, given, isNamed) => {
+    const { say, message, changeCommand, services, cluster } = changedToy(testRedis)
+    const permissions = async () => ({ '/vms': { 'VM.Audit': true } })
+    services.clusters.get = () => Object.assign(cluster.port(), { permissions, clusterTasks: async () => [] })
+    await say('web:rosa', 'toy change 100')
+    changeCommand('toy read', { plan: () => Promise.reject(UserError.unchecked(code, { given, cluster: 'main' })) })
+
+    const { error } = (await message(await say('web:ana', 'toy read')))!
+
+    expect(error?.code).toBe(code)
+    expect(/^"100" is not available, because this job has not ended: .*changes 100/.test(error!.says)).toBe(isNamed)
   })
 
   test('that runs out of time says that Proxmox is slow', async () => {
@@ -247,6 +292,18 @@ describe('a line', () => {
     const { say, recordOf, cluster, time } = changedToy(testRedis)
 
     expect((await recordOf(await say('web:ana', 'toy change 100', { at: time.ms + 9000 })))?.since).toBe(cluster.now)
+  })
+
+  test.each<[string, object, boolean, string | undefined]>([
+    ['a person', { needsPerson: () => true }, true, 'at-needs-person'],
+    ["root's password, which no worker has", { needsRoot: () => true }, false, 'at-needs-person'],
+    ["root's password, which a worker has", { needsRoot: () => true }, true, undefined],
+  ])('that schedules a job that needs %s', async (_, needs, hasRootWorker, code) => {
+    const { say, message, services } = changedToy(testRedis)
+    Object.assign(services.catalogue.worker('start')!, needs)
+    services.hasRootWorker = async () => hasRootWorker
+
+    expect((await message(await say('web:ana', 'toy change 100 at:in 2h')))?.error?.code).toBe(code)
   })
 
   test('cannot schedule an action that has no job', async () => {

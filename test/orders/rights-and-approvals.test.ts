@@ -210,6 +210,20 @@ describe('a confirmation', () => {
     expect((await toy.message(card))?.state).toBe(starts ? 'queued' : 'waiting')
   })
 
+  test.each([
+    ['toy risk', 'queued'],
+    ['toy destroy', 'waiting'],
+  ])('that a countdown gives for %s leaves it %s', async (path, state) => {
+    const { say, click, message, services, readAudit } = changedToy(testRedis)
+    const card = await say('web:ana', `${path} 100`)
+    const { version } = (await services.pendingOrders.find(card))!
+
+    await click('web:ana', card, 'confirm', { countdown: { version } })
+
+    expect((await message(card))?.state).toBe(state)
+    expect((await readAudit()).map(({ kind }) => kind)).not.toContain('confirmed')
+  })
+
   test('of a change that is no longer needed shows the answer and closes the question', async () => {
     const { say, click, message, changeCommand } = changedToy(testRedis)
     const card = await say('web:ana', 'toy risk 100')

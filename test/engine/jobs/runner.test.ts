@@ -2,14 +2,18 @@
 import { Backoffs } from 'bullmq'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
-import type { StopRequest } from '../../../src/core/worker.ts'
+import { known } from '../../../src/core/observed.ts'
+import type { StopRequest, Worker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
+import { readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
 import type { Replanned } from '../../../src/orders/replan.ts'
+import { type Method, PveError, Unreachable } from '../../../src/proxmox/errors/errors.ts'
 import type { Task } from '../../../src/proxmox/port.ts'
 import { visibleText } from '../../card-text.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
+import { withNewcomer } from '../../fixtures/toy-cluster.ts'
 import { until } from '../../until.ts'
 import { jobId, type ScriptContext, scriptedJob } from './scripted-job.ts'
 
@@ -22,6 +26,16 @@ afterAll(() => testRedis.close())
 
 const hourMs = 3600_000
 const newScript = () => vi.fn(async (_context: ScriptContext) => {})
+const newChange = (send: () => Promise<unknown> = async () => {}) => ({
+  call: 'PUT /setting',
+  isDone: async () => false,
+  send,
+})
+const proxmoxError = (method: Method, status: number, text = 'no luck') =>
+  new PveError(
+    { method, path: '/nodes/pve1/qemu/100/config' },
+    { endpoint: '', status, reason: text, text, fields: {} },
+  )
 
 describe('a job', () => {
   test.each([
@@ -50,6 +64,55 @@ describe('a job', () => {
     expect(await scriptedJob(testRedis, script).run(order)).toMatchObject({ state: 'failed', error: { code } })
     expect(script).not.toHaveBeenCalled()
   })
+
+  test.each([
+    ['before it has begun, so that it can ask again', false, undefined],
+    ['not once it has begun', true, 'order-too-old'],
+  ])('that is scheduled may be over a day late, but %s', async (_, hasBegun, code) => {
+    const site = scriptedJob(testRedis, newScript())
+    await site.queue({ dueAtMs: site.clock.ms })
+    if (hasBegun) await site.leaveBehind('step:look', { result: true })
+    site.clock.ms += 25 * hourMs
+    site.startWorker()
+
+    expect((await site.ended(jobId)).error?.code).toBe(code)
+  })
+
+  test.each([
+    [false, 'failed'],
+    [true, 'ok'],
+  ])('whose rights cannot be checked, and that must restore something: %s, ends as %s', async (restores, state) => {
+    const site = scriptedJob(testRedis, newScript(), restores ? { restores } : {})
+    await site.leaveBehind('step:look', { result: true })
+
+    expect(await site.run({}, { whyNotAllowed: () => Promise.reject(proxmoxError('GET', 500)) })).toMatchObject({
+      state,
+    })
+  })
+
+  test.each([
+    [29_999, '100', undefined],
+    [30_000, '100', 'another-guest'],
+    [30_000, 'vm:100', 'another-guest'],
+    [30_000, '101', undefined],
+  ])(
+    'that changes, %i ms after its start, %s while VMID 100 is reused, gets the error %s',
+    async (afterMs, id, code) => {
+      const elapsed = vi.spyOn(performance, 'now').mockReturnValue(5000)
+      onTestFinished(() => elapsed.mockRestore())
+      const send = vi.fn(async () => {})
+      const site = scriptedJob(testRedis, ({ applyOnce }) => {
+        elapsed.mockReturnValue(5000 + afterMs)
+        return applyOnce('act', { ...newChange(send), id })
+      })
+      const seen = { vmids: [100], atSeconds: site.cluster.now }
+
+      const { error } = await site.run({ seen }, { proxmox: () => withNewcomer(site.cluster, site.cluster.now + 1) })
+
+      expect(error?.code).toBe(code)
+      expect(send).toHaveBeenCalledTimes(code ? 0 : 1)
+    },
+  )
 
   test('does not start if this host knows that it has ended', async () => {
     const script = newScript()
@@ -152,6 +215,28 @@ describe('planning again', () => {
     expect(await site.runs.record(jobId)).toMatchObject({ payload: { size } })
   })
 
+  test.each<[string, Partial<JobRecord>, Partial<Worker>, number | string]>([
+    ['keeps a cumulative plan from before it', { isCumulative: true }, {}, 1],
+    ['refuses a cumulative plan that was made after it', { isCumulative: true }, {}, 'decide-again'],
+    ['renews the cumulative plan of a scheduled job', { isCumulative: true, dueAtMs: Date.now() }, {}, 2],
+    ['keeps the plan if the cluster shows its change', {}, { hasActed: async () => true }, 1],
+    ['renews the plan if the cluster does not', {}, { hasActed: async () => false }, 2],
+    ['renews the plan if the worker cannot tell', {}, {}, 2],
+  ])('after a loss of data %s', async (_, order, hooks, expected) => {
+    let size: number | undefined
+    const site = scriptedJob(testRedis, async ({ payload }) => ({ size } = payload as { size: number }), hooks)
+    await recordLoss(site.redis, site.prefix)
+    const lossAt = await readLossTime(site.redis, site.prefix)
+    const bot = site.openJobService(expected === 'decide-again' ? -120_000 : 120_000)
+    await site.order({ worker: 'scripted', id: jobId, payload: { size: 1 }, askedAt: lossAt - 120_000, ...order }, bot)
+    site.clock.ms = lossAt + 300_000
+    const replan = vi.fn(async (..._: unknown[]) => newPlan)
+    site.startWorker({ replan })
+
+    expect((await site.ended(jobId)).error?.code ?? size).toBe(expected)
+    expect(replan.mock.calls.map((call) => call[2])).toEqual(expected === 2 ? ['lossy'] : [])
+  })
+
   test.each<[Replanned, string]>([
     [{ kind: 'replaced' }, 'cancelled'],
     [{ kind: 'answered', answer: { title: 'It runs already' } }, 'ok'],
@@ -178,6 +263,64 @@ test.each([
 
   for (const { value } of strategy.mock.results) delaysMs.push(await value)
   expect(delaysMs).toEqual(expectedMs)
+})
+
+describe('a job whose request fails', () => {
+  const texts = { steps: { act: 'Act', reach: 'Reach', check: 'Check' }, done: 'Done' }
+  const outage = new Unreachable({ method: 'GET', path: '/version' }, 'main', [])
+  const missing = proxmoxError('GET', 500, "Configuration file 'nodes/pve1/qemu-server/100.conf' does not exist")
+
+  test.each([
+    ['in the last check after its change, with a server error', 3, 'warning', proxmoxError('GET', 500), 'check', true],
+    ['in the last check after its change, in an outage', 5, 'warning', outage, 'check', true],
+    ['in an earlier check', 3, 'failed', proxmoxError('GET', 500), 'reach', true],
+    ['before it has changed anything', 1, 'failed', proxmoxError('GET', 500), 'check', false],
+    ['because Proxmox lacks the call', 1, 'failed', proxmoxError('GET', 501), 'check', true],
+    ['because it is forbidden', 1, 'failed', proxmoxError('GET', 403), 'check', true],
+    ['because its guest is gone', 1, 'failed', missing, 'check', true],
+    ['and was no read', 1, 'failed', proxmoxError('POST', 500), 'check', true],
+  ])('%s has %i attempts and ends as %s', async (_, attempts, state, error, step, hasChange) => {
+    const [send, read] = [vi.fn(async () => {}), vi.fn(() => Promise.reject(error))]
+    async function script({ applyOnce, runStep }: ScriptContext) {
+      if (hasChange) await applyOnce('act', newChange(send))
+      await runStep(step, read)
+    }
+    const site = scriptedJob(testRedis, script, { text: { en: texts, es: texts } })
+
+    expect(await site.run()).toMatchObject({ state })
+    expect(read).toHaveBeenCalledTimes(attempts)
+    expect(send).toHaveBeenCalledTimes(hasChange ? 1 : 0)
+    expect(site.faults).toEqual([])
+  })
+
+  test('for one of its guests goes on with the others, and repeats none that had finished before a crash', async () => {
+    const sent: number[] = []
+    let results: unknown
+    const site = scriptedJob(testRedis, async ({ runChildren }) => {
+      const jobs = [100, 101, 102, 103].map((vmid) => ({ worker: child, payload: vmid }))
+      results = await runChildren({ name: 'act' }, jobs, 1)
+    })
+    const child: Worker = {
+      ...site.catalogue.worker('scripted')!,
+      locks: (vmid) => [`guest:${vmid}`],
+      async run({ payload, applyOnce }) {
+        if (payload === 102) throw proxmoxError('PUT', 500)
+        await applyOnce(
+          'act',
+          newChange(async () => sent.push(payload as number)),
+        )
+        return { verified: known(true) }
+      },
+    }
+    await site.leaveBehind('step:act#2', { result: { error: { code: 'earlier' } } })
+
+    await site.run()
+
+    expect(sent).toEqual([100, 103])
+    const errors = [{ error: { code: 'earlier' } }, { error: { code: 'proxmox-refused' } }]
+    expect(results).toMatchObject([{ warnings: [] }, ...errors, { warnings: [] }])
+    expect((await site.runs.summary(jobId)).guestProgress?.failed).toEqual(['guest:101', 'guest:102'])
+  })
 })
 
 describe('the context of a worker', () => {
@@ -313,6 +456,23 @@ describe('the end of a job', () => {
 
     expect(await site.run()).toMatchObject({ state: 'cancelled' })
     expect(work).not.toHaveBeenCalled()
+  })
+
+  test('after a failure interrupts a cleanup that takes two minutes, and keeps the first error', async () => {
+    const timeouts = vi.spyOn(globalThis, 'setTimeout')
+    onTestFinished(() => timeouts.mockRestore())
+    const interruptions: boolean[] = []
+    const site = scriptedJob(testRedis, () => Promise.reject(UserError.unchecked('unknown-node')), {
+      async cleanUp({ signal }) {
+        interruptions.push(signal.aborted)
+        timeouts.mock.calls.findLast(([, delayMs]) => delayMs === 120_000)?.[0]()
+        interruptions.push(signal.aborted)
+        signal.throwIfAborted()
+      },
+    })
+
+    expect(await site.run()).toMatchObject({ state: 'failed', error: { code: 'unknown-node' } })
+    expect(interruptions).toEqual([false, true])
   })
 
   test('after a failure lets the worker clean up, with the tasks, the steps and the error of the job', async () => {

@@ -1,0 +1,194 @@
+/** Tests how a line's wait for earlier work ends: the line runs, asks its user again, or is dropped. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { Command } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { watchWaitingOrders } from '../../src/orders/waiting/wait.ts'
+import { visibleText } from '../card-text.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
+import { withNewcomer } from '../fixtures/toy-cluster.ts'
+import { changedToy, minuteMs } from './changed-toy.ts'
+
+let testRedis: TestRedis
+
+beforeAll(async () => {
+  testRedis = await TestRedis.start()
+})
+afterAll(() => testRedis.close())
+
+const dayMs = 24 * 60 * minuteMs
+
+function waitingToy() {
+  const toy = changedToy(testRedis)
+  const { services, runs, time, cluster } = toy
+  services.clusters.get = () => Object.assign(cluster.port(), { clusterTasks: async () => [] })
+
+  return {
+    ...toy,
+    /** Runs the bot's loop over the waiting lines once. */
+    look: watchWaitingOrders(services, (click) => toy.dispatch.click(click)),
+    /** Types a line a moment after the one before it. */
+    type(...line: Parameters<typeof toy.say>): Promise<string> {
+      time.ms += 1
+      return toy.say(...line)
+    },
+    async endJob(card: string, state: 'ok' | 'warning' | 'failed' | 'cancelled'): Promise<void> {
+      await runs.setView((await runs.ofCard(card))!, { state, endedAt: time.ms })
+    },
+    /** Makes a toy command count as a backup, which a later change may rely on. */
+    makePrecaution: (path: string) => void Object.assign(services.catalogue.get(path)!, { file: 'backup run' }),
+    async statusOf(card: string) {
+      const pending = await services.pendingOrders.find(card)
+      return pending?.kind ?? (await toy.message(card))?.error?.code ?? ((await runs.ofCard(card)) && 'job')
+    },
+  }
+}
+
+describe('a line that waits for a job', () => {
+  test.each([
+    [30 * minuteMs, 'job'],
+    [30 * minuteMs + 1, 'confirm'],
+  ])('and has waited %i ms when that ends becomes: %s', async (waitedMs, status) => {
+    const { type, endJob, look, statusOf, time } = waitingToy()
+    const [first, second] = [await type('web:rosa', 'toy change 100'), await type('web:ana', 'toy change 100')]
+    time.ms += waitedMs
+
+    await endJob(first, 'ok')
+    await look()
+
+    expect(await statusOf(second)).toBe(status)
+  })
+
+  test('keeps waiting for a day, and is then dropped', async () => {
+    const { type, look, statusOf, time } = waitingToy()
+    await type('web:rosa', 'toy change 100')
+    const second = await type('web:ana', 'toy change 100')
+
+    for (const [stepMs, status] of [
+      [dayMs, 'wait'],
+      [1, 'line-dropped'],
+    ] as const) {
+      time.ms += stepMs
+      await look()
+      expect(await statusOf(second)).toBe(status)
+    }
+  })
+
+  test.each([
+    ['failed', false, '`toy change 100` has failed.'],
+    ['cancelled', false, undefined],
+    ['cancelled', true, '`toy change 100` was cancelled.'],
+    ['warning', true, undefined],
+  ] as const)('that ends as %s, and was a backup: %s, asks with the warning %s', async (state, isBackup, warning) => {
+    const { type, endJob, look, statusOf, makePrecaution, message } = waitingToy()
+    if (isBackup) makePrecaution('toy change')
+    const [first, second] = [await type('web:rosa', 'toy change 100'), await type('web:ana', 'toy risk 100')]
+
+    await endJob(first, state)
+    await look()
+
+    expect(await statusOf(second)).toBe('confirm')
+    expect(/(`.*) Decide whether to go on/.exec(visibleText((await message(second))!))?.[1]).toBe(warning)
+  })
+
+  test.each([
+    ['cancelled', 'line-dropped'],
+    ['failed', 'line-dropped'],
+    ['ok', 'too-late'],
+  ] as const)('that ends as %s, and that is then refused, gets the error %s', async (state, code) => {
+    const { type, endJob, look, statusOf, toys } = waitingToy()
+    const [first, second] = [await type('web:rosa', 'toy change 100'), await type('web:ana', 'toy change 100')]
+    toys.digest = 'gone'
+
+    await endJob(first, state)
+    await look()
+
+    expect(await statusOf(second)).toBe(code)
+  })
+
+  test.each([
+    ['ok', false, 'job'],
+    ['warning', false, 'job'],
+    ['warning', true, 'line-dropped'],
+    ['failed', false, 'line-dropped'],
+  ] as const)('of its block that ends as %s, after a cancel: %s, becomes: %s', async (state, isCancelled, status) => {
+    const { type, endJob, look, statusOf, jobService, runs } = waitingToy()
+    const first = await type('web:ana', 'toy change 100', { event: 'e1' })
+    const second = await type('web:ana', 'toy change 101', { event: 'e2', follows: ['e1'] })
+    if (isCancelled) await jobService.cancel((await runs.ofCard(first))!, 'web:ana')
+
+    await endJob(first, state)
+    await look()
+
+    expect(await statusOf(second)).toBe(status)
+  })
+
+  test("is planned before the same person's next line that waits for that job", async () => {
+    const { type, endJob, look, statusOf } = waitingToy()
+    const first = await type('web:ana', 'toy change 100', { event: 'e1' })
+    const second = await type('web:ana', 'toy change 101', { event: 'e2', follows: ['e1'] })
+    const third = await type('web:ana', 'toy change 100')
+    await endJob(first, 'ok')
+
+    await look()
+    expect([await statusOf(second), await statusOf(third)]).toEqual(['job', 'wait'])
+    await look()
+    expect(await statusOf(third)).toBe('job')
+  })
+})
+
+test.each<[Partial<Command>, string]>([
+  [{ overtakes: ['toy change'] }, 'confirm'],
+  [{ overtakes: ['toy drill'] }, 'wait'],
+  [{ waitsOnlyFor: ['toy change'] }, 'wait'],
+  [{ waitsOnlyFor: ['toy drill'] }, 'confirm'],
+])('beside a job of toy change, a command with %j becomes: %s', async (rule, status) => {
+  const { type, statusOf, changeCommand } = waitingToy()
+  changeCommand('toy risk', rule)
+  await type('web:rosa', 'toy change 100')
+
+  expect(await statusOf(await type('web:ana', 'toy risk 100'))).toBe(status)
+})
+
+test.each([
+  ['a change', 'wait', 'web:ana', false],
+  ["a colleague's change", 'guest-locked', 'web:luis', false],
+  ['a backup', 'guest-locked', 'web:ana', true],
+])('%s that is refused while a deletion awaits its answer becomes: %s', async (_, status, who, isBackup) => {
+  const { type, statusOf, changeCommand, makePrecaution } = waitingToy()
+  if (isBackup) makePrecaution('toy change')
+  changeCommand('toy change', { plan: () => Promise.reject(UserError.unchecked('guest-locked')) })
+  await type('web:ana', 'toy destroy 100')
+
+  expect(await statusOf(await type(who, 'toy change 100'))).toBe(status)
+})
+
+test.each([
+  [true, 'confirm'],
+  [false, 'job'],
+])('a confirmation while a later question is open, for a backup: %s, makes its line: %s', async (isBackup, status) => {
+  const { type, click, statusOf, makePrecaution } = waitingToy()
+  if (isBackup) makePrecaution('toy drill')
+  const card = await type('web:ana', 'toy risk 100')
+  await type('web:ana', 'toy drill 100')
+
+  await click('web:ana', card, 'confirm')
+
+  expect(await statusOf(card)).toBe(status)
+})
+
+test('a confirmed line whose VMID goes to another guest while it waits is refused', async () => {
+  const { type, click, endJob, look, statusOf, changePlans, services, cluster } = waitingToy()
+  changePlans('toy risk', {
+    job: { worker: services.catalogue.worker('start')!, payload: { vmid: 100, name: 'web1' } },
+  })
+  const card = await type('web:ana', 'toy risk 100')
+  const other = await type('web:rosa', 'toy change 100')
+  await click('web:ana', card, 'confirm')
+  expect(await statusOf(card)).toBe('wait')
+  services.clusters.get = () => withNewcomer(cluster, cluster.now + 1)
+
+  await endJob(other, 'ok')
+  await look()
+
+  expect(await statusOf(card)).toBe('another-guest')
+})
