@@ -15,9 +15,11 @@ import { compareWithPrediction, correctMeasurement, measureGuest } from '../../.
 import { findStopReason, hasRecovered } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Baseline } from '../../../src/features/drills/job/prepare.ts'
+import { shellCommands } from '../../../src/features/drills/order.ts'
 import type { DrillGuest, DrillReport } from '../../../src/features/drills/report/report.ts'
 import { reportCard, reportMarkdown } from '../../../src/features/drills/report/report-card.ts'
 import { drillBands } from '../../../src/features/drills/report/report-picture.ts'
+import type { StorageConfig } from '../../../src/proxmox/port.ts'
 import { en } from '../../../src/text/en.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3'].map((name) => ({ name, online: true, memory: 0, maxMemory: 0 }))
@@ -188,6 +190,7 @@ test.each<[string, Partial<Snapshot>, string | undefined]>([
   ['another node', { online: ['pve2'] }, 'another-node'],
   ['quorum', { quorate: false }, 'quorum-gone'],
   ['a guest in error that was not', { services: { 'vm:100': { node: 'pve2', state: 'error' } } }, 'guest-error'],
+  ['a recovery that nobody predicted', { services: { 'vm:200': { node: 'pve2', state: 'recovery' } } }, 'unpredicted'],
   ['a guest that nobody predicted', { services: { 'vm:200': { node: 'pve2', state: 'fence' } } }, 'unpredicted'],
   [
     'nothing while HA fences the guest of its node',
@@ -375,6 +378,30 @@ test('a report in both languages, as Markdown, and as what a picture of it shows
   ])
 })
 
+const english = { strings: strings.en, language: 'en', tz: 'UTC' } as const
+const downFor = (downSeconds: number, daysAgo: number, more: Partial<DrillReport> = {}): DrillReport => {
+  const guests = [{ ...report.guests[0]!, downSeconds }]
+  return { ...report, id: `j-${downSeconds}`, startedAt: (20 - daysAgo) * 86_400, guests, ...more }
+}
+const comparisonOf = (latest: DrillReport, history: DrillReport[]) =>
+  reportCard(latest, english, history).fields!.find(({ name }) => name === 'For comparison')?.value
+
+test('a drill is compared with the earlier drills of its kind that ran to their end', () => {
+  const latest = downFor(70, 1)
+  const others = [downFor(11, 0), downFor(12, 2, { kind: 'power' }), downFor(13, 3, { verdict: 'stopped' })]
+  const history = [downFor(130, 9, { node: 'pve2' }), downFor(81, 5), latest, ...others]
+
+  const comparison = comparisonOf(latest, history)
+  expect(comparison).toMatch(/newest first: 81 s \(pve1, [^)]+\); 2 min 10 s \(pve2, [^)]+\)$/)
+  expect(reportMarkdown(latest, english, history)).toContain(comparison)
+})
+
+test('the first drill of a kind says that there is nothing to compare with', () => {
+  const latest = downFor(170, 1, { kind: 'power' })
+
+  expect(comparisonOf(latest, [latest, downFor(81, 5)])).toBe('No earlier drill of this kind in this cluster')
+})
+
 test.each<[Partial<DrillGuest>, string, string]>([
   [{ downSeconds: 119 }, '2 guests started, the slowest in 119 s', 'ok'],
   [{ downSeconds: 69 }, '2 guests started, the slowest in 70 s', 'ok'],
@@ -413,4 +440,22 @@ test('drives that cannot be read do not pass their check', () => {
 
   expect(codesOf(blind)).toContain('read')
   expect(codesOf(blind, 'pass')).not.toContain('drives')
+})
+
+test.each([
+  ['nas', '10.0.0.4'],
+  ['san', '10.0.0.5'],
+  ['lvm', '10.0.0.5'],
+])('the shell commands for a drill of the storage %s block %s, and unblock it again', (storage, server) => {
+  const sections = [
+    { storage: 'nas', options: { server: '10.0.0.4' } },
+    { storage: 'san', options: { portal: '10.0.0.5:3260' } },
+    { storage: 'lvm', options: { base: 'san:0.0.0.scsi-1' } },
+  ] as unknown as StorageConfig[]
+
+  const lines = shellCommands({ node: 'pve2', kind: 'storage', storage, accept: [], expectsNothing: false }, sections)
+
+  expect([lines[0], lines.at(-1)]).toEqual(
+    ['-I', '-D'].map((flag) => `iptables ${flag} OUTPUT -d ${server} -j DROP   # on pve2`),
+  )
 })

@@ -1,5 +1,6 @@
 /** Whatever goes wrong during a drill, it causes its fault at most once, and does what it can to restore the node. */
 import { describe, expect, test } from 'vitest'
+import type { DrillReport } from '../../../src/features/drills/report/report.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
@@ -349,9 +350,22 @@ describe('after a crash of the worker', () => {
     expect(drill.listRunning()[102]).toBe('pve2')
   })
 
+  test('a drill that one job runs after another is not mistaken for having had its fault', async () => {
+    const drill = await crashAfterFault(/./)
+    powerOn(drill.site.cluster, drill.site.node(2))
+    await drill.pass(120)
+    drill.site.harness.drills.reports.push({ endedAt: drill.site.cluster.clock.now() } as DrillReport)
+    drill.site.beforeStep.set('measure#2', () => new Promise(() => drill.crash()))
+
+    await drill.start()
+
+    expect(drill.list(faultRequest)).toEqual(['power pve2 off', 'power pve2 off'])
+  })
+
   test.each([
     [shutdown, '100 shut-down on pve2', shutdownRequest],
     [`${shutdown} kind:network`, 'network pve2 cut', 'network pve2 cut'],
+    [storageCut, 'Storage pve2 cut', 'Storage pve2 cut'],
   ])('`%s` does not repeat a fault that has not taken the node offline yet', async (line, crashAfter, request) => {
     const drill = await SteppedDrill.open()
     drill.after(crashAfter, drill.crash)

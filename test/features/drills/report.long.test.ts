@@ -146,24 +146,6 @@ test('the report says when incidents were acknowledged, and what HA did', () => 
 const english = { strings: strings.en, language: 'en', tz: 'UTC' } as const
 const downFor = (downSeconds: number, daysAgo: number, more: Partial<DrillReport> = {}): DrillReport =>
   drill({ id: `j-${downSeconds}`, startedAt: now - daysAgo * day, guests: [guest('vm:100', { downSeconds })], ...more })
-const comparisonOf = (report: DrillReport, history: DrillReport[]) =>
-  reportCard(report, english, history).fields!.find(({ name }) => name === 'For comparison')?.value
-
-test('a drill is compared with the earlier drills of its kind that ran to their end', () => {
-  const report = downFor(70, 1)
-  const others = [downFor(11, 0), downFor(12, 2, { kind: 'power' }), downFor(13, 3, { verdict: 'stopped' })]
-  const history = [downFor(130, 9, { node: 'pve2' }), downFor(81, 5), report, ...others]
-
-  const comparison = comparisonOf(report, history)
-  expect(comparison).toMatch(/newest first: 81 s \(pve1, [^)]+\); 2 min 10 s \(pve2, [^)]+\)$/)
-  expect(reportMarkdown(report, english, history)).toContain(comparison)
-})
-
-test('the first drill of a kind says that there is nothing to compare with', () => {
-  const report = downFor(170, 1, { kind: 'power' })
-
-  expect(comparisonOf(report, [report, downFor(81, 5)])).toBe('No earlier drill of this kind in this cluster')
-})
 
 test('a power cut is compared neither with the thesis nor with the shutdown of a real cluster', () => {
   const report = downFor(170, 1, { kind: 'power' })
