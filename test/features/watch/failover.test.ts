@@ -5,6 +5,7 @@
 import { describe, expect, test } from 'vitest'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import { compareSnapshot } from '../../../src/features/watch/compare.ts'
+import type { ListedStorage } from '../../../src/features/watch/snapshot.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import type { ManagerStatus } from '../../../src/proxmox/port.ts'
 import { type Answers, kinds, membersOf, service, t0, task, watch, withGuest } from './scripted-cluster.ts'
@@ -145,6 +146,27 @@ describe('a node that fails', () => {
     expect(poll({ tasks: [startAll] }, 3)).toMatchObject([{ kind: 'node.booted', node: 'pve2' }])
   })
 
+  test('has no stalled boot if nothing shows that it has rebooted', () => {
+    const { poll, readView } = watchHealthy()
+    poll(lost())
+    expect(kinds(poll({ tasks: [] }, 455))).toEqual(['node.back'])
+    expect(readView()?.awaitedBoots).toBeUndefined()
+  })
+
+  test.each([
+    [9000, 'active', undefined],
+    [9000, 'old timestamp - dead?', ['pve2']],
+    [20, 'active', ['pve2']],
+  ])('that returns with an uptime of %i s and the LRM status "%s" leaves the boots %j', (uptime, status, awaited) => {
+    const { poll, readView } = watchHealthy()
+    poll(lost())
+    const lrm = (node: string, state: string) => ({ type: 'lrm', node, status: `${node} (${state}, Sun)` }) as const
+    const nodes = [{ name: 'pve2', status: 'online', uptime }] as const
+    const ha = [...masterIs('active'), lrm('pve1', 'active'), lrm('pve2', status)]
+    poll({ ha, resources: { guests: [], storages: [], nodes } }, 2)
+    expect(readView()?.awaitedBoots).toEqual(awaited)
+  })
+
   test('is reported after four seconds if it was already offline when watching began', () => {
     const { poll } = watch()
     expect(poll(lost(), 2)).toEqual([])
@@ -224,6 +246,26 @@ describe('a node that goes down on purpose', () => {
 })
 
 describe('an outage of the whole cluster', () => {
+  test('is told apart from nodes that refuse the token, which is named', () => {
+    const events = watchHealthy().poll({ ...silence, refusal: 'token-refused', token: 'bot@pve!read' }, 3)
+    expect(events).toMatchObject([
+      { kind: 'cluster.unseen', cause: 'token-refused', values: { token: 'bot@pve!read' } },
+    ])
+  })
+
+  test.each([
+    [{}, ['pve1', 'pve2']],
+    [{ disarm }, []],
+  ])('with the HA status %j resets the nodes %j', (more, fencing) => {
+    const lrms = {
+      pve1: { state: 'active' },
+      pve2: { state: 'lost_agent_lock' },
+      pve3: { state: 'wait_for_agent_lock' },
+    }
+    const events = watchHealthy().poll({ manager: { quorate: false, lrms, ...more } }, 2)
+    expect(find(events, 'quorum.lost')?.fencing ?? []).toEqual(fencing)
+  })
+
   const noQuorum: Answers = { manager: { quorate: false } }
 
   test.each([
@@ -299,6 +341,28 @@ describe('the HA services', () => {
     expect(poll({ manager: { master: 'pve3' } }, 3)).toMatchObject([
       { kind: 'master.changed', from: 'pve1', to: 'pve3' },
     ])
+  })
+
+  test.each([
+    ['works again', masterIs('active'), [{ kind: 'master.back', node: 'pve1' }]],
+    ['has no guests left', [deadMaster[0]], [{ kind: 'master.back', cause: 'no-guests' }]],
+    ['has a wrong clock', masterIs('detected time drift!'), []],
+  ])('a manager that was reported dead and %s gives %j', (_, ha, expected) => {
+    const { poll } = watchHealthy()
+    expect(kinds(poll({ ha: deadMaster }, 76))).toEqual(['master.dead'])
+    expect(poll({ ha }, 3)).toMatchObject(expected)
+  })
+
+  test.each([
+    ['detected time drift!', []],
+    ['unable to read lrm status', []],
+    ['melted', ['unfamiliar']],
+  ])('a manager or LRM with the status "%s" is reported with the causes %j', (status, causes) => {
+    const lrm = { type: 'lrm', node: 'pve2', status: `pve2 (${status}, Sun)` } as const
+    for (const ha of [masterIs(status), [...masterIs('active'), lrm]]) {
+      const events = watchHealthy().poll({ ha }, 80)
+      expect(events.map(({ cause }) => cause)).toEqual(causes)
+    }
   })
 
   test('a dead LRM is reported after a minute, unless the manager is dead too', () => {
@@ -406,6 +470,14 @@ describe('a guest under HA', () => {
     expect(events.map(({ cause }) => cause)).toEqual(expected.map(({ cause }) => cause))
   })
 
+  test.each(['qmstart', 'qmshutdown', 'qmstop', 'qmigrate', 'vzstart', 'vzshutdown', 'vzstop', 'vzmigrate'])(
+    'whose task %s fails is reported if HA ran it',
+    (type) => {
+      const failBy = (more = {}) => kinds(watchHealthy().poll({ tasks: [task({ type, exit: 'no', ...more })] }))
+      expect([failBy(), failBy({ user: 'ana@pve' }), failBy({ tokenid: 'bot' })]).toEqual([['task.failed'], [], []])
+    },
+  )
+
   test('that is in error when it is first seen is reported as found', () => {
     expect(watch().poll(withGuest('error'))).toMatchObject([{ kind: 'guest.error', node: 'pve2', cause: 'found' }])
   })
@@ -422,6 +494,35 @@ describe('a guest under HA', () => {
     expect(kinds(events)).toEqual(expected)
   })
 
+  test.each(['error', 'stopped', 'request_stop', 'freeze'])(
+    'that goes into the state "%s" after its recovery has no downtime from the failure when it starts later',
+    (state) => {
+      const { poll } = watchHealthy()
+      poll(lost({ guest: service('fence') }))
+      poll(lost({ guest: { ...recoveredOnPve3, running: false } }))
+      poll(lost({ guest: service(state, 'pve3') }))
+      const events = poll({ ...lost({ guest: recoveredOnPve3 }), tasks: [startOnPve3(17)] })
+      expect(events.filter(({ downSeconds }) => downSeconds !== undefined)).toEqual([])
+    },
+  )
+
+  test.each([
+    ['is halted', { status: 'internal-error' }],
+    ['is on its old node', { node: 'pve2' }],
+  ] as const)('that HA calls running is still down while the list says that it %s', (_, differences) => {
+    const { poll } = watchHealthy()
+    const row = { vmid: 100, kind: 'qemu', node: 'pve3', status: 'running', uptime: 5 } as const
+    const listed = (more = {}) => ({
+      ...lost({ guest: recoveredOnPve3 }),
+      resources: { guests: [{ ...row, ...more }], storages: [] },
+    })
+    poll(lost({ guest: service('fence') }))
+    const events = [...poll(listed(), 2), ...poll(listed(differences), 20), ...poll(listed(), 8)]
+    expect(kinds(events)).not.toContain('guest.running')
+    // Without a start task, the downtime ends when it was first listed as working for good.
+    expect(find(poll(listed()), 'guest.running')).toMatchObject({ at: at(58), downSeconds: 46 })
+  })
+
   test('that is recovered twice before it runs has been down since the first failure', () => {
     const { poll } = watchHealthy()
     poll(lost({ guest: service('fence') }))
@@ -429,6 +530,40 @@ describe('a guest under HA', () => {
     poll(lost({ guest: service('fence', 'pve1') }))
     const events = poll({ ...lost({ guest: recoveredOnPve3 }), tasks: [startOnPve3(19)] })
     expect(find(events, 'guest.running')?.downSeconds).toBe(7)
+  })
+})
+
+describe('a storage', () => {
+  const listed = (status: string, type = 'nfs'): Answers => ({
+    resources: { guests: [], storages: [{ storage: 'nas', node: 'pve2', type, status } as ListedStorage] },
+  })
+  const asked = (isActive: boolean): Answers => ({ storageVerdicts: [{ storage: 'nas', node: 'pve2', isActive }] })
+  const lostEvent = { kind: 'storage.lost', storage: 'nas', node: 'pve2' }
+
+  function watchSettled(type?: string) {
+    const watched = watch()
+    watched.poll(listed('available', type), 40)
+    return watched
+  }
+
+  test.each([
+    ['nfs', 3, undefined],
+    ['rbd', 6, 'on-ceph'],
+    ['cephfs', 6, 'on-ceph'],
+  ])('of the type %s is lost after %i lists', (type, lists, cause) => {
+    const { poll } = watchSettled(type)
+    expect(poll(listed('unknown', type), lists - 1)).toEqual([])
+    expect(poll(listed('unknown', type))).toEqual([expect.objectContaining({ ...lostEvent, ...(cause && { cause }) })])
+  })
+
+  test.each([
+    ['the list has shown the loss too', listed('unknown')],
+    ['the node has it again', asked(true)],
+  ])('that its node calls lost is reported at once, and is only back after %s', (_, answers) => {
+    const { poll } = watchSettled()
+    expect(poll(asked(false), 2)).toMatchObject([lostEvent])
+    expect([...poll(listed('available'), 5), ...poll(answers)]).toEqual([])
+    expect(poll(listed('available'), 2)).toMatchObject([{ ...lostEvent, kind: 'storage.back' }])
   })
 })
 

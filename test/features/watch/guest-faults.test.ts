@@ -180,6 +180,13 @@ describe('a guest without HA that stops', () => {
     (change) => expect(new Cluster().list(stopped).list(change).pass(120)).toEqual([]),
   )
 
+  test.each(['migrate', 'rollback', 'suspending', 'destroyed', 'create'])(
+    'is not reported under the lock %s',
+    (lock) => {
+      expect(new Cluster().list({ ...stopped, lock }).pass(120)).toEqual([])
+    },
+  )
+
   test('is reported if HA ignores it', () => {
     expect(new Cluster({ haState: 'ignored' }).list(stopped).pass(60)).toEqual(['guest.died'])
   })
@@ -207,6 +214,12 @@ describe('a guest without HA that stops', () => {
 describe('a guest that a task has started and that no list shows as running', () => {
   test('is reported once', () => {
     expect(new Cluster(stopped).task('qmstart').pass(600)).toEqual(['guest.died'])
+  })
+
+  test('is reported if it is a container', () => {
+    const cluster = new Cluster({ ...stopped, kind: 'lxc' }).task('vzstart')
+    const events = Array.from({ length: 20 }, () => cluster.poll(pollSeconds)).flat()
+    expect(events).toMatchObject([{ kind: 'guest.died', guest: 'ct:100' }])
   })
 
   test('is not reported if the start ran on another node, or was followed by a stop', () => {
@@ -344,6 +357,12 @@ describe('a VM with a process', () => {
     expect(new Cluster().list({ status, lock }).pass(1200)).toEqual([])
   })
 
+  test('is reported after ten minutes in an unknown state under a lock', () => {
+    const cluster = new Cluster().list({ status: 'made-up', lock: 'snapshot' })
+    expect(cluster.pass(600)).toEqual([])
+    expect(cluster.pass(6)).toEqual(['guest.halted'])
+  })
+
   test('is reported if a passing state stays without a lock', () => {
     const cluster = new Cluster().list({ status: 'postmigrate' })
     expect(cluster.pass(300)).toEqual([])
@@ -364,6 +383,14 @@ describe('a VM with an I/O error', () => {
     const cluster = new Cluster({ haState: 'started' }).list({ status: 'io-error' })
     expect(cluster.pass(6)).toEqual(['guest.io-error'])
     expect(cluster.list(running).pass(60)).toEqual(['guest.back'])
+  })
+
+  test('stays frozen while only its node lists it, which never shows the error', () => {
+    const cluster = new Cluster().list({ status: 'io-error' })
+    cluster.pass(12)
+    const { cpu: _, ...withoutStatistics } = cluster.list(running).guest!
+    cluster.guest = withoutStatistics
+    expect(cluster.pass(120)).toEqual([])
   })
 
   test('stays frozen if it is listed as running for one round', () => {

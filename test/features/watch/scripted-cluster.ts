@@ -52,7 +52,16 @@ export function watch(guests = 1) {
       view = compared.view
       return compared.events
     }).flat()
-  return { poll, isDoubted: (answers: Answers) => needsSecondWitness(state, snapshot(answers)), readView: () => view }
+  return {
+    poll,
+    /** Lets time pass without a poll. */
+    skip(gapSeconds: number): void {
+      seconds += gapSeconds
+    },
+    isDoubted: (answers: Answers) => needsSecondWitness(state, snapshot(answers)),
+    readView: () => view,
+    readState: () => state,
+  }
 }
 
 export const service = (state: string, node = 'pve2', target?: string) => ({
