@@ -149,3 +149,43 @@ test("no job has caused a monitor's full disk on purpose", () => {
   const fullDisk = { values: { item: 'MON_DISK_LOW' } }
   expect(job.at(50, 'ceph.unhealthy', fullDisk)).toEqual(areIncidents('ceph.unhealthy other'))
 })
+
+test.each([
+  [true, areExpected('cluster.unseen')],
+  [false, areIncidents('cluster.unseen other')],
+])(
+  'a drill of the only node that Quorum can reach (%s) expects to lose sight of the cluster',
+  (isOnlyWayIn, result) => {
+    expect(new RunningJob(expectNodeLoss(loss(), { isOnlyWayIn })).at(10, 'cluster.unseen')).toEqual(result)
+  },
+)
+
+test.each([
+  ['down', areExpected('guest.no-target')],
+  ['waits', areExpected('guest.no-target')],
+  ['moves', areIncidents('guest.no-target other')],
+])('a guest without a target, whose predicted outcome was "%s", gives %j', (outcome, result) => {
+  const drill = new RunningJob(expectNodeLoss(loss({ predictions: [{ sid: 'vm:100', outcome }] } as Partial<Impact>)))
+  expect(drill.at(10, 'guest.no-target', { guest: 'vm:100', node: 'pve1' })).toEqual(result)
+})
+
+test('a replication that a job has interrupted gets 35 minutes more to succeed', () => {
+  const job = new RunningJob([{ kinds: ['replication.failed'] }])
+  job.at(10, 'replication.failed', { guest: 'vm:100' })
+  expect(job.at(100 + 35 * 60 - 1)).toEqual(areIncidents())
+  expect(job.at(100 + 35 * 60)).toEqual(areIncidents('replication.failed late'))
+})
+
+test('the end of an expected problem belongs to its job, even if the job did not predict it', () => {
+  const job = new RunningJob([{ kinds: ['node.lost'] }])
+  job.at(10, 'node.lost', { node: 'pve1' })
+  expect(job.at(20, 'node.back', { node: 'pve1' })).toEqual(areExpected('node.back'))
+  expect(job.at(200)).toEqual(areIncidents())
+})
+
+test('an expected problem becomes an incident at once if its job is gone', () => {
+  const job = new RunningJob(expectNodeLoss(loss()))
+  job.at(10, 'node.lost', { node: 'pve1' })
+  const { unexpected } = separateExpected([], [], { pending: job.pending, problems: [], now: 11_000 })
+  expect(unexpected).toMatchObject([{ kind: 'node.lost', beyond: { job: 'j-1', why: 'late' } }])
+})
