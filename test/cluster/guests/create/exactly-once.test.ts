@@ -3,8 +3,11 @@
  * loses its data. A failed job says what it has left.
  */
 import { describe, expect, test } from 'vitest'
+import create from '../../../../commands/vm/create.ts'
+import { GiB } from '../../../../src/core/values/args.ts'
 import { fail } from '../../../../src/simulator/base/fault.ts'
 import { killTasks } from '../../../../src/simulator/system/tasks.ts'
+import { strings } from '../../../commands/fixtures/harness.ts'
 import { Crash, useSite } from './site.ts'
 
 const site = useSite()
@@ -296,10 +299,143 @@ test("a clone is recognized by its disks' names in the log of an older Proxmox",
   expect([...job.upids.values()]).toEqual([site.node('pve1').tasks[1]!.upid])
 })
 
-test('the only clone task without a VMID in its log counts as the one that the job started', async () => {
-  const job = await site.queue('template:9000 start:false')
-  await crashIn(job, /clone/, 30)
-  site.node('pve1').tasks[0]!.lines = []
+describe('after a crash, a clone task without a VMID in its log', () => {
+  const cloneForOther = () =>
+    site.harness.proxmox.cloneGuest({ node: 'pve1', kind: 'qemu', vmid: 9000 }, { newid: 300 })
+
+  /** Crashes the job in its clone, and returns whether it then resumes that task. `other` changes the earlier task. */
+  async function resumesOwnTask(job: Job, other: object = {}): Promise<boolean> {
+    await crashIn(job, /clone/, 30)
+    const { tasks } = site.node('pve1')
+    const own = tasks.at(-1)!
+    for (const task of tasks) Object.assign(task, { lines: [] }, task === own ? {} : other)
+
+    await job.run().catch(() => {})
+    return [...job.upids.values()].includes(own.upid)
+  }
+
+  test("counts as the job's own if it is the only one", async () => {
+    expect(await resumesOwnTask(await site.queue('template:9000 start:false'))).toBe(true)
+    expect(listCreations()).toEqual([100])
+  })
+
+  test.each([
+    ['has no VMID either', false, {}],
+    ['names another VMID', true, { lines: ['creating a clone of VM 9000 with ID 300'] }],
+    ['has failed on a lock', true, { exitstatus: "can't lock file '/var/lock/pve-storage-x' - got timeout" }],
+    ['has lost its VMID', true, { exitstatus: 'unable to create VM 100 - VM is locked (create)' }],
+  ])("beside another task that %s counts as the job's own: %s", async (_what, isOwn, other) => {
+    const job = await site.queue('template:9000 start:false')
+    await cloneForOther()
+    await site.cluster.clock.advance(30)
+    expect(await resumesOwnTask(job, other)).toBe(isOwn)
+  })
+
+  test.each([
+    ['pve1', true],
+    ['pve2', false],
+  ])("beside one from before the order, by the clock of %s, counts as the job's own: %s", async (node, isOwn) => {
+    await cloneForOther()
+    await site.cluster.clock.advance(30)
+    const job = await site.queue('template:9000 start:false')
+    Object.assign(job.order, { node, since: site.cluster.clock.now() })
+    expect(await resumesOwnTask(job)).toBe(isOwn)
+  })
+})
+
+describe('a resumed job that finds a finished task for the VMID of its empty VM', () => {
+  test.each([
+    ['is gone', undefined, 1],
+    ['has the same name and no notes', { name: 'app' }, 2],
+    ['has the same name and other notes', { name: 'app', description: 'Theirs' }, 2],
+  ])('sends its own request if that guest %s', async (_what, keys, count) => {
+    const job = await site.queue('node:pve1 start:false')
+    beforeCreation(() => {
+      throw fail('no space left on device')
+    })
+    await job.fail()
+    await site.harness.proxmox.createGuest('pve1', 'qemu', { vmid: 100 })
+    await site.cluster.clock.advance(30)
+    if (keys) site.addGuest(100, keys)
+    else site.config.guests.delete(100)
+
+    site.writes = []
+    await job.run()
+    expect([listCreations()[0], vmidsOfApp().length]).toEqual([100, count])
+  })
+
+  test('reports the failure of that task if it has left an empty guest', async () => {
+    const job = await site.queue('node:pve1 start:false')
+    await crashIn(job, /create/, 0.35)
+    killTasks(site.cluster, site.node('pve1'))
+
+    await job.fail()
+    expect(listCreations()).toEqual([100])
+  })
+})
+
+test('a retry creates the VM if the failed run has left none', async () => {
+  const job = await site.queue('template:cloud start:false')
+  job.id += '-r1'
   await job.run()
-  expect(listCreations()).toEqual([100])
+  expect(vmidsOfApp()).toEqual([100])
+})
+
+test.each([
+  ['is still the same', true, () => {}],
+  ['is that of another clone', false, () => site.node('pve1').tasks[0]!.lines.splice(0, Infinity, 'with ID 300')],
+])('the guest of a killed clone task that %s is offered for deletion: %s', async (_what, isOffered, change) => {
+  const job = await site.queue('template:9000 node:pve1')
+  await crashIn(job, /clone/, 0.35)
+  killTasks(site.cluster, site.node('pve1'))
+  await job.fail()
+  site.addGuest(100, {}, { lock: 'clone' })
+
+  change()
+  expect((await notesOf(job)).includes('`vm delete 100`')).toBe(isOffered)
+})
+
+describe('in a block that is pasted again, `vm create app`', () => {
+  const addApp = (vmid: number, more = {}) => site.addGuest(vmid, { name: 'app', cores: 3, memory: '2048' }, more)
+
+  async function countsAsDone(args: object = {}, pools?: string[]): Promise<boolean> {
+    const { reader: proxmox, services } = site.harness
+    const caller = { language: 'en', pools }
+    const context = { args: { name: 'app', ...args }, proxmox, services, caller, strings: strings.en, cluster: 'main' }
+    const typed = Object.fromEntries(Object.entries(context.args).map(([name, value]) => [name, String(value)]))
+    return (await create.describeExisting!(context as never, typed)) !== undefined
+  }
+
+  test.each([
+    ['is one of two with that name', () => addApp(101)],
+    ['is locked', () => addApp(100, { lock: 'clone' })],
+    ['is a template', () => addApp(100, { template: true })],
+    ['is a container', () => site.addGuest(100, { hostname: 'app' }, { type: 'lxc' })],
+  ])('does not count as done if the guest %s', async (_what, change) => {
+    addApp(100)
+    expect(await countsAsDone()).toBe(true)
+    change()
+    expect(await countsAsDone()).toBe(false)
+  })
+
+  test("counts as done only if the VM is in one of the user's pools", async () => {
+    addApp(100)
+    site.setRow('qemu/100', { pool: 'web' })
+    expect([await countsAsDone({}, ['web']), await countsAsDone({}, ['lab'])]).toEqual([true, false])
+  })
+
+  test.each([
+    ['vmid', 100, 101],
+    ['node', 'PVE1', 'pve2'],
+    ['pool', 'web', 'lab'],
+    ['cores', 3, 2],
+    ['memory', 2 * GiB, GiB],
+    ['disk', { bytes: 8 * GiB }, { bytes: 9 * GiB }],
+    ['disk', { bytes: 8 * GiB }, { bytes: 8 * GiB, storage: 'local-lvm' }],
+    ['start', false, true],
+  ])('counts as done with %s %j, and not with %j', async (name, same, other) => {
+    addApp(100)
+    site.setRow('qemu/100', { pool: 'web', maxdisk: 8 * GiB })
+    expect([await countsAsDone({ [name]: same }), await countsAsDone({ [name]: other })]).toEqual([true, false])
+  })
 })

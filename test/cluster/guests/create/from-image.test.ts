@@ -1,6 +1,7 @@
 /** The VM that `vm create image:…` makes from a cloud image. `../own-images.test.ts` tests how a file is found. */
 import { describe, expect, test } from 'vitest'
 import { GiB } from '../../../../src/core/values/args.ts'
+import { fail } from '../../../../src/simulator/base/fault.ts'
 import { fieldOf, warningsOf } from '../../../commands/fixtures/ha-harness.ts'
 import { sshKey } from '../installation.ts'
 import { useSite } from './site.ts'
@@ -45,6 +46,38 @@ test('an image that the node has is not downloaded again', async () => {
   addImage('pve2', 'debian-13-generic-amd64.qcow2', GiB)
   const { order } = await site.queue('image:debian-13 user:ana pool:web start:false')
   expect(order.payload).toMatchObject({ download: undefined, start: false, params: { ciuser: 'ana', pool: 'web' } })
+})
+
+test.each([
+  ['3G', '5 GiB, the size of its image. A disk cannot shrink.'],
+  ['5G', undefined],
+])('with start:false and disk:%s, a VM from an image of 5 GiB stays off and notes: %s', async (size, note) => {
+  addImage('pve1', 'shop.qcow2', GiB)
+  const job = await site.queue(`image:shop.qcow2 disk:Storage:${size} start:false`)
+  // Proxmox lists the size of the file, which can be less than that of the disk inside it.
+  site.node('pve1').local.get('local')!.volumes.at(-1)!.size = 5 * GiB
+  const outcome = await job.run()
+
+  expect(fieldOf(outcome, 'Actual disk size')).toBe(note)
+  expect([site.isRunning(100), outcome.actions?.map(({ line }) => line)]).toEqual([false, ['vm start 100']])
+})
+
+test('a VM whose address cannot be read says where to look for it', async () => {
+  addImage('pve1', 'shop.qcow2', GiB)
+  site.beforeCall = ({ path }) => {
+    if (path.includes('/agent/')) throw fail('QEMU guest agent is not running')
+  }
+  const { warnings } = await site.create(`image:shop.qcow2 key:"${sshKey}"`)
+  expect(warnings).toEqual([expect.stringMatching(/Look for app in your DHCP server.*`vm nic set 100 /)])
+})
+
+test('a failed job names the VM that it has left', async () => {
+  const job = await site.queue('image:debian-13 disk:Storage:9G')
+  site.beforeCall = ({ path }) => {
+    if (path.endsWith('/resize')) throw fail('no space left on device')
+  }
+  await job.fail()
+  expect(String(await job.worker.leftovers!(job.hookContext as never))).toContain('`vm delete 100`')
 })
 
 test("the default disk is large enough for a team's own image", async () => {

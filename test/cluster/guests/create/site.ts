@@ -17,7 +17,7 @@ import { interpolateUnchecked } from '../../../../src/core/language.ts'
 import type { Field } from '../../../../src/core/message.ts'
 import { type Step, StoredSteps, toStepId } from '../../../../src/core/steps.ts'
 import { GiB } from '../../../../src/core/values/args.ts'
-import type { Outcome, TaskEffect } from '../../../../src/core/worker.ts'
+import type { ChangeEffect, Outcome, TaskEffect } from '../../../../src/core/worker.ts'
 import { explain } from '../../../../src/proxmox/explain.ts'
 import { Reply } from '../../../../src/simulator/base/reply.ts'
 import type { GuestConfig } from '../../../../src/simulator/model/guests.ts'
@@ -210,6 +210,15 @@ class Job {
         const id = typeof step === 'string' ? toStepId(step, iteration) : toStepId(step.name, step.iteration)
         this.steps[id] ??= { result: await work() }
         return this.steps[id].result
+      },
+      applyOnce: async (step: string, { isDone, send }: ChangeEffect, iteration?: number) => {
+        const id = toStepId(step, iteration)
+        if (id in this.steps) return this.steps[id]!.result
+
+        const result = (await isDone()) ? 'there' : 'made'
+        if (result === 'made') await send()
+        this.steps[id] = { result }
+        return result
       },
       hasFinishedStep: (step: string, iteration?: number) => toStepId(step, iteration) in this.steps,
       startTaskOnce: async (step: string, effect: TaskEffect, iteration?: number) => {
