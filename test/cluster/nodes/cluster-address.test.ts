@@ -1,6 +1,9 @@
 /** The plan of `cluster join ADDRESS`, and who can make Quorum connect to an address. */
 
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import { promises as dns, type LookupAddress } from 'node:dns'
+import { syncBuiltinESMExports } from 'node:module'
+import { isIP } from 'node:net'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { parseAddress, resolveAddress } from '../../../src/cluster/nodes/membership/join-address.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { forPeople } from '../../../src/core/message.ts'
@@ -143,6 +146,36 @@ test.each([
   ['[fd00::4]:8007', 'https://[fd00::4]:8007'],
 ])('%s means %s', async (typed, endpoint) => {
   expect(await resolveAddress(parseAddress(typed), 'https://10.0.0.1:8006')).toBe(endpoint)
+})
+
+describe('a name in the DNS', () => {
+  function resolveWith(lookup: () => Promise<LookupAddress[]>): Promise<string> {
+    const spy = vi.spyOn(dns, 'lookup').mockImplementation(lookup as never)
+    syncBuiltinESMExports()
+    onTestFinished(() => {
+      spy.mockRestore()
+      syncBuiltinESMExports()
+    })
+    return resolveAddress('https://pve4.lab.test:8007', 'https://10.0.0.1:8006')
+  }
+
+  test.each([
+    [['2001:db8::4', '203.0.113.5', '203.0.113.4'], 'https://203.0.113.4:8007'],
+    [['203.0.113.4', '203.0.113.5', '2001:db8::4'], 'https://203.0.113.4:8007'],
+    [['2001:db8::5', '2001:db8::4'], 'https://[2001:db8::4]:8007'],
+  ])('with the addresses %j always means %s', async (addresses, endpoint) => {
+    expect(await resolveWith(async () => addresses.map((address) => ({ address, family: isIP(address) })))).toBe(
+      endpoint,
+    )
+  })
+
+  test.each([
+    ['does not exist', () => Promise.reject(new Error('ENOTFOUND'))],
+    ['has no address', async () => []],
+  ])('that %s is refused', async (_, lookup) => {
+    const refusal = { code: 'join-unknown-name', values: { address: 'pve4.lab.test:8007' } }
+    await expect(resolveWith(lookup)).rejects.toMatchObject(refusal)
+  })
 })
 
 test.each(['127.0.0.1', '127.1', '0x7f.0.0.1', 'localhost:8006', '::1', '::ffff:127.0.0.1', '169.254.7.7', 'fe80::4'])(

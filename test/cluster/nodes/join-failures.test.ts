@@ -1,8 +1,12 @@
 /** Joins that Proxmox rejects, or that stop halfway: what the card says, and what the job repairs. */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { UserError } from '../../../src/core/errors.ts'
+import type { Field } from '../../../src/core/message.ts'
+import type { TaskEffect } from '../../../src/core/worker.ts'
+import { PveFault } from '../../../src/simulator/base/fault.ts'
 import clusterJoin from '../../../workers/cluster/cluster-join.ts'
 import clusterJoinAddress from '../../../workers/cluster/cluster-join-address.ts'
+import { until } from '../../until.ts'
 import { JoinSite, passwordOf, translateJoinText } from './join-site.ts'
 import { makeHostCertificate, RecordingHost } from './recording-host.ts'
 
@@ -99,6 +103,51 @@ describe('once corosync lists the host', () => {
     onTestFinished(() => void listeners.delete(addAbsentVotes))
 
     expect((await site.join('cluster join pve3')).error?.code).toBe('join-no-vote')
+  })
+})
+
+test('a join succeeds with warnings if its task fails at the very end and the storages cannot be read', async () => {
+  const { cluster } = site.sim
+  const { intercept } = cluster
+  cluster.intercept = (call, carryOut) => {
+    if (call.path === '/nodes/pve3/storage') throw new PveFault(500, 'got timeout')
+    return intercept!(call, carryOut)
+  }
+  async function startTaskOnce(_step: string, { send }: TaskEffect) {
+    const upid = await send()
+    await cluster.clock.advance(20)
+    await until(() => site.node('pve3').tasks[0]?.exitstatus === 'OK', 'the end of the join')
+    site.node('pve3').tasks[0]!.exitstatus = 'unable to merge the SSH keys'
+    await cluster.clock.advance(20)
+    return upid
+  }
+
+  const { warnings } = await site.join('cluster join pve3', { startTaskOnce })
+
+  expect(warnings).toEqual([
+    'The storages of pve3 could not be checked. See: `storage list`',
+    expect.stringMatching(/^The Proxmox task ended with an error.*: unable to merge the SSH keys\. .* on pve3$/),
+  ])
+  expect(listRestarts()).toEqual([])
+})
+
+describe('a resumed job that cannot log in to the host again', () => {
+  test.each([
+    ['waits for its vote if corosync lists it by then', true, 'join-no-vote'],
+    ['fails otherwise', false, 'root-password'],
+  ])('%s', async (_, isListed, code) => {
+    const job = await site.order('cluster join pve3')
+    const runStep = async (step: string, work: () => Promise<unknown>) =>
+      step === 'host' ? { links: ['172.16.1.105'] } : work()
+    // The job adds the links to its card just before it logs in to the host.
+    async function addCardFields([field]: Field[]) {
+      if (field?.name !== 'Links') return
+      if (isListed) site.node('pve1').config.corosync!.nodes.push({ name: 'pve3', nodeid: 3, votes: 1 })
+      site.node('pve3').shadow.clear()
+    }
+
+    expect((await site.run(job, { runStep, addCardFields })).error?.code).toBe(code)
+    expect(site.joinRequests).toEqual([])
   })
 })
 

@@ -1,5 +1,5 @@
 /** What `cluster join` shows before anybody confirms it, and the joins that it refuses at once. */
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { forPeople } from '../../../src/core/message.ts'
 import { reinstallNode } from '../../../src/simulator/ceph/reinstall.ts'
 import { pasteLine } from '../../../src/simulator/system/paste.ts'
@@ -208,6 +208,23 @@ describe('a member', () => {
     site.harness.jobs.views = []
     site.harness.hosts.length = 0
     expect((await refusalOf('cluster join pve2'))?.code).toBe('join-without-certificate')
+  })
+
+  test('without a certificate is not repaired while a join that somebody else began is running on it', async () => {
+    site.node('pve2').lacksCertificate = true
+    const join = { upid: 'UPID:pve2:1', node: 'pve2', type: 'clusterjoin' }
+    async function codeWith(task: object) {
+      vi.spyOn(site.harness.reader, 'clusterTasks').mockResolvedValue([task] as never)
+      return (await refusalOf('cluster join pve2'))?.code
+    }
+
+    expect(await codeWith(join)).toBe('node-still-joining')
+    for (const other of [{ exit: 'OK' }, { node: 'pve1' }, { type: 'vzdump' }])
+      expect(await codeWith({ ...join, ...other }), JSON.stringify(other)).toBeUndefined()
+
+    // The list of tasks lags, and can still show the task of a job that has ended.
+    site.harness.jobs.findByTask = async (_, upid) => (upid === join.upid ? ({ id: 'j-1' } as never) : undefined)
+    expect(await codeWith(join)).toBeUndefined()
   })
 
   test('that was installed anew must be removed first, or gets the steps that keep its OSDs', async () => {
