@@ -99,6 +99,19 @@ test('a guest that is added with a group is ignored by HA until its rule exists,
   expect([(await inspect(site, job)).canResume, site.resource('web')?.state]).toEqual([false, 'started'])
 })
 
+test('the result says so if the failover of the guests could not be checked', async () => {
+  const site = await openSite('8.4', shop)
+  const job = await site.plan('ha group set shop pve1:2,pve3:1')
+  site.intercept = async ({ path }, carryOut) => {
+    if (path === '/storage') throw new PveFault(500, 'ipcc_send_rec failed')
+    return carryOut()
+  }
+
+  const { verified, warnings } = await site.runJob(job)
+  expect(verified?.isKnown).toBe(true)
+  expect(warnings).toEqual([expect.stringMatching(/^Whether HA could restart web on another node is unknown/)])
+})
+
 test('other changes of HA wait for the job, which interrupts no guest', async () => {
   const site = await openSite('9.2', shop)
   const { payload } = await site.plan('ha group set shop pve1,pve2 guests:mail')
@@ -303,6 +316,25 @@ describe('if Proxmox turns the groups into rules between the plan and the job', 
     const { site, job } = await planBeforeUpgrade(line)
     expect((await site.runJob(job)).verified?.isKnown).toBe(true)
     expect([await site.listGroups(), site.resource('db')?.failback]).toEqual([groups, 0])
+  })
+
+  test('a write whose response is lost is not repeated as a rule', async () => {
+    const { site, job } = await planBeforeUpgrade('ha group create calm pve3 guests:db')
+    // The job finds the groups as planned, and they are converted while its first write is underway.
+    site.intercept = async ({ method, path }, carryOut) => {
+      if (method !== 'GET') throw new PveFault(596, 'Connection timed out')
+      return path.endsWith('/ha/groups') ? new Reply([]) : carryOut()
+    }
+    const { proxmox } = site.harness
+    const createGroup = proxmox.createHaGroup.bind(proxmox)
+    vi.spyOn(proxmox, 'createHaGroup').mockImplementation((params) =>
+      createGroup(params).finally(() => {
+        site.intercept = (_call, carryOut) => carryOut()
+      }),
+    )
+
+    await expect(site.runJob(job)).rejects.toMatchObject({ mayHaveTakenEffect: true })
+    expect([site.writes.length, await site.harness.drafts.list()]).toEqual([1, []])
   })
 
   test.each([

@@ -1,5 +1,7 @@
 /** What `ha group create` and `ha group set` refuse, warn of and ask about, before anything is written. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import create from '../../../../commands/ha/group/create.ts'
+import set from '../../../../commands/ha/group/set.ts'
 import { UserError } from '../../../../src/core/errors.ts'
 import { cutPower } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { visibleText } from '../../../card-text.ts'
@@ -221,6 +223,36 @@ test('one line adds up to ten guests to HA, not counting those that HA has alrea
   expect((await site.say(`ha group create big pve1 guests:web,${vmids.slice(1)}`)).state).toBe('queued')
 })
 
+test('the plan for a large group reads the configurations of 20 guests, first of those that will move', async () => {
+  const site = await openSite('8.4', { groups: { big: { nodes: 'pve1,pve2', guests: ['mail'] } } })
+  const { guests } = site.cluster.nodes[0]!.config
+  for (let vmid = 300; vmid < 322; vmid++) {
+    guests.set(vmid, { ...site.guest('web'), vmid, node: vmid === 321 ? 'pve1' : 'pve2', keys: { name: `vm${vmid}` } })
+    site.ha.resources.set(`vm:${vmid}`, { sid: `vm:${vmid}`, type: 'vm', keys: { state: 'started', group: 'big' } })
+  }
+  await site.pass(40)
+  const readVmids = new Set<string>()
+  site.intercept = ({ path }, carryOut) => {
+    const vmid = /qemu\/(\d+)\/(?:config|pending)$/.exec(path)?.[1]
+    if (vmid) readVmids.add(vmid)
+    return carryOut()
+  }
+
+  await site.say('ha group set big pve2,pve3')
+  expect([readVmids.size, readVmids.has('321')]).toEqual([20, true])
+})
+
+test.each([
+  [create, { name: '1st', nodes: 'pve1' }, 'ha-bad-name'],
+  [create, { name: 'shop', nodes: 'pve1:high' }, 'ha-bad-group-nodes'],
+  [set, { name: 'shop', nodes: 'pve1:high' }, 'ha-bad-group-nodes'],
+  [set, { name: 'shop' }, undefined],
+])('a pasted block is checked for a bad name or node list before any line runs (%#)', (command, args, code) => {
+  const check = () => command.checkValues!({ args } as never)
+  if (code) expect(check).toThrow(expect.objectContaining({ code }))
+  else expect(check).not.toThrow()
+})
+
 test('a confirmation is asked again if the group has changed since the question', async () => {
   const site = await openSite('8.4', { groups: { names: { nodes: 'pve1', guests: ['dns'] } } })
   const { key } = await site.say('ha group set names pve2')
@@ -298,10 +330,10 @@ describe('beside the other rules of Proxmox VE 9', () => {
   test('guests that must be apart are refused a group with too few nodes for them', async () => {
     const other = await openSite('9.2', { managed: ['web', 'mail'], apart: ['web', 'mail'] })
     await freezeCluster(other.harness)
-    const create = (rest: string) => other.say(`ha group create pair guests:web,mail restricted:true nodes:${rest}`)
+    const createPair = (rest: string) => other.say(`ha group create pair guests:web,mail restricted:true nodes:${rest}`)
 
-    expect((await create('pve1')).error?.code).toBe('ha-apart-no-room')
-    expect(warningsOf(await create('pve1,pve2')).at(-1)).toMatch(/^web and mail would each stay down/)
-    expect(warningsOf(await create('pve1,pve2,pve3'))).toEqual([failsBack])
+    expect((await createPair('pve1')).error?.code).toBe('ha-apart-no-room')
+    expect(warningsOf(await createPair('pve1,pve2')).at(-1)).toMatch(/^web and mail would each stay down/)
+    expect(warningsOf(await createPair('pve1,pve2,pve3'))).toEqual([failsBack])
   })
 })
