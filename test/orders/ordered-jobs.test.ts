@@ -4,6 +4,7 @@ import { answer, type Command, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { commandButton, type Message } from '../../src/core/message.ts'
 import type { GuestPlacement } from '../../src/core/order.ts'
+import { bindToSeenGuests } from '../../src/orders/order-guests.ts'
 import { readLine, readOrder } from '../../src/orders/read-order.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
@@ -66,7 +67,8 @@ describe('a command', () => {
     onTestFinished(() => timeouts.mockRestore())
     let progress: Message | undefined
     toys.before = async () => {
-      timeouts.mock.calls.findLast(([, delayMs]) => delayMs === 1200)![0]()
+      const showProgress = timeouts.mock.calls.findLast(([, delayMs]) => delayMs === 1200)![0] as () => void
+      showProgress()
       progress = await until(() => message(`c-${services.hash('e1')}`), 'the progress')
     }
 
@@ -306,6 +308,17 @@ describe('a line', () => {
     expect((await message(await say('web:ana', 'toy change 100 at:in 2h')))?.error?.code).toBe(code)
   })
 
+  test.each([
+    ['2020-01-01 10:00', 'at-past'],
+    ['in 9000h', 'at-too-far'],
+    ['tomorrow', 'at-day-alone'],
+    ['soonish', 'at-unreadable'],
+  ])('cannot be scheduled at "%s"', async (time, code) => {
+    const { say, message } = changedToy(testRedis)
+
+    expect((await message(await say('web:ana', `toy change 100 at:"${time}"`)))?.error?.code).toBe(code)
+  })
+
   test('cannot schedule an action that has no job', async () => {
     const { say, message, toys } = changedToy(testRedis)
 
@@ -325,6 +338,22 @@ describe('a button with a command', () => {
       card: `c-${toy.services.hash('e1')}`,
     }
   }
+
+  test('for several guests leaves out a reused VMID, and is refused if none is left', async () => {
+    const { services, cluster } = changedToy(testRedis)
+    const proxmox = withNewcomer(cluster, cluster.now + 1)
+    cluster.clocks.pve1 = cluster.now + 1
+    for (const type of ['qmdestroy', 'qmcreate']) cluster.end(cluster.begin(type, '100', 'pve1'))
+    const resources = await proxmox.resources()
+    const guests = [...resources.guests, { ...resources.guests[0]!, vmid: 101, name: 'old' }]
+    services.clusters.get = () => Object.assign(proxmox, { resources: async () => ({ ...resources, guests }) })
+    const typed = { event: 'e1', identity: 'web:ana', target: 'web:room', text: 'toy read', locales: [] }
+    const order = await readOrder(typed, { language: 'en', tz: 'UTC' }, services)
+    const bind = (vmids: string) => bindToSeenGuests({ ...order, values: { vmids } }, cluster.now, services)
+
+    expect(await bind('100,101')).toMatchObject({ values: { vmids: '101' }, seen: { vmids: [101] } })
+    await expect(bind('100')).rejects.toMatchObject({ code: 'another-guest' })
+  })
 
   test('runs it in the thread of its card, and is hidden once the job is queued', async () => {
     const toy = changedToy(testRedis)

@@ -192,3 +192,63 @@ test('a confirmed line whose VMID goes to another guest while it waits is refuse
 
   expect(await statusOf(card)).toBe('another-guest')
 })
+
+test('a line behind the question of its block goes ahead of it when its user presses Run now', async () => {
+  const { type, click, look, statusOf } = waitingToy()
+  const first = await type('web:ana', 'toy risk 100', { event: 'e1' })
+  const second = await type('web:ana', 'toy change 101', { event: 'e2', follows: ['e1'] })
+  await look()
+  expect(await statusOf(second)).toBe('wait')
+
+  await click('web:ana', second, 'run.wait.now')
+  await look()
+
+  expect([await statusOf(first), await statusOf(second)]).toEqual(['confirm', 'job'])
+})
+
+describe('beside a job on many guests', () => {
+  /** Returns an installation whose job has failed for guest 100, works on guest 101, and has yet to reach guest 102. */
+  async function withBulkJob() {
+    const toy = waitingToy()
+    const { work } = toy.services
+    const card = await toy.type('web:rosa', 'toy change 100')
+    const guestProgress = {
+      beganAt: toy.time.ms,
+      failed: ['guest:100'],
+      current: ['guest:101'],
+      waiting: ['guest:102'],
+    }
+    const subjects = { changes: ['guest:100', 'guest:101', 'guest:102'], uses: [] }
+    const [find, listOrders] = [work.find.bind(work), work.listOrders.bind(work)]
+    work.find = async (id) => ({ ...(await find(id))!, worker: 'guest-bulk', subjects, guestProgress })
+    work.listOrders = async (cluster) => (await listOrders(cluster)).map((order) => ({ ...order, subjects }))
+    return { ...toy, card, guestProgress }
+  }
+
+  test('a line waits only for the current guest, and only until the job has moved on', async () => {
+    const { type, look, statusOf, guestProgress } = await withBulkJob()
+    const [current, later] = [await type('web:ana', 'toy risk 101'), await type('web:ana', 'toy risk 102')]
+    await look()
+    expect([await statusOf(current), await statusOf(later)]).toEqual(['wait', 'confirm'])
+
+    Object.assign(guestProgress, { current: ['guest:102'], waiting: [] })
+    await look()
+
+    expect(await statusOf(current)).toBe('confirm')
+  })
+
+  test.each([
+    [100, true],
+    [102, false],
+  ])('a deletion of guest %i waits for its end, and is then warned of a failure: %s', async (vmid, isWarned) => {
+    const { type, look, statusOf, endJob, card, message } = await withBulkJob()
+    const deletion = await type('web:ana', `toy destroy ${vmid}`)
+    expect(await statusOf(deletion)).toBe('wait')
+
+    await endJob(card, 'warning')
+    await look()
+
+    expect(await statusOf(deletion)).toBe('confirm')
+    expect(visibleText((await message(deletion))!).includes('has failed')).toBe(isWarned)
+  })
+})

@@ -19,6 +19,8 @@ let connection: SlackConnection
 let parts: ReturnType<typeof openSender>
 let lines: TypedLine[]
 let clicks: Click[]
+/** What the check of a submitted form finds, by field. */
+let formFaults: Record<string, string>
 /** Runs before the inbox stores an event. If it throws, nothing is stored. */
 let beforeStoring: (event: TypedLine | Click) => Promise<void> | void
 
@@ -53,7 +55,7 @@ beforeAll(async () => {
     forms: {
       prepare: async (event) => ('text' in event && event.text === 'vm create' ? createForm : undefined),
       reopen: async () => undefined,
-      check: async () => ({}),
+      check: async () => formFaults,
       choices: async () => [],
       waits: async () => true,
     },
@@ -68,6 +70,7 @@ beforeAll(async () => {
 beforeEach(() => {
   lines = []
   clicks = []
+  formFaults = {}
   beforeStoring = () => {}
 })
 afterAll(async () => {
@@ -136,11 +139,20 @@ describe('a slash command', () => {
     expect(ack).toMatchObject({ response_type: 'ephemeral', text: expect.stringContaining('no se hizo nada') })
   })
 
-  test('with missing arguments opens a dialog, whose values are stored as a click on its card', async () => {
+  test('with missing arguments opens a dialog, which stays open until its values are valid and stored', async () => {
     await slack.slash('/pve', 'vm create', luisInOps)
     expect(read(await slack.until(() => slack.view('luis')))).toContain('Its name is missing.')
 
-    await slack.submit({ user: 'luis', values: { name: 'web1' } })
+    const submit = async (name: string) =>
+      Object.values((await slack.submit({ user: 'luis', values: { name } })).errors)
+
+    formFaults = { name: 'No spaces.' }
+    expect(await submit('web 1')).toEqual(['No spaces.'])
+    formFaults = {}
+    beforeStoring = failToStore
+    expect(await submit('web1')).toEqual([expect.stringContaining('nothing was done')])
+    beforeStoring = () => {}
+    expect(await submit('web1')).toEqual([])
 
     expect(clicks).toMatchObject([
       {
@@ -205,6 +217,14 @@ describe('a message', () => {
       thread: `slack-ts:${slack.channels.ops}/${root.ts}`,
     })
     expect(lines[0]!.thread).toBeUndefined()
+  })
+
+  test('that cannot be stored tells its author that nothing was done', async () => {
+    beforeStoring = failToStore
+
+    await slack.mention({ user: 'eva', channel: 'ops', text: 'status' })
+
+    expect((await slack.until(() => slack.ephemerals('eva')[0])).text).toContain('nothing was done')
   })
 
   test('that is edited does not run again, and its author is told', async () => {

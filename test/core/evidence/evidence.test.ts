@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { Cancelled, LostJob } from '../../../src/core/errors.ts'
 import { findHiddenLists } from '../../../src/core/evidence/hidden-lists.ts'
+import { judgeLiveness, type LivenessFacts } from '../../../src/core/evidence/node-liveness.ts'
 import { conclude, known, observe, unobserved } from '../../../src/core/observed.ts'
 import { PveError } from '../../../src/proxmox/errors/errors.ts'
 
@@ -27,4 +28,17 @@ test('a role on one guest can hide it from a token that sees the others', () => 
   const all = { '/vms': { 'VM.Audit': true }, '/storage': { 'Datastore.Audit': true } }
   expect(findHiddenLists(all)).toEqual([])
   expect(findHiddenLists({ ...all, '/vms/100': { 'VM.Console': true } })).toMatchObject([{ list: 'guests' }])
+})
+
+test.each<[LivenessFacts, string]>([
+  [{ online: false, power: 'off', api: 'silent' }, 'powered-off'],
+  [{ online: true, power: 'off', api: 'answers' }, 'up'],
+  [{ online: true, power: 'off', api: 'refuses' }, 'no-api'],
+  [{ online: false, status: 'online', api: 'answers' }, 'not-in-cluster'],
+  [{ online: true, status: 'offline', api: 'silent' }, 'no-api'],
+  [{ status: 'offline', power: 'on' }, 'not-in-cluster'],
+  [{ status: 'unknown', api: 'silent' }, 'unknown'],
+  [{ status: 'online' }, 'up'],
+])('a node with the facts %j is %s', (facts, liveness) => {
+  expect(judgeLiveness(facts)).toBe(liveness)
 })

@@ -38,6 +38,21 @@ test.for([
   expect(blocker).toEqual(expected === 'waits' ? { lock: 'main:guest:100', holder: facts.id } : undefined)
 })
 
+test.for([
+  ['a forced stop', 'runs', { path: 'vm stop' }],
+  ['a reboot', 'waits', { path: 'vm reboot' }],
+  ['a reboot by a role that is limited to pools', 'runs', { path: 'vm reboot', within: { guests: [], pools: [] } }],
+] as const)("beside a colleague's shutdown, %s %s", async ([, expected, facts]) => {
+  const subjects = { changes: ['guest:100'], uses: [] }
+  const shutdown = { id: 'j-a', state: 'running', requester: 'web:luis', path: 'vm shutdown', subjects }
+  const jobs = [shutdown as unknown as OwnJob]
+  const work = { listUnfinished: async (_: string, filter: WorkFilter) => jobs.filter(filter) } as OwnWork
+
+  const blocker = await findEarlierJob({ ...removal, ...facts } as unknown as JobRecord, { catalogue, work })
+
+  expect(blocker?.holder).toBe(expected === 'waits' ? 'j-a' : undefined)
+})
+
 const guestProgress = { beganAt: 500, current: ['guest:100'], waiting: ['guest:101'], failed: ['guest:102'] }
 const bulk = {
   id: 'j-a',

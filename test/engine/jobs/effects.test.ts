@@ -354,6 +354,19 @@ describe('after a timeout of a lock in Proxmox', () => {
     expect(send).toHaveBeenCalledTimes(8)
   })
 
+  test('a job that crashed during its second attempt follows that task, and starts no third', async () => {
+    const site = scriptedJob(testRedis, async (context) => {
+      await context.waitForTask('act', await context.startTaskOnce('act', startVm(context)))
+    })
+    const [first, second] = [site.cluster.begin('qmstart', '100', 'pve1'), site.cluster.begin('qmstart', '100', 'pve1')]
+    site.cluster.end(first, 'a failure that is not retried')
+    await site.leaveBehind('upid:act', first.upid)
+    await site.leaveBehind('upid:act#try2', second.upid)
+
+    expect(await site.run()).toMatchObject({ state: 'ok' })
+    expect(site.cluster.writes).toEqual([])
+  })
+
   test('a task that has changed nothing is started again', async () => {
     const site = scriptedJob(testRedis, async (context) => {
       await context.waitForTask('act', await context.startTaskOnce('act', startVm(context)))

@@ -437,6 +437,27 @@ describe('the end of a job', () => {
     expect(visibleText((await site.card(jobId))!)).toContain('web:luis asked to cancel, but it could no longer')
   })
 
+  test.each([
+    ['stops its migration', 'pve1', 'cancelled', 1],
+    ['lets a migration finish whose guest has already moved', 'pve2', 'warning', 0],
+  ])('that is cancelled %s', async (_, node, state, stops) => {
+    const site = scriptedJob(testRedis, ({ waitForTask }) => waitForTask('act', task.upid))
+    const task: Task = site.cluster.begin('qmigrate', '100', 'pve1')
+    site.cluster.endsAtOnce = false
+    async function resources() {
+      if (node === 'pve2') site.cluster.end(task)
+      return { guests: [{ vmid: 100, node }] }
+    }
+    await site.queue()
+    await site.leaveBehind('upid:act', task.upid)
+    await site.jobService.cancel(jobId, 'web:luis')
+
+    expect(await site.run({}, { proxmox: () => Object.assign(site.cluster.port(), { resources }) })).toMatchObject({
+      state,
+    })
+    expect(site.cluster.sent('stopTask')).toBe(stops)
+  })
+
   test('is a warning if its task had warnings', async () => {
     const site = scriptedJob(testRedis, ({ waitForTask }) => waitForTask('act', task.upid))
     const task: Task = site.cluster.begin('qmstart', '100', 'pve1')
@@ -465,7 +486,8 @@ describe('the end of a job', () => {
     const site = scriptedJob(testRedis, () => Promise.reject(UserError.unchecked('unknown-node')), {
       async cleanUp({ signal }) {
         interruptions.push(signal.aborted)
-        timeouts.mock.calls.findLast(([, delayMs]) => delayMs === 120_000)?.[0]()
+        const expire = timeouts.mock.calls.findLast(([, delayMs]) => delayMs === 120_000)![0] as () => void
+        expire()
         interruptions.push(signal.aborted)
         signal.throwIfAborted()
       },

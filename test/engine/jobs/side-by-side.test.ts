@@ -102,7 +102,7 @@ async function lockForOtherJob({ queue, locks }: ReturnType<typeof scriptedJob>,
   await locks.acquire(lock, 'j-other')
 }
 
-test("a cancelled job that has sent a change reads its result back without waiting for another job's lock", async () => {
+test('a cancelled job that has sent a change reads its result back without waiting for its lock', async () => {
   const script = vi.fn(async () => {})
   const site = scriptedJob(testRedis, script)
   await lockForOtherJob(site, 'main:guest:100')
@@ -145,7 +145,7 @@ test('a job whose lock has expired is interrupted at the next renewal, and start
     if (holders.push(await site.locks.holderOf('main:guest:100')) > 1) return
 
     await site.locks.release('main:guest:100', jobId)
-    for (const [renew, intervalMs] of intervals.mock.calls) if (intervalMs === 10_000) renew()
+    for (const [renew, intervalMs] of intervals.mock.calls) if (intervalMs === 10_000) (renew as () => void)()
     await until(() => signal.aborted, 'the interruption')
   })
 
