@@ -81,7 +81,8 @@ describe('a rule that avoids a node', () => {
     expect((await harness.say('ha together web db')).error?.code).toBe('ha-no-common-node')
 
     await done(harness, 'ha group set other pve1')
-    expect((await harness.say('ha together web db')).error).toBeUndefined()
+    // Proxmox rejects two node affinity rules for such guests even then, so only the reason changes.
+    expect((await harness.say('ha together web db')).error?.code).toBe('ha-together-two-rules')
   })
 })
 
