@@ -113,17 +113,20 @@ function startDaemons(sim: SimCluster, node: SimNode, locks: ClusterLocks): Daem
    * `undefined` to stop. The loop also ends on a power loss or a watchdog reset.
    */
   function repeat(firstSeconds: number, round: () => number | undefined) {
-    const schedule = (seconds: number) => {
-      const timer = sim.clock.after(seconds, () => {
+    const schedule = (time: number) => {
+      sim.clock.at(time, () => {
         if (!power.isOn) return
         // Check the watchdog against the scheduled time instead of the current time. With a sped-up clock on a slow
         // machine, a round can run a simulated minute late.
-        if (watchdog.hasExpired(timer.at)) return resetNode(sim, node)
+        if (watchdog.hasExpired(time)) return resetNode(sim, node)
+
+        // Count from the start of the round, because the process may also stall after it has updated the watchdog.
+        const startedAt = sim.clock.now()
         const next = round()
-        if (next !== undefined) schedule(next)
+        if (next !== undefined) schedule(startedAt + next)
       })
     }
-    schedule(firstSeconds)
+    schedule(sim.clock.now() + firstSeconds)
   }
 
   // Stagger the nodes so that their rounds don't all run in the same second.
