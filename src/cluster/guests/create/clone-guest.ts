@@ -10,6 +10,7 @@
  * `findStartedClone` recovers it from the task logs. If another client takes the VMID first, we retry with a new one.
  */
 import { z } from 'zod'
+import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
 import { findGuest } from '../../../core/guests/find.ts'
 import { type Permission, readPermissions } from '../../../core/permissions.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
@@ -52,6 +53,7 @@ export const clonePermissions: Permission[] = [
 /** How many lines of a clone task's log to search for the new VMID, which appears near the top. */
 const searchedLogLineCount = 50
 const logPolling = { intervalMs: 500, timeoutMs: 5000 }
+const endPolling = { intervalMs: 5000, timeoutMs: 10 * 60_000 }
 
 type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', ClonePayload>
 
@@ -173,7 +175,7 @@ async function createsChosenVmid(
   vmid: number,
   { upid, running }: { upid: string; running: boolean },
 ): Promise<boolean> {
-  const { payload, proxmox } = context
+  const { payload, proxmox, pollUntil, job } = context
   const loggedVmid = await waitForNewVmid(context, { upid, running })
   if (loggedVmid !== undefined) return loggedVmid === vmid
 
@@ -186,5 +188,12 @@ async function createsChosenVmid(
     if ((await readNewVmidFromLog(proxmox, task.upid, payload.source)) === undefined) upidsWithoutVmid.push(task.upid)
   }
   // If this is the only such task, assume that it is ours. Waiting for the wrong task is better than cloning twice.
-  return upidsWithoutVmid.length === 1 && upidsWithoutVmid[0] === upid
+  if (upidsWithoutVmid.length === 1) return upidsWithoutVmid[0] === upid
+
+  // Several tasks look the same. A clone gets its description at the end, so wait for that and look for our marker.
+  const exit = await pollUntil(async () => (await proxmox.task(upid)).exit, endPolling)
+  // A full clone can take hours. If the task is still running, follow it as if it were ours.
+  if (exit === undefined) return true
+  if (!hasSucceeded({ exit })) return false
+  return isCreatedBy(proxmox, { node: payload.node, kind: payload.kind ?? 'qemu', vmid }, job.id)
 }

@@ -303,14 +303,19 @@ describe('after a crash, a clone task without a VMID in its log', () => {
   const cloneForOther = () =>
     site.harness.proxmox.cloneGuest({ node: 'pve1', kind: 'qemu', vmid: 9000 }, { newid: 300 })
 
-  /** Crashes the job in its clone, and returns whether it then resumes that task. `other` changes the earlier task. */
-  async function resumesOwnTask(job: Job, other: object = {}): Promise<boolean> {
-    await crashIn(job, /clone/, 30)
+  /**
+   * Crashes the job `seconds` after it has sent its clone, resumes it, and returns whether it took up its own task.
+   * `other` changes the earlier task.
+   */
+  async function resumesOwnTask(job: Job, other: object = {}, seconds = 30): Promise<boolean> {
+    await crashIn(job, /clone/, seconds)
     const { tasks } = site.node('pve1')
     const own = tasks.at(-1)!
-    for (const task of tasks) Object.assign(task, { lines: [] }, task === own ? {} : other)
+    // The tasks may still be running, so hide the lines that they will log too.
+    for (const task of tasks)
+      Object.assign(task, { lines: Object.assign([], { push: () => 0 }) }, task === own ? {} : other)
 
-    await job.run().catch(() => {})
+    await job.run()
     return [...job.upids.values()].includes(own.upid)
   }
 
@@ -320,26 +325,56 @@ describe('after a crash, a clone task without a VMID in its log', () => {
   })
 
   test.each([
-    ['has no VMID either', false, {}],
-    ['names another VMID', true, { lines: ['creating a clone of VM 9000 with ID 300'] }],
-    ['has failed on a lock', true, { exitstatus: "can't lock file '/var/lock/pve-storage-x' - got timeout" }],
-    ['has lost its VMID', true, { exitstatus: 'unable to create VM 100 - VM is locked (create)' }],
-  ])("beside another task that %s counts as the job's own: %s", async (_what, isOwn, other) => {
+    ['names another VMID', { lines: ['creating a clone of VM 9000 with ID 300'] }],
+    ['has failed on a lock', { exitstatus: "can't lock file '/var/lock/pve-storage-x' - got timeout" }],
+    ['has lost its VMID', { exitstatus: 'unable to create VM 100 - VM is locked (create)' }],
+    ['has failed for another reason', { exitstatus: 'clone failed: no space left on device' }],
+  ])("beside another task that %s counts as the job's own", async (_what, other) => {
     const job = await site.queue('template:9000 start:false')
     await cloneForOther()
     await site.cluster.clock.advance(30)
-    expect(await resumesOwnTask(job, other)).toBe(isOwn)
+    expect(await resumesOwnTask(job, other)).toBe(true)
   })
 
   test.each([
-    ['pve1', true],
-    ['pve2', false],
-  ])("beside one from before the order, by the clock of %s, counts as the job's own: %s", async (node, isOwn) => {
+    ['has finished', 600],
+    ['is still running', 0],
+  ])('beside a task that looks the same is not sent again if it %s', async (_state, seconds) => {
+    const job = await site.queue('template:9000 storage:local-lvm start:false')
     await cloneForOther()
     await site.cluster.clock.advance(30)
+
+    await resumesOwnTask(job, {}, seconds)
+
+    expect(listCreations()).toEqual([300, 100])
+  })
+
+  test.each(['pve1', 'pve2'])(
+    'beside one from before the order, by the clock of %s, is not sent again',
+    async (node) => {
+      await cloneForOther()
+      await site.cluster.clock.advance(30)
+      const job = await site.queue('template:9000 start:false')
+      Object.assign(job.order, { node, since: site.cluster.clock.now() })
+
+      await resumesOwnTask(job)
+
+      expect(listCreations()).toEqual([300, 100])
+    },
+  )
+
+  test('is sent if the tasks that look like it are all those of others', async () => {
     const job = await site.queue('template:9000 start:false')
-    Object.assign(job.order, { node, since: site.cluster.clock.now() })
-    expect(await resumesOwnTask(job)).toBe(isOwn)
+    for (const newid of [300, 301]) {
+      await site.harness.proxmox.cloneGuest({ node: 'pve1', kind: 'qemu', vmid: 9000 }, { newid })
+      await site.cluster.clock.advance(30)
+    }
+    for (const task of site.node('pve1').tasks) task.lines = []
+
+    job.forget()
+    await job.run()
+
+    expect(listCreations()).toEqual([300, 301, 100])
   })
 })
 
