@@ -3,7 +3,8 @@ import { Backoffs } from 'bullmq'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { known } from '../../../src/core/observed.ts'
-import type { StopRequest, Worker } from '../../../src/core/worker.ts'
+import { defineStep } from '../../../src/core/steps.ts'
+import type { PartResult, StopRequest, Worker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
@@ -298,7 +299,7 @@ describe('a job whose request fails', () => {
     let results: unknown
     const site = scriptedJob(testRedis, async ({ runChildren }) => {
       const jobs = [100, 101, 102, 103].map((vmid) => ({ worker: child, payload: vmid }))
-      results = await runChildren({ name: 'act' }, jobs, 1)
+      results = await runChildren(defineStep('act').returning<PartResult>(), jobs, 1)
     })
     const child: Worker = {
       ...site.catalogue.worker('scripted')!,
@@ -370,8 +371,8 @@ describe('the context of a worker', () => {
     const site = scriptedJob(testRedis, async ({ pollUntil, signal }) => {
       await site.jobService.cancel(jobId, 'web:luis')
       await until(() => signal.aborted, 'the cancellation')
-      for (const outlastsCancel of [true, false]) {
-        const polling = pollUntil(async () => 'read', { intervalMs: 1, timeoutMs: 1, outlastsCancel })
+      for (const options of [{ outlastsCancel: true } as const, {}]) {
+        const polling = pollUntil(async () => 'read', { intervalMs: 1, timeoutMs: 1, ...options })
         results.push(await polling.catch(() => 'stopped'))
       }
     })
