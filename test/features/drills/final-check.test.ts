@@ -6,9 +6,11 @@ import { expect, test } from 'vitest'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Drill } from '../../../src/features/drills/job/prepare.ts'
 import { verifyRecovery } from '../../../src/features/drills/job/verify.ts'
+import { Reply } from '../../../src/simulator/base/reply.ts'
 import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { crashGuest } from '../../../src/simulator/faults/guest-faults.ts'
+import { startTask } from '../../../src/simulator/system/tasks.ts'
 import { SteppedDrill } from './stepped-drill.ts'
 
 const shutdown = 'drill run pve2 accept:db'
@@ -59,6 +61,33 @@ test('after a stalled boot, the guests without HA are started only if the API of
   expect(error).toMatchObject({ code: 'boot-stalled', values: { cause: expect.stringContaining('its HA service') } })
   expect(drill.list(/status\/start/)).toEqual(['POST /nodes/pve2/qemu/102/status/start'])
   expect(report.left).toEqual(['pve2 is online.', oldRuns])
+})
+
+test('a start that fails is reported, unless somebody else has started the guest meanwhile', async () => {
+  const drill = await SteppedDrill.open()
+  const resume = await runUntil(drill, 'restart')
+  const { cluster } = drill.site.harness.sim
+  const intercept = cluster.intercept!
+  const failStart = (beforeFailing: (carryOut: () => Promise<unknown>) => Promise<unknown>) => {
+    cluster.intercept = async (call, carryOut) => {
+      if (!call.path.endsWith('/102/status/start')) return intercept(call, carryOut)
+      await beforeFailing(carryOut)
+      const task = startTask(cluster, cluster.nodes[1]!, { type: 'qmstart', id: '102', user: 'root@pam' }, () => {
+        throw new Error('start failed')
+      })
+      return new Reply(task.upid)
+    }
+  }
+  const listFailedStarts = async () => JSON.stringify((await resume()).report).match(/start failed/g) ?? []
+
+  failStart(async () => {})
+  expect(await listFailedStarts()).not.toEqual([])
+
+  failStart(async (carryOut) => {
+    await carryOut()
+    await drill.pass(20)
+  })
+  expect(await listFailedStarts()).toEqual([])
 })
 
 test('the cluster only counts as being as before if the last look shows each guest as it was', async () => {

@@ -76,6 +76,17 @@ test.each([
   expect(job.expiries).toEqual([])
 })
 
+test('each typed value replaces that of the preset', async () => {
+  await site.create('preset:thesis-windows-11 iso:debian-12.iso cores:3 memory:5G disk:Storage:70G')
+
+  expect(site.writes[0]!.params).toMatchObject({
+    ide2: expect.stringMatching(/:iso\/debian-12\.iso,media=cdrom$/),
+    cores: '3',
+    memory: '5120',
+    scsi0: expect.stringMatching(/^Storage:70\b/),
+  })
+})
+
 describe.each([
   ['7.2', 'Westmere'],
   ['8.4', 'x86-64-v2-AES'],

@@ -260,6 +260,25 @@ describe('while the job waits for HA', () => {
     expect([outcome.values?.now, waitedSeconds]).toEqual(['saved in the HA configuration', 180])
   })
 
+  test('the job waits for each new guest, and not only for the first', async () => {
+    const site = await openSite('8.4', { groups: shop.groups! })
+    const job = await site.plan('ha group set shop pve1,pve2 guests:db,mail')
+    const { clock } = site.cluster
+    const startedAt = clock.now()
+    site.intercept = async ({ path }, carryOut) => {
+      const reply = await carryOut()
+      if (!path.endsWith('/ha/status/current') || clock.now() >= startedAt + 120) return reply
+
+      const rows = reply.data as { sid?: string }[]
+      return new Reply(rows.map((row) => (row.sid === 'vm:102' ? { ...row, state: 'queued' } : row)))
+    }
+
+    const { warnings } = await site.runJob(job)
+
+    expect(warnings).toEqual([])
+    expect(clock.now() - startedAt).toBeGreaterThanOrEqual(120)
+  })
+
   test('a new guest that ends in the state "error" fails the job', async () => {
     const site = await openSite('8.4', shop)
     const job = await site.plan('ha group set shop pve1,pve2 guests:mail')
