@@ -96,12 +96,14 @@ async function currentStatus(ctx: Context): Promise<Json> {
 }
 
 /** Returns the `ha` field. Its state is the HA manager's, or the requested one until the manager knows the guest. */
-export function haStatus({ config }: Context, guest: GuestConfig): Json {
+export function haStatus({ sim, config }: Context, guest: GuestConfig): Json {
   const sid = formatSid(guest)
   if (!isHaManaged(config, sid)) return { managed: 0 }
   const keys = config.ha.resources.get(sid)?.keys
   const state = config.ha.manager.service_status?.[sid]?.state
-  return { managed: 1, group: keys?.group, state: state ?? keys?.state ?? 'queued' }
+  // Proxmox VE 9 has no `group` here. Earlier versions send `null` for a guest that is in none.
+  const group = isPve9(sim) ? undefined : (keys?.group ?? null)
+  return { managed: 1, group, state: state ?? keys?.state ?? 'queued' }
 }
 
 function showNics(ctx: Context, guest: GuestConfig): Json {
