@@ -20,6 +20,8 @@ interface Simulation {
   pve: string
   join?: boolean | undefined
   drill?: string | undefined
+  /** The HA shutdown policy, which decides the kind of drill. If omitted, the simulator keeps Proxmox's default. */
+  shutdownPolicy?: string
   /** Called with the plan before it runs. May modify the plan. */
   review(plan: Plan): void
 }
@@ -41,7 +43,12 @@ export async function playSimulated(simulation: Simulation, setting: Setting): P
     const sim: PrintedSim = JSON.parse(readyLine)
     await setUpQuorum(shell, sim, simulation.join ? sim.endpoints.slice(0, 1) : sim.endpoints)
     const site = readSite({ folder: shell.cwd }, { PVE_ROOT_PASSWORD: sim.root.password }, terminal)
-    if (simulation.join) await new Witness(site).change('POST', '/storage', new URLSearchParams(nas))
+    const witness = new Witness(site)
+    if (simulation.join) await witness.change('POST', '/storage', new URLSearchParams(nas))
+    if (simulation.shutdownPolicy) {
+      const options = new URLSearchParams({ ha: `shutdown_policy=${simulation.shutdownPolicy}` })
+      await witness.change('PUT', '/cluster/options', options)
+    }
 
     const plan = await planRun(site, { ...simulation, host: sim.endpoints, fingerprint: sim.fingerprints }, terminal)
     simulation.review(plan)
@@ -79,5 +86,6 @@ export function replay({ survey }: Plan, { results }: Played, setting: Setting):
       plan.steps = plan.steps.filter(({ name }) => name === 'cluster' || executedSteps.includes(name))
     },
   }
+  if (survey.shutdownPolicy !== 'conditional') simulation.shutdownPolicy = survey.shutdownPolicy
   return playSimulated(simulation, setting)
 }

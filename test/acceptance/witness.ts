@@ -125,7 +125,7 @@ export class Witness {
   }
 
   /** Sends a write request without retrying. If it starts a Proxmox task, waits for the task and throws if it fails. */
-  async change(method: 'POST' | 'DELETE', path: string, form?: FormData | URLSearchParams): Promise<void> {
+  async change(method: 'POST' | 'PUT' | 'DELETE', path: string, form?: FormData | URLSearchParams): Promise<void> {
     const upid = await send(this.#endpoints[0]!, this.site.tokens.act, method, path, form)
     if (typeof upid !== 'string') return
 
