@@ -13,6 +13,7 @@
  */
 import { z } from 'zod'
 import { PveError } from '../errors/errors.ts'
+import { isMissingGuestConfig } from '../errors/faults.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
 import {
@@ -35,13 +36,26 @@ const AgentInfoReply = z.object({ result: z.object({}) })
 /** Like `guestAt`, but for the container-only paths, which are missing from the VM types that `guestAt` uses. */
 const containerAt = (api: Api, { node, vmid }: GuestRef) => api.nodes.$(node).lxc.$(vmid)
 
+/**
+ * Reads a node's list of guests again if one of them has just left. Proxmox first lists the IDs and then loads each
+ * configuration, so the whole list fails if a guest is migrated or deleted in between.
+ */
+async function retryIfGuestLeft<T>(readList: () => Promise<T>): Promise<T> {
+  try {
+    return await readList()
+  } catch (error) {
+    if (!isMissingGuestConfig(error)) throw error
+    return readList()
+  }
+}
+
 export const guestReads = ({ api, read }: Client) => ({
   /** Lists a node's VMs or containers. A new guest's name appears here immediately, unlike in the cluster-wide list. */
   nodeGuests: (node: string, kind: GuestRef['kind'], options?: CallOptions) =>
-    read(NodeGuestsReply, api(options).nodes.$(node)[kind].$get()),
+    retryIfGuestLeft(() => read(NodeGuestsReply, api(options).nodes.$(node)[kind].$get())),
   /** Like `nodeGuests`, plus each VM's QEMU state, such as `paused`. The node queries each VM, waiting up to 3 s. */
   nodeVmStates: (node: string, options?: CallOptions) =>
-    read(NodeVmStatesReply, api(options).nodes.$(node).qemu.$get({ full: true })),
+    retryIfGuestLeft(() => read(NodeVmStatesReply, api(options).nodes.$(node).qemu.$get({ full: true }))),
   guestConfig: (guest: GuestRef, options?: CallOptions) =>
     read(GuestConfigReply, guestAt(api(options), guest).config.$get()),
   guestState: (guest: GuestRef, options?: CallOptions) =>

@@ -1,5 +1,5 @@
 /** The request that each of the client's methods for guests sends, as Proxmox's API documents it. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -46,4 +46,27 @@ test.each<[string, (proxmox: ProxmoxWriter) => Promise<unknown>]>([
   requests = []
   await expect(call(harness.proxmox)).rejects.toThrow('refused by the test')
   expect(requests).toEqual([request])
+})
+
+test.each<[string, (proxmox: ProxmoxWriter) => Promise<unknown>]>([
+  ['guests', (proxmox) => proxmox.nodeGuests('pve1', 'qemu')],
+  ['VM states', (proxmox) => proxmox.nodeVmStates('pve1')],
+])("a node's list of %s is read once more if a VM leaves the node meanwhile", async (_list, readList) => {
+  const { cluster } = harness.sim
+  const refuseAll = cluster.intercept!
+  onTestFinished(() => {
+    cluster.intercept = refuseAll
+  })
+  const failReads = (count: number) => {
+    cluster.intercept = async (_call, carryOut) => {
+      if (count-- > 0) throw fail("Configuration file 'nodes/pve1/qemu-server/907.conf' does not exist")
+      return carryOut()
+    }
+  }
+
+  failReads(1)
+  expect(await readList(harness.proxmox)).toMatchObject([{ vmid: 9000 }])
+
+  failReads(2)
+  await expect(readList(harness.proxmox)).rejects.toThrow('907.conf')
 })
