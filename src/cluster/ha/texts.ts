@@ -400,7 +400,7 @@ export const haErrorsEn = {
     hint: 'ha rules',
   },
   'ha-apart-no-room': {
-    says: 'Rule {rule} cannot be fulfilled: node affinity rules, strict or not, leave too few separate nodes for {sids}.',
+    says: 'Rule {rule} cannot be fulfilled. The node affinity rules, strict or not, leave too few separate nodes for {sids}.',
     hint: 'ha rules',
   },
   'ha-several-priorities': {
