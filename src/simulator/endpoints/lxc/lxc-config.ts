@@ -92,7 +92,9 @@ function requireMount({ keys }: GuestConfig, key: string): Drive {
 
 function startResize(ctx: Context): Json {
   const key = ctx.str('disk')
-  requireMount(findGuest(ctx, ctx.vmid, 'lxc'), key)
+  const guest = findGuest(ctx, ctx.vmid, 'lxc')
+  checkDigest(ctx, guestDigest(guest))
+  requireMount(guest, key)
   return ctx.task('resize', ctx.vmid, (task) => withGuestLock(ctx, ctx.vmid, task, () => growVolume(ctx, task, key)))
 }
 
