@@ -22,7 +22,7 @@ import { inHashOrder } from './hash-order.ts'
 import { runAndReportIgnored } from './ignored-params.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import { type Auth, authoriseEndpoint } from './permissions.ts'
-import { type CallFacts, makeContext, type Routes } from './router.ts'
+import { makeContext, type Routes } from './router.ts'
 import { areWorkersHeld, delaySlowRead, waitForLvm } from './slow-reads.ts'
 import { type RequestParams, toReply } from './wire.ts'
 
@@ -97,22 +97,18 @@ export async function dispatch(
   if (!verified.ok) throw badParams(verified.errors)
 
   const anonymous = { userid: '' }
-  const facts: CallFacts = { sim, node, entry, params: verified.params, auth: auth ?? anonymous }
-  if (request.upload) facts.upload = request.upload
-  const context = makeContext(facts)
+  const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? anonymous })
+  if (request.upload) context.upload = request.upload
   // Simulate slow responses. A `protected` endpoint needs an API worker, and those may all be stuck in LVM commands.
   if (endpointSchema.protected && areWorkersHeld(context)) await waitForLvm(context)
   if (call.method === 'GET') await delaySlowRead(context, endpoint.template)
 
-  const reportIgnored = (names: string[]) => {
-    // A path parameter has done its job by selecting the endpoint or the node.
-    for (const name of names) {
-      if (!(name in endpoint.pathParams)) sim.onIgnoredParam?.(`${call.method} ${endpoint.template}`, name)
-    }
+  const reportIgnored = (name: string) => {
+    // Skip path parameters such as `node`. We have used them to route the call, so the handler needn't read them.
+    if (!(name in endpoint.pathParams)) sim.onIgnoredParam?.(`${call.method} ${endpoint.template}`, name)
   }
-  const reply = toReply(
-    await (sim.onIgnoredParam ? runAndReportIgnored(handler, context, reportIgnored) : handler(context)),
-  )
+  const answer = sim.onIgnoredParam ? runAndReportIgnored(handler, context, reportIgnored) : handler(context)
+  const reply = toReply(await answer)
   // Shuffle whatever Proxmox returns in no particular order.
   return call.method === 'GET' ? inHashOrder(endpoint.template, reply, sim.hashOrder ?? sim.random) : reply
 }

@@ -3,21 +3,21 @@
  * while a handler only implements those that Quorum has needed so far. Without a report, a new command would get a 200
  * for a setting that was never stored.
  */
-import { type Answer, type CallFacts, type Handler, makeContext } from './router.ts'
+import { type Answer, type Context, createParamReader, type Handler } from './router.ts'
 
 /**
- * Runs a handler, and passes the names of the parameters that it never read to `report`. If the handler starts a task,
+ * Runs a handler, and calls `report` with the name of each parameter that it never read. If the handler starts a task,
  * we wait for that too. Nothing is reported for a call or task that fails, because it may have stopped early.
  */
 export function runAndReportIgnored(
   handler: Handler,
-  call: CallFacts,
-  report: (names: string[]) => void,
+  context: Context,
+  report: (name: string) => void,
 ): Promise<Answer> {
-  const unread = new Set<string | symbol>(Object.keys(call.params))
-  const params = new Proxy(call.params, {
+  const unread = new Set(Object.keys(context.params))
+  const params = new Proxy(context.params, {
     get(target, name) {
-      unread.delete(name)
+      unread.delete(String(name))
       return Reflect.get(target, name)
     },
   })
@@ -27,12 +27,10 @@ export function runAndReportIgnored(
     unfinishedCount++
     const result = await work()
     unfinishedCount--
-    if (unfinishedCount === 0) report([...unread].map(String))
+    if (unfinishedCount === 0) for (const name of unread) report(name)
     return result
   }
 
-  const context = makeContext({ ...call, params })
-  const startTask = context.task
-  context.task = (type, id, run) => startTask(type, id, (task) => track(() => run(task)))
-  return track(() => handler(context))
+  const task: Context['task'] = (type, id, run) => context.task(type, id, (handle) => track(() => run(handle)))
+  return track(() => handler({ ...context, ...createParamReader(params), params, task }))
 }

@@ -75,10 +75,7 @@ export class GzipReply extends Reply {
 /** The handlers, keyed by method and path template as in the schema, such as `GET /nodes/{node}/tasks/{upid}/log`. */
 export type Routes = Record<string, Handler>
 
-/** The parts of a `Context` that come from the request. */
-export type CallFacts = NodeContext & Pick<Context, 'entry' | 'params' | 'auth' | 'upload'>
-
-export function makeContext(base: CallFacts): Context {
+export function makeContext(base: NodeContext & Pick<Context, 'entry' | 'params' | 'auth'>): Context {
   const { sim, node, params, auth } = base
   const config = getVisibleConfig(node)
   const now = sim.clock.now()
@@ -97,7 +94,7 @@ export function makeContext(base: CallFacts): Context {
   }
 }
 
-function createParamReader(params: Params): ParamReader {
+export function createParamReader(params: Params): ParamReader {
   const optStr = (name: string) => (params[name] === undefined ? undefined : String(params[name]))
   return {
     str(name) {
