@@ -22,7 +22,10 @@ const programPatterns = {
   valkey: /requireCondaProgram\('valkey'/,
 }
 
-/** @type {(file: string) => boolean} */
+/**
+ * Returns whether this is a long test, which `npm test` only runs if the user names it.
+ * @type {(file: string) => boolean}
+ */
 export const isLongTest = (file) => file.endsWith('.long.test.ts')
 
 /**
@@ -58,7 +61,7 @@ function listFileFilters(args) {
 export function listUsedPrograms(testFiles) {
   const files = new Set(testFiles)
   const sources = []
-  // A loop over a set also visits the entries that are added while it runs.
+  // Follow the imports recursively. The loop also visits each helper that we add to `files` while it runs.
   for (const file of files) {
     const source = readFileSync(join(root, file), 'utf8')
     sources.push(source)

@@ -287,7 +287,10 @@ export interface SimCluster {
   answerDelayMs?: number
   /** Lets tests delay, reject or drop API calls. */
   intercept?: Intercept
-  /** Tells tests that a call, such as `PUT /nodes/{node}/config`, has accepted a parameter without reading it. */
+  /**
+   * A hook for tests, called for each request parameter that the endpoint's handler never read. `call` is the method
+   * and path, such as `PUT /nodes/{node}/config`.
+   */
   onIgnoredParam?: (call: string, name: string) => void
 }
 

@@ -227,7 +227,7 @@ describe('a member', () => {
     expect(await codeWith(join)).toBeUndefined()
   })
 
-  test('that was installed anew must be removed first, or gets the steps that keep its OSDs', async () => {
+  test('that was reinstalled must be removed first, or gets the steps that keep its OSDs', async () => {
     const rejoin = async (scenario: 'cluster' | 'ceph') => {
       await site.sim.reset(scenario)
       site.entryOf('pve3')!.ring1 = '127.0.0.1'

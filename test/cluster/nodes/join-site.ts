@@ -59,7 +59,7 @@ export class JoinSite {
   /** Replaces some calls of the root client for a host. */
   rootCalls: Record<string, (real: ProxmoxRoot) => Partial<ProxmoxRoot>> = {}
 
-  /** Returns a site that is set up anew before each test of the file. */
+  /** Returns a site that is reset before each test of the file. */
   static forEachTest(): JoinSite {
     const site = new JoinSite()
     beforeAll(async () => {

@@ -274,7 +274,7 @@ describe('the lease of a job', () => {
     expect((await site.readAudit()).filter(({ kind }) => kind === 'unsent')).toHaveLength(1)
   })
 
-  test('is confirmed five times per lease while a request is still reading, which dates its intent anew', async () => {
+  test('is confirmed five times per lease while a request is still reading, which renews its intent', async () => {
     const setTimer = vi.spyOn(globalThis, 'setInterval')
     onTestFinished(() => setTimer.mockRestore())
     async function readSlowly(): Promise<void> {

@@ -278,7 +278,7 @@ describe('a job whose request fails', () => {
     ['before it has changed anything', 1, 'failed', proxmoxError('GET', 500), 'check', false],
     ['because Proxmox lacks the call', 1, 'failed', proxmoxError('GET', 501), 'check', true],
     ['because it is forbidden', 1, 'failed', proxmoxError('GET', 403), 'check', true],
-    ['because its guest is gone', 1, 'failed', missing, 'check', true],
+    ['because its guest no longer exists', 1, 'failed', missing, 'check', true],
     ['and was no read', 1, 'failed', proxmoxError('POST', 500), 'check', true],
   ])('%s has %i attempts and ends as %s', async (_, attempts, state, error, step, hasChange) => {
     const [send, read] = [vi.fn(async () => {}), vi.fn(() => Promise.reject(error))]

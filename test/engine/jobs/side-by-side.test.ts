@@ -1,4 +1,4 @@
-/** Tests jobs that need the same guest or storage: which of them waits, is cancelled, or runs beside the other. */
+/** Tests jobs that need the same guest or storage: which of them waits, is cancelled, or runs at the same time. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { UserError } from '../../../src/core/errors.ts'

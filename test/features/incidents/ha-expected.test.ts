@@ -183,7 +183,7 @@ test('the end of an expected problem belongs to its job, even if the job did not
   expect(job.at(200)).toEqual(areIncidents())
 })
 
-test('an expected problem becomes an incident at once if its job is gone', () => {
+test('an expected problem becomes an incident at once if its job no longer exists', () => {
   const job = new RunningJob(expectNodeLoss(loss()))
   job.at(10, 'node.lost', { node: 'pve1' })
   const { unexpected } = separateExpected([], [], { pending: job.pending, problems: [], now: 11_000 })

@@ -27,7 +27,10 @@ import { hasBootedSinceFault } from './restore.ts'
 const timeoutMs = 20 * 60_000
 /** How long a node may take to show that it is shutting down, in seconds on Proxmox's clock. */
 const reactionSeconds = 90
-/** How far the clock of the drill's node may be behind the clock that timed the fault, which is another node's. */
+/**
+ * The tolerance for comparing a task's start time with the time of the fault. They come from the clocks of two
+ * different nodes.
+ */
 const clockSkewSeconds = 10
 
 /** The two stored steps share the name `measure`, so the first has the iteration number 2 to tell them apart. */

@@ -101,7 +101,7 @@ export function haStatus({ sim, config }: Context, guest: GuestConfig): Json {
   if (!isHaManaged(config, sid)) return { managed: 0 }
   const keys = config.ha.resources.get(sid)?.keys
   const state = config.ha.manager.service_status?.[sid]?.state
-  // Proxmox VE 9 has no `group` here. Earlier versions send `null` for a guest that is in none.
+  // Proxmox VE 9 omits `group`. Earlier versions always send it, as `null` if the guest isn't in an HA group.
   const group = isPve9(sim) ? undefined : (keys?.group ?? null)
   return { managed: 1, group, state: state ?? keys?.state ?? 'queued' }
 }

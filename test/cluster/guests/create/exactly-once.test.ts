@@ -380,7 +380,7 @@ describe('after a crash, a clone task without a VMID in its log', () => {
 
 describe('a resumed job that finds a finished task for the VMID of its empty VM', () => {
   test.each([
-    ['is gone', undefined, 1],
+    ['no longer exists', undefined, 1],
     ['has the same name and no notes', { name: 'app' }, 2],
     ['has the same name and other notes', { name: 'app', description: 'Theirs' }, 2],
   ])('sends its own request if that guest %s', async (_what, keys, count) => {

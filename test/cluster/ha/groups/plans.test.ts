@@ -283,7 +283,7 @@ test('a container that is stopped, or is due to move anyway, is no reason to ask
   expect((await site.say('ha group set names pve2,pve3 restricted:true')).state).toBe('queued')
 })
 
-describe('beside the other rules of Proxmox VE 9', () => {
+describe('with other rules on Proxmox VE 9', () => {
   let site: GroupSite
   beforeAll(async () => {
     site = await GroupSite.open('9.2', {
