@@ -34,10 +34,11 @@ export function judgeIntake({ nodes, manager }: IntakeFacts, name: string): Inta
   const haState = manager ? manager.nodes[name] : node.haState
   // Also check the node's own HA service (LRM), which enters maintenance mode one round before the manager notices.
   if (haState === 'maintenance' || manager?.lrms[name]?.mode === 'maintenance') return 'maintenance'
+  if (haState === undefined || haState === 'online') return 'open'
 
   // With no HA guests, the manager goes idle and never updates its node states, so they can't be trusted.
   const isManagerIdle = manager !== undefined && Object.keys(manager.services).length === 0
-  return haState === undefined || haState === 'online' || isManagerIdle ? 'open' : 'not-ready'
+  return isManagerIdle ? 'open' : 'not-ready'
 }
 
 export const receivingNodes = (facts: IntakeFacts): string[] =>

@@ -296,3 +296,18 @@ test('a guest that HA could not start on five nodes is reported with all five', 
   addSoundVm(sim, 113, { state: 'ha', keys: { ide2: 'local:iso/alpine-virt-3.22.iso,media=cdrom' } })
   expect(linesOf(await health('health ha')).join('\n')).toContain('on pve2, pve3, pve4, pve5, pve6: ide2')
 })
+
+test.each([
+  [{ nodes: 'pve1' }, ['ha-pinned']],
+  [{ nodes: 'pve1,pve2' }, []],
+  [{ nodes: 'pve1,pve9' }, ['ha-pinned']],
+  [{ nodes: 'pve2,pve3', affinity: 'negative' }, ['ha-pinned']],
+  [{ nodes: 'pve3', affinity: 'negative' }, []],
+])('a strict rule with %o is reported only if it allows a single node of the cluster', async (keys, expected) => {
+  const { sim, round, kinds } = await open()
+  addSoundVm(sim, 114, { state: 'ha' })
+  const rule = { rule: 'only', type: 'node-affinity', order: 1 } as const
+  configOf(sim).ha.rules.set('only', { ...rule, keys: { ...keys, resources: 'vm:114', strict: 1 } })
+  await round()
+  expect((await kinds()).filter((kind) => kind.startsWith('ha-'))).toEqual(expected)
+})
