@@ -120,7 +120,7 @@ export const drillEn = {
       'HA would move nothing. Add a guest to HA: ha add GUEST; or choose another node; or add expect:nothing if that is what you want to test.',
     'not-ha': 'Not managed by HA, {about} would be down until the drill ends. To agree, add accept:{accept}',
     onboot: 'Off now, but with onboot the boot of {node} starts {about}. The drill then repeats the shutdown.',
-    acpi: '{about} may ignore the shutdown, and would then be stopped hard after a minute.',
+    acpi: '{about} may ignore the shutdown, and would then be stopped hard. By default, that takes one minute under HA and three otherwise.',
     storages: 'Guests need a storage that is unavailable: {about}. Bring it back first.',
     drives:
       '{about} cannot start on the other nodes, which cannot reach a disk or CD image. First: vm cdrom GUEST eject, or use a shared storage or a replication that has run',
@@ -407,7 +407,7 @@ export const drillEs = defineTranslation(drillEn, {
       'Sin HA, la caída de {about} duraría hasta el final del simulacro. Para aceptarla, agrega accept:{accept}',
     onboot:
       'Por onboot, el arranque de {node} inicia {about}, ahora sin ejecutar. El simulacro repite entonces su apagado.',
-    acpi: 'Si no hay respuesta de {about}, su apagado se fuerza después de un minuto.',
+    acpi: 'Si no hay respuesta de {about}, su apagado se fuerza. Por defecto, eso tarda un minuto con HA y tres sin HA.',
     storages: 'Hay guests que necesitan un almacenamiento no disponible: {about}. Recupéralo primero.',
     drives:
       'No se puede iniciar {about} en los otros nodos, que no llegan a un disco o a una imagen de CD. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido o una replicación ya ejecutada',

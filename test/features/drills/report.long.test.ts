@@ -197,7 +197,11 @@ test('a scheduled drill must not do more than was approved', () => {
     { code: 'incident', about: 'i-1' },
   ])
   expect(against(['acpi', 'warn', 'mute'])).toEqual([
-    { code: 'check', about: 'mute may ignore the shutdown, and would then be stopped hard after a minute.' },
+    {
+      code: 'check',
+      about:
+        'mute may ignore the shutdown, and would then be stopped hard. By default, that takes one minute under HA and three otherwise.',
+    },
   ])
   expect(canWaitFor(against(['busy', 'fail']))).toBe(true)
   expect(canWaitFor(against(['busy', 'fail'], ['acpi', 'warn']))).toBe(false)
