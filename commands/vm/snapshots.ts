@@ -11,7 +11,7 @@ import { joinFirstNames } from '../../src/core/cards/name-list.ts'
 import { type Answer, answer, defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
-import { describeReason, observe } from '../../src/core/observed.ts'
+import { describeReason } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { redact } from '../../src/core/redact.ts'
 import { tableOf } from '../../src/core/table.ts'
@@ -198,12 +198,11 @@ function describeUnreadGuests({ unread, skippedCount }: AllSnapshots, { translat
 }
 
 /**
- * Returns the current time on the cluster's clock, or on ours if that can't be read. Snapshot times come from the
- * nodes, so ages should be measured with their clock.
+ * Returns the current time on the cluster's clock. Snapshot times come from the nodes, so ages must be measured with
+ * their clock rather than ours.
  */
-async function readNowSeconds({ proxmox, signal }: Context): Promise<number> {
-  const clock = await observe(proxmox.nodeTime('localhost', { signal }))
-  return clock.isKnown ? clock.value : Date.now() / 1000
+function readNowSeconds({ proxmox, signal }: Context): Promise<number> {
+  return proxmox.nodeTime('localhost', { signal })
 }
 
 function withAgeLimit(title: string, { args, translate }: Context): string {

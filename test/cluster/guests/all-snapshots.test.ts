@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { forbidden } from '../../../src/simulator/base/fault.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -33,6 +34,19 @@ test.each([
   ['ct snapshots', 'Snapshots of containers in main: 0'],
 ])('"%s" lists only those that it asks for', async (line, title) => {
   expect((await harness.say(line)).title).toBe(title)
+})
+
+test('no ages are given if the clock of the cluster cannot be read', async () => {
+  const { cluster } = harness.sim
+  cluster.intercept = async (call, carryOut) => {
+    if (call.path.endsWith('/time')) throw forbidden('/nodes/localhost, Sys.Audit')
+    return carryOut()
+  }
+  onTestFinished(() => void delete cluster.intercept)
+
+  const card = await harness.say('vm snapshots older:7d')
+  expect(card.error?.says).toContain('lacks a privilege')
+  expect(card.table).toBeUndefined()
 })
 
 test('the snapshots of a guest on an offline node are unknown', async () => {
