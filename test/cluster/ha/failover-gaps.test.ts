@@ -49,3 +49,14 @@ test('the failover is unknown, with the reason, if the cluster cannot be read', 
     'Whether HA could restart web on another node is unknown: no usable answer arrived in time.',
   ])
 })
+
+test('a gap that depends on the chosen node says that the scheduler could not be read', async () => {
+  const site = await openSite('9.2', { managed: ['web'] })
+  site.guest('web').keys.scsi0 = 'local-lvm:vm-100-disk-0,size=1G'
+  wrapClient(site.harness, (name, call) => (name === 'clusterOptions' ? () => Promise.reject(new Error('lost')) : call))
+
+  expect(warningsOf(await site.say('ha group create shop pve1 guests:web nofailback:true'))).toEqual([
+    expect.stringContaining('HA would try pve2 or pve3, where it could not start.'),
+    'The options of the datacenter cannot be read, so how HA chooses a node is unknown.',
+  ])
+})

@@ -71,6 +71,10 @@ export function describeGaps(
   const remainingGaps = causes.slice(maxExplainedCauses).flat()
   if (remainingGaps.length > 0)
     notice.warnings.push(interpolate(texts.furtherGaps, { names: joinNames(remainingGaps) }))
+
+  // Without the scheduler, we have to assume that HA picks the worst node, so a gap that depends on it may not be real.
+  const dependsOnTarget = gaps.some(({ cause, code }) => cause === 'hardware' || code === 'may-not-start')
+  if (dependsOnTarget && model.scheduler === 'unknown') notice.warnings.push(texts.schedulerUnread)
   return notice
 }
 
