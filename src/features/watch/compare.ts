@@ -112,7 +112,7 @@ function compareCluster(
   if (isFirstSnapshot) next.startedAt = Math.floor(collector.now / 1000)
   if (fullSnapshot.status) next.clusterName = fullSnapshot.status.cluster?.name
 
-  next.nodes = noteOutage(before, fullSnapshot)
+  next.nodes = noteOutage(before, fullSnapshot, collector.now)
   // Restart the timeout for a dead HA master when quorum returns, because no node could take over without quorum.
   const isQuorumBack = before.freshness.state !== 'fresh'
   if (isQuorumBack && next.ha.deadSince !== undefined) next.ha = { ...next.ha, deadSince: fullSnapshot.watchedMs }

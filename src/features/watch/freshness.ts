@@ -10,7 +10,7 @@
  * `quorum.lost` also lists the nodes that are about to reset. A node whose HA service (LRM) is active has armed a
  * watchdog, which resets the node when it loses quorum.
  */
-import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
+import { hasLeftCluster, isUp } from '../../core/evidence/node-liveness.ts'
 import { type EventCollector, preexistingCause, preexistingFaultAfterMs } from './event-collector.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import type { Freshness, WatchState } from './state.ts'
@@ -58,6 +58,7 @@ export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, 
 
   if (state === 'stale') reportLostQuorum(next, before.freshness, snapshot, collector)
   if (state === 'fresh') reportQuorumBack(next, collector)
+  else next.missingSince = noteMissingNodes(before, snapshot, collector.now)
 
   // `flaps` counts the recent `cluster.unseen` reports. Each one doubles the silence needed for the next.
   const wasSeen = before.freshness.state !== 'unseen'
@@ -70,6 +71,25 @@ export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, 
 /** Returns how long a change may have gone unnoticed before this snapshot, including polls without fresh data. */
 export function measureUnseenMs({ lastSeen }: Freshness, { at, gapMs, simulatedGapMs = 0 }: ClusterSnapshot): number {
   return Math.max(gapMs, simulatedGapMs, lastSeen === undefined ? 0 : at - Date.parse(lastSeen))
+}
+
+/**
+ * Returns `missingSince` with the nodes added that this snapshot doesn't show online. A node without quorum still knows
+ * which nodes it can reach, so this tells us which ones failed only later in an outage.
+ */
+export function noteMissingNodes(
+  { nodes, freshness }: WatchState,
+  { status, gapMs, simulatedGapMs = 0 }: ClusterSnapshot,
+  nowMs: number,
+): Record<string, number> {
+  const onlineNames = new Set(status?.members.filter(isUp).map(({ name }) => name))
+  const previousPollMs = nowMs - Math.max(gapMs, simulatedGapMs)
+
+  const missingSince = { ...freshness.missingSince }
+  for (const name of Object.keys(nodes)) {
+    if (!onlineNames.has(name)) missingSince[name] ??= previousPollMs
+  }
+  return missingSince
 }
 
 function classifySnapshot(snapshot: ClusterSnapshot): Freshness['state'] {
@@ -104,6 +124,7 @@ function reportQuorumBack(next: Freshness, collector: EventCollector): void {
   next.hasBeenFresh = true
   delete next.lastSeen
   delete next.lostAt
+  delete next.missingSince
   delete next.isSeenWithoutQuorum
 }
 

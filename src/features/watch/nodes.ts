@@ -16,6 +16,7 @@ import { isUp } from '../../core/evidence/node-liveness.ts'
 import { expectBoot } from './boots.ts'
 import { Draft } from './copy-on-write.ts'
 import { type EventCollector, preexistingCause, preexistingFaultAfterMs } from './event-collector.ts'
+import { noteMissingNodes } from './freshness.ts'
 import type { ManagerCondition } from './ha-manager.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchedNode, WatchState } from './state.ts'
@@ -134,8 +135,8 @@ function markOffline(name: string, node: WatchedNode, { snapshot, unseenMs, coll
   delete node.planned
   delete node.isFencingReported
 
-  // Guest downtimes are measured from `lostAt`. If the node hasn't been seen since an outage of the whole cluster,
-  // assume that it went down when the outage began.
+  // Guest downtimes are measured from `lostAt`. If the node was lost during an outage of the whole cluster,
+  // `noteOutage` has already set that time.
   const outageAt = node.isUnseenSinceOutage ? node.lostAt : undefined
   node.lostAt = outageAt ?? collector.now
   node.lostUncertaintyMs = outageAt === undefined ? unseenMs + estimateCorosyncDelayMs(snapshot) : selfFencingMs
@@ -230,21 +231,25 @@ export const plannedFlag = (node: Pick<WatchedNode, 'planned'> | undefined): { p
  * Returns the nodes' state, adjusted for a cluster outage that has just ended. Must be called before `compareNodes`.
  *
  * While the cluster had no quorum or wasn't responding, any node may have been off or may have reset itself. So we
- * treat each online node as lost at the start of the outage, and as booting until its uptime shows otherwise.
+ * treat each online node as lost when it went missing, or else at the start of the outage. We also treat it as booting
+ * until its uptime shows otherwise.
  */
-export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: ClusterSnapshot): WatchState['nodes'] {
+export function noteOutage(before: WatchState, snapshot: ClusterSnapshot, nowMs: number): WatchState['nodes'] {
+  const { nodes, freshness } = before
   const { lostAt, isLossReported, isUnseenReported, isSeenWithoutQuorum } = freshness
   // One or two failed polls are never reported, and don't count as an outage.
   const isOutageReported = isLossReported || isUnseenReported || isSeenWithoutQuorum
   if (lostAt === undefined || !isOutageReported) return nodes
 
+  const missingSince = noteMissingNodes(before, snapshot, nowMs)
   const next = new Draft(nodes)
   for (const [name, node] of Object.entries(nodes)) {
     if (!node.isOnline) continue
 
     // Keep a boot that has been reported as stalled, or we would never report that it finished.
     const boot = node.boot?.isStallReported ? node.boot : expectBoot(node, lostAt)
-    const loss = { since: watchedMs, lostAt, lostUncertaintyMs: selfFencingMs }
+    const nodeLostAt = Math.max(lostAt, missingSince[name] ?? lostAt)
+    const loss = { since: snapshot.watchedMs, lostAt: nodeLostAt, lostUncertaintyMs: selfFencingMs }
     next.set(name, { ...node, boot, ...loss, isUnseenSinceOutage: true })
   }
   return next.value

@@ -77,6 +77,11 @@ export interface Freshness {
    * while the data is fresh.
    */
   lostAt?: number
+  /**
+   * For each node that has gone missing since `lostAt`, when we last saw it before that, in milliseconds on Proxmox's
+   * clock. Undefined while the data is fresh.
+   */
+  missingSince?: Readonly<Record<string, number>>
   hasBeenFresh: boolean
   isLossReported: boolean
   isUnseenReported: boolean
@@ -115,7 +120,7 @@ export interface WatchedNode {
   /** When the node last went offline, in milliseconds on Proxmox's clock. It may be `lostUncertaintyMs` earlier. */
   lostAt?: number
   lostUncertaintyMs?: number
-  /** Set if `lostAt` is the start of a cluster-wide outage, and we haven't seen the node since. */
+  /** Set if `lostAt` lies in a cluster-wide outage, and we haven't seen the node with quorum since. */
   isUnseenSinceOutage?: true
   /** Set if the node was shut down or rebooted on purpose. */
   planned?: true

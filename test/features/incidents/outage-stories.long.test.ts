@@ -36,6 +36,21 @@ describe('a loss of quorum', () => {
     expect(lab.card().text).toMatch(/^web and db are running\. Downtime: db 14 min/)
   })
 
+  test('does not count against a node that fails only later', async () => {
+    const lab = await startLab({ nodeCount: 5, guests: [] })
+    lab.apply('cutPower', 'pve3', 'pve4', 'pve5')
+    await lab.pass(600)
+    lab.apply('cutPower', 'pve2')
+    await lab.pass(60)
+    lab.apply('powerOn', 'pve3', 'pve4', 'pve5')
+    await lab.pass(120)
+    lab.apply('powerOn', 'pve2')
+    await lab.pass(300)
+
+    const titles = lab.incidents.map((incident) => lab.card(incident).title)
+    expect(titles).toContainEqual(expect.stringMatching(/^Resolved: node pve2 was offline for 3 min/))
+  })
+
   test("does not take a new VM for deleted when Quorum's clock is behind", async () => {
     const lab = await startLab({ guests: [mail], clockLagSeconds: 300 })
     lab.apply('cutPower', 'pve2', 'pve3')

@@ -15,11 +15,12 @@ import type { Scenario } from '../scenario.ts'
 export const outages: Scenario = {
   name: 'outages',
   what: 'Nodes lose power or network at random',
-  // The short run includes three seeds for special situations. In 14 and 668, a node resets itself and rejoins the
-  // quorum before any poll has seen it missing. In 862, a guest runs on a disconnected node between two downtimes.
+  // The short run includes four seeds for special situations. In 14 and 668, a node resets itself and rejoins the
+  // quorum before any poll has seen it missing. In 35, a node fails a minute after quorum was lost. In 862, a guest
+  // runs on a disconnected node between two downtimes.
   cases: async ({ short }) =>
     short
-      ? ['seeds 1 to 9', 'seeds 14 to 14', 'seeds 668 to 668', 'seeds 862 to 862']
+      ? ['seeds 1 to 9', 'seeds 14 to 14', 'seeds 35 to 35', 'seeds 668 to 668', 'seeds 862 to 862']
       : Array.from({ length: 20 }, (_, i) => `seeds ${i * 50 + 1} to ${i * 50 + 50}`),
   async run(name) {
     const [first = 0, last = 0] = name.match(/\d+/g)!.map(Number)
