@@ -267,10 +267,13 @@ describe('an outage of the whole cluster', () => {
   })
 
   const noQuorum: Answers = { manager: { quorate: false } }
+  const noQuorumWithoutPve2 = pve2({ isOffline: true, manager: { quorate: false } })
 
   test.each([
     ['no answer', [silence, silence, silence], at(12)],
-    ['no quorum', [noQuorum, noQuorum], at(12)],
+    ['no quorum', [noQuorumWithoutPve2, noQuorumWithoutPve2], at(12)],
+    ['no quorum, in which it was seen at first', [noQuorum, noQuorum, noQuorumWithoutPve2], at(14)],
+    ['no quorum, in which it was seen again', [noQuorumWithoutPve2, noQuorum, noQuorum], at(12)],
     ['no answer, then no quorum yet', [silence, silence, silence, noQuorum], at(12)],
     ['two failed polls', [silence, silence], undefined],
   ])('after %s, a node that is missing has been down since %s', (_, outage, since) => {
@@ -281,7 +284,7 @@ describe('an outage of the whole cluster', () => {
 
   test('counts for the downtime of a guest, give or take the 70 s in which its node resets itself', () => {
     const { poll } = watchHealthy()
-    poll(noQuorum, 20)
+    poll(noQuorumWithoutPve2, 20)
     poll(lost())
     const events = poll({ ...lost({ guest: recoveredOnPve3 }), tasks: [startOnPve3(53)] })
     expect(find(events, 'guest.running')).toMatchObject({ downSeconds: 41, uncertaintySeconds: 71 })
