@@ -75,6 +75,8 @@ export class SuggestionWalk {
     for (const next of suggestionsOf(advice, this.#placeholders)) {
       const { error } = await this.#type(next)
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
+      // The same goes for a rule that the planned job would create. `failover-gaps.long.test.ts` runs that repair.
+      if (error?.code === 'ha-no-rule' && isPlan(card) && commandOf(line) === 'ha apart') continue
       // A button that opens an HA group's form submits the current settings, which the user is then meant to change.
       if (
         error?.code === 'ha-nothing-to-change' &&

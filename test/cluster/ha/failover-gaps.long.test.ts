@@ -5,7 +5,7 @@ import type { ChangeEffect, Worker } from '../../../src/core/worker.ts'
 import { nextSteps } from '../../../src/features/drills/next-step/offer-step.ts'
 import { visibleText } from '../../card-text.ts'
 import { done, openHaHarness, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
-import { catalogue, strings } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue, strings } from '../../commands/fixtures/harness.ts'
 
 /** Three nodes, with the VMs web (100), db (101) and mail (102) on pve1. */
 async function openSite(pve: '8.4' | '9.2' = '9.2') {
@@ -69,6 +69,17 @@ describe('a guest that could not fail over', () => {
     const { run, expectRepair } = await openSite()
     await run('ha add web guests:db,mail')
     await expectRepair((await run('ha apart web db mail')).outcome, 'ha apart 100 101 name:apart-100-101-102')
+  })
+
+  test('gets the line that deletes its apart rule if there are only two nodes', async () => {
+    const harness = await CommandHarness.open({ scenario: 'pair' })
+    onTestFinished(() => harness.close())
+    await harness.sim.cluster.clock.advance(120)
+
+    const { outcome } = await done(harness, 'ha apart web dns')
+    expect(outcome?.actions?.map(({ line }) => line)).toEqual(['ha unrule apart-102-100'])
+    expect((await done(harness, 'ha unrule apart-102-100')).error).toBeUndefined()
+    expect(visibleText(await harness.say('health ha'))).not.toContain('down')
   })
 
   describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
