@@ -41,6 +41,12 @@ const nothingToUndo = ['already-running', 'is-armed', 'host-is-on', 'not-drained
 /** Returns whether the command was accepted, and is now queued or waiting for a decision. */
 const isPlan = ({ state }: Message) => state === 'queued' || state === 'waiting'
 
+/** Returns whether the command deletes a rule that the plan lists among its changes, as in the field `NAME: Guests`. */
+function deletesPlannedRule(line: string, card: Message): boolean {
+  const rule = /^ha unrule (\S+)$/.exec(line)?.[1]
+  return rule !== undefined && isPlan(card) && (card.fields ?? []).some(({ name }) => name.startsWith(`${rule}:`))
+}
+
 /** Follows suggested commands recursively. No job is ever run, so every command sees the same cluster. */
 export class SuggestionWalk {
   /** The reply to each command that we have sent. */
@@ -75,8 +81,8 @@ export class SuggestionWalk {
     for (const next of suggestionsOf(advice, this.#placeholders)) {
       const { error } = await this.#type(next)
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
-      // The same goes for a rule that the planned job would create. `failover-gaps.long.test.ts` runs that repair.
-      if (error?.code === 'ha-no-rule' && isPlan(card) && commandOf(line) === 'ha apart') continue
+      // A plan may suggest deleting the rule that it creates. Its job hasn't run, so that rule doesn't exist yet.
+      if (error?.code === 'ha-no-rule' && deletesPlannedRule(next, card)) continue
       // A button that opens an HA group's form submits the current settings, which the user is then meant to change.
       if (
         error?.code === 'ha-nothing-to-change' &&
