@@ -158,11 +158,15 @@ export function priorityOf({ nodes, avoidsNodes }: NodeAffinity, node: string): 
   return listed?.priority ?? lastResortPriority
 }
 
-/** Returns those of `nodes` that the guest may run on, which is all of them unless a strict node affinity applies. */
-export function allowedNodes(affinities: Affinities, sid: string, nodes: readonly string[]): string[] {
-  const affinity = findAppliedAffinity(affinities, sid)
+/** Returns those of `nodes` that a node affinity allows, which is all of them unless it is strict. */
+export function nodesAllowedBy(affinity: NodeAffinity | undefined, nodes: readonly string[]): string[] {
   if (!affinity?.strict) return [...nodes]
   return nodes.filter((node) => priorityOf(affinity, node) !== lastResortPriority)
+}
+
+/** Returns those of `nodes` that the guest may run on. */
+export function allowedNodes(affinities: Affinities, sid: string, nodes: readonly string[]): string[] {
+  return nodesAllowedBy(findAppliedAffinity(affinities, sid), nodes)
 }
 
 /** Returns a function that lists the nodes on which HA may run a given guest. */

@@ -248,6 +248,7 @@ export function noteOutage(before: WatchState, snapshot: ClusterSnapshot, nowMs:
 
     // Keep a boot that has been reported as stalled, or we would never report that it finished.
     const boot = node.boot?.isStallReported ? node.boot : expectBoot(node, lostAt)
+    // A node that went missing at once was last seen just before the outage, so don't go back further than its start.
     const nodeLostAt = Math.max(lostAt, missingSince[name] ?? lostAt)
     const loss = { since: snapshot.watchedMs, lostAt: nodeLostAt, lostUncertaintyMs: selfFencingMs }
     next.set(name, { ...node, boot, ...loss, isUnseenSinceOutage: true })

@@ -120,7 +120,10 @@ export interface WatchedNode {
   /** When the node last went offline, in milliseconds on Proxmox's clock. It may be `lostUncertaintyMs` earlier. */
   lostAt?: number
   lostUncertaintyMs?: number
-  /** Set if `lostAt` lies in a cluster-wide outage, and we haven't seen the node with quorum since. */
+  /**
+   * Set when a cluster-wide outage ends, until the node has been checked again. If it turns out to be offline, it
+   * failed during the outage, so we keep `lostAt` instead of using the current time.
+   */
   isUnseenSinceOutage?: true
   /** Set if the node was shut down or rebooted on purpose. */
   planned?: true

@@ -53,7 +53,10 @@ export const clonePermissions: Permission[] = [
 /** How many lines of a clone task's log to search for the new VMID, which appears near the top. */
 const searchedLogLineCount = 50
 const logPolling = { intervalMs: 500, timeoutMs: 5000 }
-/** How long to wait for a clone task to finish if its log doesn't show whether it belongs to this job. */
+/**
+ * How long to wait for a clone task to end. If the logs of several tasks name no VMID, only the finished clone's
+ * description tells us whether this job made it.
+ */
 const endPolling = { intervalMs: 5000, timeoutMs: 10 * 60_000 }
 
 type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', ClonePayload>

@@ -72,7 +72,8 @@ export function describeGaps(
   if (remainingGaps.length > 0)
     notice.warnings.push(interpolate(texts.furtherGaps, { names: joinNames(remainingGaps) }))
 
-  // Without the scheduler, we have to assume that HA picks the worst node, so a gap that depends on it may not be real.
+  // Tell the user if we couldn't read the scheduler setting, which determines the node that HA picks for a guest. The
+  // prediction then assumes that HA picks a node on which the guest can't start, so the warning may be too pessimistic.
   const dependsOnTarget = gaps.some(({ cause, code }) => cause === 'hardware' || code === 'may-not-start')
   if (dependsOnTarget && model.scheduler === 'unknown') notice.warnings.push(texts.schedulerUnread)
   return notice
