@@ -55,7 +55,9 @@ export function createDeliverer(sender: () => ChatSender, transcript: Transcript
     const startedMs = performance.now()
     const elapsed = () => Math.round(performance.now() - startedMs)
     return new Promise((resolve) => {
+      let timedOut = false
       const timer = setTimeout(() => {
+        timedOut = true
         transcript.violations.push(`${nameOf(envelope)}: no ack within ${ackTimeoutMs} ms`)
         finish(undefined)
       }, ackTimeoutMs)
@@ -68,7 +70,9 @@ export function createDeliverer(sender: () => ChatSender, transcript: Transcript
       }
       sender()(envelope).then(
         (ack) => {
-          if (elapsed() > ackTimeoutMs) transcript.violations.push(`${nameOf(envelope)}: ack after ${elapsed()} ms`)
+          // Both checks are needed: a timer can fire a millisecond early, and it fires late in a busy process.
+          const isLate = timedOut || elapsed() > ackTimeoutMs
+          if (isLate) transcript.violations.push(`${nameOf(envelope)}: ack after ${elapsed()} ms`)
           finish(ack)
         },
         (error: Error) => {
