@@ -60,3 +60,12 @@ test('a gap that depends on the chosen node says that the scheduler could not be
     'The options of the datacenter cannot be read, so how HA chooses a node is unknown.',
   ])
 })
+
+test('impact does not claim how HA chooses a node if the scheduler could not be read', async () => {
+  const site = await openSite('9.2', { managed: ['web'] })
+  wrapClient(site.harness, (name, call) => (name === 'clusterOptions' ? () => Promise.reject(new Error('lost')) : call))
+
+  expect(JSON.stringify(await site.say('impact pve1'))).toContain(
+    'The target is open: it depends on the scheduler of HA (crs) and the load at that moment.',
+  )
+})

@@ -32,13 +32,13 @@ export const impactEn = {
     'is-moving': 'HA is moving it right now. Ask again in a minute.',
     'never-settles': 'Its rules may make HA move it back and forth. See: ha rules',
     'recovered-only': 'HA would recover it on {to}, the only node that can take it.',
-    'recovered-by-load': 'The target is open: the scheduler of HA (crs) would choose by load at that moment.',
+    'recovered-by-load': 'The target is open: it depends on the scheduler of HA (crs) and the load at that moment.',
     'is-frozen': 'It is in the HA state "freeze": no other node would take it over. See: why {guest}',
     'in-maintenance':
       'No node may receive it: {closed} is in maintenance mode. To end that, on any node: ha-manager crm-command node-maintenance disable {closed}',
     'quorum-unknown': 'The expected votes were lowered by hand, so whether HA would still have quorum is unknown.',
     'may-not-start':
-      'The scheduler of HA (crs) chooses by load, and may try only {failed}, where its {key} keeps it from starting.',
+      'Depending on its scheduler (crs) and the load, HA may try only {failed}, where its {key} keeps it from starting.',
     'recovered-preferred': 'HA would recover it on {to}, the next node of rule {rule} (priority {priority}).',
     'recovered-with': 'HA would recover it on {to}, because rule {rule} keeps it together with others there.',
     'after-failed-start': 'HA would try {first} first, where it could not start, then {to}.',
@@ -214,13 +214,13 @@ export const impactEs = defineTranslation(impactEn, {
     'is-moving': 'HA la está moviendo ahora. Pregunta otra vez en un minuto.',
     'never-settles': 'Sus reglas pueden hacer que HA la mueva de un lado a otro. Mira: ha rules',
     'recovered-only': 'HA la recuperaría en {to}, el único nodo que puede recibirla.',
-    'recovered-by-load': 'El destino está abierto: el planificador de HA (crs) elegiría según la carga de ese momento.',
+    'recovered-by-load': 'El destino está abierto: depende del planificador de HA (crs) y de la carga de ese momento.',
     'is-frozen': 'Está en el estado «freeze» de HA: ningún otro nodo la recuperaría. Mira: why {guest}',
     'in-maintenance':
       'Ningún nodo puede recibirla: {closed} está en modo de mantenimiento. Para terminarlo, en cualquier nodo: ha-manager crm-command node-maintenance disable {closed}',
     'quorum-unknown': 'Los votos esperados se bajaron a mano, así que no se sabe si HA tendría quórum después.',
     'may-not-start':
-      'El planificador de HA (crs) elige según la carga, y quizás solo intente en {failed}, donde su {key} le impide iniciar.',
+      'Según su planificador (crs) y la carga, quizás HA solo intente en {failed}, donde su {key} le impide iniciar.',
     'recovered-preferred': 'HA la recuperaría en {to}, el siguiente nodo de la regla {rule} (prioridad {priority}).',
     'recovered-with': 'HA la recuperaría en {to}, porque la regla {rule} la mantiene junto con otras que están ahí.',
     'after-failed-start': 'HA probaría primero {first}, donde no se podría iniciar, y luego {to}.',
