@@ -14,7 +14,11 @@ import { type BenchInstallation, baselineCli, cli, ended, lineWith, told } from 
 import { findStartLibraries } from './start-libraries.ts'
 
 const runCount = 5
-const idleMs = 20_000
+/**
+ * When to read the idle memory. V8 returns about 35 MB to the system between 20 and 45 s after a start, so a reading in
+ * that period varies by that much. We read the higher value before it.
+ */
+const idleMs = 10_000
 const targetTimesFloor = 1.5
 const targetMb = 220
 const luis = { user: 'luis', channel: 'ops' }
@@ -51,6 +55,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const timesFloor: Record<string, number> = {}
   const libraries: Record<string, string[]> = {}
   const idleMb: Record<string, number> = {}
+  const baselineIdleMb: Record<string, number> = {}
   for (const [name, chat] of Object.entries(chats)) {
     const folder = await bench.folder()
     const env = { QUORUM_DATA: folder, QUORUM_CONFIG: join(folder, 'quorum.yaml') }
@@ -82,6 +87,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     }
 
     idleMb[name] = await measureIdleMb(bench.spawn([cli, 'start'], env))
+    if (baselineCli) baselineIdleMb[name] = await measureIdleMb(bench.spawn([baselineCli, 'start'], env))
     startMs[name] = medians(starts).ready
     answerMs[name] = medians(starts).answered
     if (baselineCli) baselineMs[name] = medians(baselineStarts)
@@ -111,6 +117,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       measured: idleMb,
       target: `< ${targetMb}`,
       holds: Math.max(...Object.values(idleMb)) < targetMb,
+      details: { baselineMb: baselineIdleMb },
     },
   ]
 }

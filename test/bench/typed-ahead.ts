@@ -115,32 +115,33 @@ async function timeAnswers(bots: readonly Bot[], jobCount: number): Promise<Figu
 }
 
 async function countWaitingRequests(bot: Bot): Promise<Figure> {
-  async function countDuring(act: () => Promise<void>): Promise<number> {
-    let count = 0
-    const stop = onRequests(bot.installation.sim.endpoints, () => void count++)
+  async function listPathsDuring(act: () => Promise<void>): Promise<string[]> {
+    const paths: string[] = []
+    const stop = onRequests(bot.installation.sim.endpoints, ({ path }) => void paths.push(path))
     await act().finally(stop)
-    return count
+    // The bot reads the list of nodes once a minute in any case, and that read may fall into either window.
+    return paths.filter((path) => path !== '/cluster/config/join')
   }
 
-  const idle = await countDuring(() => sleep(windowMs))
-  const onArrival = await countDuring(async () => {
+  const idle = await listPathsDuring(() => sleep(windowMs))
+  const onArrival = await listPathsDuring(async () => {
     for (let i = 1; i <= waitingCount; i++) {
       // Its guest is still stopped, so a line that did not wait would not be queued.
       const { card } = await say(bot, `/pve vm reboot guest-${i}`)
       if (card.message.state !== 'queued') throw new Error(`a line did not wait: ${card.message.title}`)
     }
   })
-  const waiting = await countDuring(() => sleep(windowMs))
+  const waiting = await listPathsDuring(() => sleep(windowMs))
 
   return {
     name: 'typed-ahead, requests',
     what: `Requests of the bot to Proxmox in ${windowMs / 1000} s, while ${waitingCount} lines wait for jobs`,
     unit: 'requests',
     samples: 1,
-    measured: { all: waiting },
-    floor: { all: idle },
+    measured: { all: waiting.length },
+    floor: { all: idle.length },
     target: 'no more than without the lines',
-    holds: waiting <= idle,
-    details: { 'when the lines arrived': onArrival },
+    holds: waiting.length <= idle.length,
+    details: { 'when the lines arrived': onArrival.length, 'while they waited': waiting, 'without them': idle },
   }
 }

@@ -17,7 +17,8 @@ export interface EverydayLine {
 }
 
 const list = 'list of guests'
-const placement = [list, 'configurations', 'bridges']
+/** Bridges would be a third read, but the scenario's guests have no network card. */
+const placement = [list, 'configurations']
 
 export const everydayLines: readonly EverydayLine[] = [
   { line: 'status', title: /is healthy/, floor: [list, 'Ceph'], rounds: 2, target: 2 },

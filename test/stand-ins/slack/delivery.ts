@@ -31,6 +31,7 @@ export interface Delivery {
   payload: Fields
   /** The acknowledgement's body, or `{}` if it had none. Undefined if a user would have seen a failure. */
   ack: Fields | undefined
+  /** Not rounded, because most acknowledgements take less than a millisecond. */
   elapsedMs: number
 }
 
@@ -53,7 +54,7 @@ export function createDeliverer(sender: () => ChatSender, transcript: Transcript
   function deliver(kind: DeliveryKind, payload: Fields, retry?: Retry): Promise<Delivery> {
     const envelope: Envelope = { id: randomUUID(), kind, payload, retry }
     const startedMs = performance.now()
-    const elapsed = () => Math.round(performance.now() - startedMs)
+    const elapsed = () => performance.now() - startedMs
     return new Promise((resolve) => {
       let timedOut = false
       const timer = setTimeout(() => {
@@ -72,7 +73,7 @@ export function createDeliverer(sender: () => ChatSender, transcript: Transcript
         (ack) => {
           // Both checks are needed: a timer can fire a millisecond early, and it fires late in a busy process.
           const isLate = timedOut || elapsed() > ackTimeoutMs
-          if (isLate) transcript.violations.push(`${nameOf(envelope)}: ack after ${elapsed()} ms`)
+          if (isLate) transcript.violations.push(`${nameOf(envelope)}: ack after ${Math.round(elapsed())} ms`)
           finish(ack)
         },
         (error: Error) => {
