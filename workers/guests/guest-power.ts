@@ -8,11 +8,13 @@
  * - A VM that was frozen by a disk error can freeze again right after it is resumed (`checkNotFrozenAgain`).
  * - A VM's reboot task only shuts it down, and a second task starts it again (`waitForReboot`).
  *
+ * HA drops a stop that arrives while it is moving the guest, so the `find` step first waits for such a move to end.
+ *
  * After a crash, the job finds its task again by type and VMID, so a guest isn't rebooted twice. An unfinished `check`
  * step starts over.
  */
 import { z } from 'zod'
-import { followHaRequest, followReboot } from '../../src/cluster/guests/follow-power.ts'
+import { followHaRequest, followReboot, waitForHaMove } from '../../src/cluster/guests/follow-power.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, guestButton, listGuestLocks, taskType } from '../../src/cluster/guests/guest-job.ts'
 import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-command.ts'
@@ -24,10 +26,11 @@ import {
 } from '../../src/cluster/guests/read-condition.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
+import { isHaMoving } from '../../src/core/evidence/ha-protection.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker, type OutcomeWith, type RunContext, type TaskEnd } from '../../src/core/worker.ts'
-import type { GuestRef } from '../../src/proxmox/port.ts'
+import type { Guest, GuestRef } from '../../src/proxmox/port.ts'
 
 const powerActions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
 
@@ -83,6 +86,10 @@ const text = defineTexts({
     errors: {
       'not-back': { says: '{name} ({vmid}) shut down but did not start again.', hint: 'vm start {vmid}' },
       'ha-start-failed': { says: 'HA could not start {name} ({vmid}), and has given up.', hint: 'why {vmid}' },
+      'ha-moving': {
+        says: 'HA is moving {name} ({vmid}), and ignores a stop during a move. Send the command again when the move has ended.',
+        hint: 'why {vmid}',
+      },
       'frozen-again': {
         says: '{name} ({vmid}) was resumed and froze again: its disk still fails. Make room on its storage, or bring that back.',
         hint: 'why {vmid}',
@@ -109,6 +116,8 @@ const text = defineTexts({
     errors: {
       'not-back': '{name} ({vmid}) se apagó, pero no volvió a iniciarse.',
       'ha-start-failed': 'HA no pudo iniciar {name} ({vmid}) y dejó de intentarlo.',
+      'ha-moving':
+        'HA está moviendo {name} ({vmid}) e ignora una detención durante un movimiento. Envía el comando otra vez cuando termine.',
       'frozen-again':
         '{name} ({vmid}) se reanudó y volvió a congelarse: su disco sigue fallando. Libera espacio en su almacenamiento o recupéralo.',
     },
@@ -183,17 +192,35 @@ export default defineWorker({
 })
 
 /** Finds the guest's node, and reads its condition if a later decision depends on it. */
-async function readInitialState({ payload, proxmox, job }: Context): Promise<InitialState> {
+async function readInitialState(context: Context): Promise<InitialState> {
+  const { payload, proxmox, job } = context
   const { action, maySkip } = payload
-  const location = await findSameGuest(proxmox, payload, job.cluster)
+  const isStop = stateAfter[action] === 'stopped'
+  const location = isStop ? await findGuestAfterHaMove(context) : await findSameGuest(proxmox, payload, job.cluster)
   const { node } = location
   const needsState = maySkip || action === 'resume'
   if (!needsState) return { node }
 
   const before =
     action === 'start' ? await readCondition(proxmox, location) : judgeState(await proxmox.guestState(location))
-  const hasNothingToDo = before.condition === (action === 'start' ? 'works' : 'stopped')
+  // A guest that HA has just relocated is off for a few seconds, but won't stay off unless HA gets the stop.
+  const needsHaStop = isStop && location.haState === 'started'
+  const hasNothingToDo = !needsHaStop && before.condition === (action === 'start' ? 'works' : 'stopped')
   return { node, before, isSkipped: maySkip === true && hasNothingToDo, wasFrozen: before.condition === 'frozen' }
+}
+
+/** Finds the guest once HA isn't moving it. Throws `ha-moving` if the move takes too long. */
+async function findGuestAfterHaMove(context: Context): Promise<Guest> {
+  const { payload, proxmox, job, userError } = context
+  const { vmid, name } = payload
+
+  const before = await findSameGuest(proxmox, payload, job.cluster)
+  if (!isHaMoving(before.haState)) return before
+
+  await waitForHaMove(context, vmid)
+  const after = await findSameGuest(proxmox, payload, job.cluster)
+  if (isHaMoving(after.haState)) throw userError('ha-moving', { name, vmid })
+  return after
 }
 
 /** Waits for the task. Returns `overruled` if it failed because of a forced stop, and rethrows any other error. */
@@ -232,13 +259,14 @@ async function wasForcedOff(
  */
 const isDoneByHa = ({ upid }: TaskEnd): boolean => (upid.split(':')[5] ?? '').startsWith('ha')
 
-/** Waits for HA to carry out the request. Throws if HA gives up starting the guest, and warns on a timeout. */
+/** Waits for HA to carry out the request. Throws if HA drops it or gives up, and warns on a timeout. */
 async function waitForHa(context: Context, guest: GuestRef, task: TaskEnd): Promise<PowerOutcome> {
   const { payload, translate, userError } = context
   const { vmid, name } = payload
 
   const end = await followHaRequest(context, payload, task.starttime)
   if (end.kind === 'settled') return describeResult(context, end.reading, guest.node, end.node)
+  if (end.kind === 'dropped') throw userError('ha-moving', { name, vmid })
   if (end.kind === 'given-up')
     return failStart(context, userError('ha-start-failed', { name, vmid }, { raw: end.startError }))
 

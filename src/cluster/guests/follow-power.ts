@@ -1,7 +1,8 @@
 /**
- * Follows a guest after a power task that has left work undone: a request that HA still has to carry out, or a reboot
- * that still has to start the guest again. These waits only read, so they are safe to repeat after a crash.
+ * The waits around a power task: for HA to finish moving a guest before it is stopped, for HA to carry out a request,
+ * and for a rebooted guest to start again. These waits only read, so they are safe to repeat after a crash.
  */
+import { isHaMoving } from '../../core/evidence/ha-protection.ts'
 import type { RunContext } from '../../core/worker.ts'
 import type { GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { readStartError } from '../../proxmox/tasks/task-error.ts'
@@ -24,10 +25,11 @@ interface HaRequest {
 
 /**
  * How the wait for HA ended. A `reading` is the guest's last known state. `late` means that our wait timed out, but HA
- * may still act.
+ * may still act. `dropped` means that HA will not act on a stop, because it began to move the guest first.
  */
 type HaRequestEnd =
   | { kind: 'settled'; reading: ConditionReading; node: string }
+  | { kind: 'dropped' }
   | { kind: 'given-up'; startError: string }
   | { kind: 'late'; reading: ConditionReading | undefined; startError: string | undefined }
 
@@ -39,7 +41,19 @@ type RebootEnd =
   | { kind: 'timed-out' }
 
 /**
- * Waits until HA has carried out a request or has given up starting the guest.
+ * Waits until HA is no longer moving the guest, or until the timeout. The HA manager accepts a stop during a move, but
+ * forgets it when the move ends, and leaves the guest running on its new node.
+ */
+export async function waitForHaMove({ proxmox, pollUntil }: Context, vmid: number): Promise<void> {
+  const checkEnded = async () => {
+    const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
+    return isHaMoving(location?.haState) ? undefined : true
+  }
+  await pollUntil(checkEnded, { intervalMs: 2000, timeoutMs: haTimeoutMs })
+}
+
+/**
+ * Waits until HA has carried out a request, has dropped it, or has given up starting the guest.
  * @param sinceSeconds when the job's task started. Earlier failed starts are ignored.
  */
 export async function followHaRequest(
@@ -91,11 +105,20 @@ class HaRequestWatch {
     }
 
     const hasSettled = shouldRun ? hasStartEnded(reading) : reading.condition === wantedState
-    // Wait until the HA manager has noticed the stop too, because it drops new requests for the guest until then.
-    const isStopPending = wantedState === 'stopped' && location.haState === 'request_stop'
-    return hasSettled && !isStopPending ? { kind: 'settled', reading, node: location.node } : undefined
+    if (wantedState === 'stopped') {
+      if (!hasSettled && isHaMoving(location.haState)) return { kind: 'dropped' }
+      if (!hasHaStopEnded(location.haState)) return undefined
+    }
+    return hasSettled ? { kind: 'settled', reading, node: location.node } : undefined
   }
 }
+
+/**
+ * Returns whether the HA manager has finished with a stop. It isn't enough that the guest is off. HA starts the guest
+ * again in the state `started` or after a move, and drops new requests for it in the state `request_stop`.
+ */
+const hasHaStopEnded = (haState: string | undefined): boolean =>
+  haState !== 'started' && haState !== 'request_stop' && !isHaMoving(haState)
 
 /**
  * Waits for the guest to start again after its reboot task.

@@ -25,6 +25,7 @@ import {
 } from '../../core/command.ts'
 import { createErrorFactory, UserError } from '../../core/errors.ts'
 import { type GuestCondition, isWorking } from '../../core/evidence/guest-condition.ts'
+import { isHaMoving } from '../../core/evidence/ha-protection.ts'
 import {
   defineTranslation,
   interpolate,
@@ -303,8 +304,9 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
   if (status === 'stopped' && action !== 'start') {
     if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
 
-    // A stopped guest that HA wants running will be started again, so the user's goal isn't met in that case.
-    const staysOff = (action === 'stop' || action === 'shutdown') && guest.haState !== 'started'
+    // The user's goal isn't met if HA may start the guest again, because HA wants it running or is relocating it.
+    const haMayStart = guest.haState === 'started' || isHaMoving(guest.haState)
+    const staysOff = (action === 'stop' || action === 'shutdown') && !haMayStart
     const refusal = new UserError('not-running', { vmid })
     throw staysOff ? refusal.withMetGoal() : refusal
   }

@@ -69,6 +69,13 @@ export interface HaVerdict {
 /** Proxmox considers an HA service dead after this many seconds without an update. */
 export const silentAfterSeconds = 30
 
+/**
+ * Returns whether HA is moving a guest that is in this state. `request_start_balance` is the move to a better node that
+ * HA can make before it starts a guest.
+ */
+export const isHaMoving = (state: string | undefined): boolean =>
+  state === 'migrate' || state === 'relocate' || state === 'request_start_balance'
+
 /** The states in which the manager is taking care of a guest. In `fence` and `recovery`, it is recovering the guest. */
 const supervisedStates: ReadonlySet<string> = new Set([
   'started',

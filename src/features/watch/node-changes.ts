@@ -7,6 +7,7 @@
  * example, a guest that was `started` on pve1 and is now `started` on pve2 was recovered if pve1 is offline, and
  * migrated if pve1 is online.
  */
+import { isHaMoving } from '../../core/evidence/ha-protection.ts'
 import type { ManagedService } from '../../proxmox/port.ts'
 import type { Draft } from './copy-on-write.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
@@ -32,10 +33,8 @@ const maxExplainableGapMs = 55_000
 /** In a longer gap, a guest could have migrated and been failed back by HA, which can take just one manager round. */
 const roundTripMs = 10_000
 
-const migrationStates = new Set(['migrate', 'relocate', 'request_start_balance'])
 const settledStates = new Set(['started', 'request_stop', 'stopped'])
 
-const isMigrating = (state: string): boolean => migrationStates.has(state)
 const isFenced = (state: string): boolean => state === 'fence' || state === 'recovery'
 
 export const getSourceNode = ({ old, nodes }: Pick<ServiceChange, 'old' | 'nodes'>): WatchedNode | undefined =>
@@ -71,7 +70,7 @@ export function explainNodeChange(change: ServiceChange): NodeChangeReason | und
   // The guest is on another node, and we saw no fencing. Decide by the state of the node that it came from.
   if (wasSourceOffline(change)) return 'recovered'
   if (snapshot.gapMs > maxExplainableGapMs) return 'unwatched'
-  if (isMigrating(old.state)) return isSourceFenced(change) ? 'recovered' : 'moved'
+  if (isHaMoving(old.state)) return isSourceFenced(change) ? 'recovered' : 'moved'
   if (isSourceLost(change)) return 'recovered'
 
   // For a stopped guest, HA is only taking note of a migration that a user made.
@@ -85,7 +84,7 @@ function hasMigrationFailed({ sid, old, now: current, before, snapshot }: Servic
   if (before.tasks.busy?.includes(vmid)) return false
 
   // `request_start_balance` only picks the node for a start, so staying on the same node is a normal result.
-  const wasMigrating = isMigrating(old.state) && old.state !== 'request_start_balance'
+  const wasMigrating = isHaMoving(old.state) && old.state !== 'request_start_balance'
   const isTooSoonForRoundTrip = Math.max(snapshot.gapMs, snapshot.simulatedGapMs ?? 0) <= roundTripMs
   return wasMigrating && settledStates.has(current.state) && isTooSoonForRoundTrip
 }
@@ -99,7 +98,7 @@ function isSourceLost(change: ServiceChange): boolean {
 function wasSourceOffline(change: ServiceChange): boolean {
   const { old, before } = change
   const source = old.node === undefined ? undefined : before.nodes[old.node]
-  return !isMigrating(old.state) && source?.isOnline === false && isSourceLost(change)
+  return !isHaMoving(old.state) && source?.isOnline === false && isSourceLost(change)
 }
 
 /** Returns whether the old node has been offline for so long that the migration can't have succeeded. */

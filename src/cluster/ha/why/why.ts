@@ -13,6 +13,7 @@ import { isPauseTask, isSwitchedOff, judgeGuest } from '../../../core/evidence/g
 import {
   type HaVerdict,
   hasGap,
+  isHaMoving,
   judgeHa,
   type Protection,
   protectionOf,
@@ -236,9 +237,7 @@ function explainHaState(facts: WhyFacts): WhyReason[] | undefined {
   const guestNode = facts.guest?.node ?? node
   if (isOffline(facts, guestNode) && crmState !== 'stopped') return [reason('node-offline', { node: guestNode })]
 
-  // `request_start_balance` is the move to a better node that HA can make before it starts a guest.
-  const isMoving = ['migrate', 'relocate', 'request_start_balance'].includes(crmState)
-  if (isMoving) {
+  if (isHaMoving(crmState)) {
     const target = facts.manager?.services[facts.sid]?.target ?? '?'
     return [...explainLeavingMaintenance(facts, node), reason('moving', { node, target, how: crmState })]
   }
