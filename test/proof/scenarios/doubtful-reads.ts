@@ -162,8 +162,11 @@ async function readClaims(harness: CommandHarness, text: string): Promise<Claims
   }
 }
 
-/** Masks times and durations, which depend on this machine's clock and so differ between two plans. */
-const withoutTimes = (text: string): string => text.replace(/\d{10,}|\d\d:\d\d|\d+ m?s\b/g, 'TIME')
+/**
+ * Masks times and durations, which depend on this machine's clock and so differ between two plans. That includes the
+ * date in front of a time, because two times that are seconds apart may fall on different days.
+ */
+const withoutTimes = (text: string): string => text.replace(/\d{10,}|(?:\d\d? \w{3,4}, )?\d\d:\d\d|\d+ m?s\b/g, 'TIME')
 
 function toClaims({ state, title, text, fields = [], table, error }: Message, warnings: string[] = []): Claims {
   const texts = [
