@@ -8,6 +8,8 @@ const harmless: Record<string, string[]> = {
   'GET /nodes/{node}/hardware/pci': ['pci-class-blacklist'],
   // The server checks the ticket when it upgrades the connection.
   'GET /nodes/{node}/qemu/{vmid}/vncwebsocket': ['vncticket'],
+  // It is only unread for a container under HA, whose shutdown is always forced when it times out.
+  'POST /nodes/{node}/lxc/{vmid}/status/shutdown': ['forceStop'],
   // It only matters for a running VM, for which it is read.
   'POST /nodes/{node}/qemu/{vmid}/migrate': ['online'],
   // A simulated download has no content to hash.
