@@ -82,6 +82,7 @@ const text = defineTexts({
       mayStillStop: 'If its system has received the request to shut down, it may still do so.',
       overruled: 'Its task was interrupted, as by a forced stop. It is off, but may not have shut down cleanly.',
       late: 'HA has accepted the request but not carried it out yet. See: why {vmid}',
+      disarmed: 'HA is disarmed. It has stored the request, and will start the guest after: ha arm',
     },
     errors: {
       'not-back': { says: '{name} ({vmid}) shut down but did not start again.', hint: 'vm start {vmid}' },
@@ -112,6 +113,7 @@ const text = defineTexts({
       mayStillStop: 'Si su sistema recibió la solicitud de apagarse, todavía puede hacerlo.',
       overruled: 'Su tarea se interrumpió, como en una detención forzada. Se detuvo, quizá sin un apagado ordenado.',
       late: 'HA aceptó la solicitud, pero todavía no la cumplió. Mira: why {vmid}',
+      disarmed: 'HA está desarmada. Guardó la solicitud e iniciará el guest después de: ha arm',
     },
     errors: {
       'not-back': '{name} ({vmid}) se apagó, pero no volvió a iniciarse.',
@@ -259,7 +261,7 @@ async function wasForcedOff(
  */
 const isDoneByHa = ({ upid }: TaskEnd): boolean => (upid.split(':')[5] ?? '').startsWith('ha')
 
-/** Waits for HA to carry out the request. Throws if HA drops it or gives up, and warns on a timeout. */
+/** Waits for HA to carry out the request. Throws if HA drops it or gives up, and warns if it is still pending. */
 async function waitForHa(context: Context, guest: GuestRef, task: TaskEnd): Promise<PowerOutcome> {
   const { payload, translate, userError } = context
   const { vmid, name } = payload
@@ -270,9 +272,12 @@ async function waitForHa(context: Context, guest: GuestRef, task: TaskEnd): Prom
   if (end.kind === 'given-up')
     return failStart(context, userError('ha-start-failed', { name, vmid }, { raw: end.startError }))
 
+  const values = { guest: guestTitle(payload), now: translate('waiting') }
+  if (end.kind === 'disarmed') return { verified: known(end.reading), values, warnings: [translate('disarmed')] }
+
   const warnings = [translate('late', { vmid })]
   if (end.startError !== undefined) warnings.push(end.startError)
-  return { verified: known(end.reading), values: { guest: guestTitle(payload), now: translate('waiting') }, warnings }
+  return { verified: known(end.reading), values, warnings }
 }
 
 /** Waits for the guest to start again after the reboot task. Throws `not-back` if it doesn't. */

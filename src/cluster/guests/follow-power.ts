@@ -3,9 +3,11 @@
  * and for a rebooted guest to start again. These waits only read, so they are safe to repeat after a crash.
  */
 import { isHaMoving } from '../../core/evidence/ha-protection.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { RunContext } from '../../core/worker.ts'
 import type { GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { readStartError } from '../../proxmox/tasks/task-error.ts'
+import { disarmedState } from './ha-state.ts'
 import { type PowerAction, stateAfter } from './power-command.ts'
 import { type ConditionReading, isInTransition, judgeState, readCondition } from './read-condition.ts'
 
@@ -26,10 +28,12 @@ interface HaRequest {
 /**
  * How the wait for HA ended. A `reading` is the guest's last known state. `late` means that our wait timed out, but HA
  * may still act. `dropped` means that HA will not act on a stop, because it began to move the guest first.
+ * `disarmed` means that HA has stored a start, and won't carry it out until it is armed.
  */
 type HaRequestEnd =
   | { kind: 'settled'; reading: ConditionReading; node: string }
   | { kind: 'dropped' }
+  | { kind: 'disarmed'; reading: ConditionReading }
   | { kind: 'given-up'; startError: string }
   | { kind: 'late'; reading: ConditionReading | undefined; startError: string | undefined }
 
@@ -53,7 +57,7 @@ export async function waitForHaMove({ proxmox, pollUntil }: Context, vmid: numbe
 }
 
 /**
- * Waits until HA has carried out a request, has dropped it, or has given up starting the guest.
+ * Waits until HA has carried out a request, or until it is clear that HA won't do so for now.
  * @param sinceSeconds when the job's task started. Earlier failed starts are ignored.
  */
 export async function followHaRequest(
@@ -102,6 +106,8 @@ class HaRequestWatch {
       // After a failed start, HA keeps retrying, possibly on another node, until it enters the `error` state.
       if (this.startError !== undefined && location.haState === 'error')
         return { kind: 'given-up', startError: this.startError }
+      // Don't wait for a disarmed HA. The `ha arm` that would end the wait has to wait for this job.
+      if (location.haState === 'freeze' && (await this.#isDisarmed())) return { kind: 'disarmed', reading }
     }
 
     const hasSettled = shouldRun ? hasStartEnded(reading) : reading.condition === wantedState
@@ -110,6 +116,11 @@ class HaRequestWatch {
       if (!hasHaStopEnded(location.haState)) return undefined
     }
     return hasSettled ? { kind: 'settled', reading, node: location.node } : undefined
+  }
+
+  async #isDisarmed(): Promise<boolean> {
+    const entries = await bestEffort(this.#proxmox.haStatus(), 'the job then keeps waiting for HA', [])
+    return disarmedState({ entries }) !== undefined
   }
 }
 

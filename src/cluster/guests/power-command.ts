@@ -268,7 +268,9 @@ function planForGuest(
   if (seconds !== undefined && !hasAgent(facts)) warnings.push(translate('noAgent'))
   // `text.en` only tells us whether this command has the optional text. `translate` picks the user's language.
   if (text.en.warning) warnings.push(translate('warning', { vmid }))
-  if (text.en.underHa && state.haManaged) warnings.push(translate('underHa', { name, vmid }))
+  const isStartPostponed = action === 'start' && guest.haState === 'freeze'
+  if (isStartPostponed) warnings.push(translate('startPostponed', { name }))
+  else if (text.en.underHa && state.haManaged) warnings.push(translate('underHa', { name, vmid }))
 
   const job = worker.job({ vmid, kind, name, action, timeoutSeconds: seconds, force: force || undefined })
   return planJob(job, {
@@ -379,6 +381,7 @@ const en = {
     beforeReboot: '{uptime} before the reboot',
     runningNow: '{name} is running now. If it is still running at that time, nothing is done.',
     stoppedNow: '{name} is stopped now. If it is still stopped at that time, nothing is done.',
+    startPostponed: 'HA does not start {name} while it is disarmed or the node restarts. It does so afterwards.',
     thenRunning: '{seconds} s, then it keeps running',
     thenStopped: '{seconds} s, then it is stopped hard',
     noAgent: 'It has no guest agent: it shuts down only if its system responds to ACPI.',
@@ -416,6 +419,7 @@ const es = defineTranslation(en, {
     beforeReboot: '{uptime} antes del reinicio',
     runningNow: '{name} está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
     stoppedNow: '{name} no está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
+    startPostponed: 'HA no inicia {name} mientras está desarmada o el nodo se reinicia. Lo hace después.',
     thenRunning: '{seconds} s; después sigue en ejecución',
     thenStopped: '{seconds} s; después se detiene a la fuerza',
     noAgent: 'No tiene guest agent: solo se apaga si su sistema responde a ACPI.',
