@@ -28,6 +28,7 @@ test.for([
   'ha set ha3 state:stopped; ha unrule ha-rule',
   'vm stop ha3; ha migrate ha3 pve2',
   'ha disarm mode:ignore; vm stop ha3',
+  'vm stop ha1; ha disarm; vm start ha1; ha arm',
   'ha disarm; ha remove ha1; vm shutdown ha1',
   'ha disarm mode:ignore; ha remove ha1; vm migrate ha1 pve2; vm stop ha1',
   'ha unrule ha-rule; ha together ha1 ha2; ha migrate ha1 pve3; ha migrate ha2 pve1',
@@ -76,6 +77,10 @@ test.for([
   ['pasted', 'cluster shutdown; cluster start'],
 ] as const)('%s, the line after a question about the whole cluster ends as it should: %s', async ([manner, lines]) => {
   expect(await play(manner, lines)).toEqual([])
+})
+
+test('a line that waits for a question keeps waiting when a later question is answered', async () => {
+  expect(await play('answered late', 'vm shutdown web1; vm start web1; vm stop web1')).toEqual([])
 })
 
 test.for(['vm snapshot tag:lab name:clean', 'vm snapshot web1 clean'])(

@@ -76,8 +76,9 @@ const sortByRules = (sent: readonly Sent[]): Sent[] =>
  * Plays one user's commands in the only order that the rules allow. Returns the final state and the commands that had
  * to wait.
  *
- * A command that is rejected while an earlier question is open is held back, and retried after each answer. The
- * exception is a precaution, such as a snapshot, which never waits for a destructive command.
+ * A command that is rejected while an earlier question is open is held back, and retried after each answer to a
+ * question that was typed before it. The exception is a precaution, such as a snapshot, which never waits for a
+ * destructive command.
  *
  * A Confirm doesn't cover a snapshot that was taken after the question. If a `delsnapshot` turns out to delete such a
  * snapshot, Quorum must reject it, so we play the other commands again without it.
@@ -89,7 +90,7 @@ async function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: 
     const openQuestions = new Set(sent.filter(({ answerNumber }) => answerNumber !== undefined))
     const succeeded = new Set<Sent>()
     const heldBack = new Set<Sent>()
-    const waiting: Sent[] = []
+    let waiting: Sent[] = []
 
     async function tryLine(command: Sent): Promise<void> {
       if (command.isCancelled || hasFault(trial.cluster)) return
@@ -123,7 +124,8 @@ async function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: 
 
     for (const command of sortByRules(sent)) {
       const isAnswer = openQuestions.delete(command)
-      const released = isAnswer ? waiting.splice(0) : []
+      const released = waiting.filter((held) => isAnswer && sent.indexOf(held) > sent.indexOf(command))
+      waiting = waiting.filter((held) => !released.includes(held))
       for (const next of [command, ...released]) await tryLine(next)
     }
     return { state: describeState(trial.cluster), heldBack }
