@@ -1,8 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { openReaders } from '../../../src/app/clusters.ts'
 import { startIncidentUpdaters } from '../../../src/app/features/incidents/updaters.ts'
-import { startWatchers } from '../../../src/app/features/watch/watch.ts'
+import { openEventLog, startWatchers } from '../../../src/app/features/watch/watch.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
+import { listKnownGuests } from '../../../src/features/watch/inventory.ts'
 import { until } from '../../until.ts'
 import { openOutdatedCluster } from './cluster.ts'
 
@@ -29,6 +30,11 @@ test('the migrations of `node update` are in its thread, with the names of the g
     await runtime.close()
     await proof.close()
   })
+
+  // A new watcher learns the guests' names in the background, and the first migration would take less time than that.
+  const events = openEventLog(runtime, 'main')
+  const knowsGuests = async () => listKnownGuests((await events.loadState()).state ?? {}).has('vm:201')
+  await until(knowsGuests, "the watcher's first guest list")
 
   const { id } = await proof.runToEnd(await proof.order('node update'))
   const readMoves = async () => (await proof.messages()).filter(({ message }) => message.event?.kind === 'guest.moved')
