@@ -3,6 +3,7 @@ import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import type { z } from 'zod'
+import { stateAfter } from '../../src/cluster/guests/power-actions.ts'
 import { describeArg } from '../../src/core/values/args.ts'
 import { en } from '../../src/text/en.ts'
 import { es } from '../../src/text/es.ts'
@@ -68,9 +69,11 @@ const updateFiles = [
 ]
 
 const teamFiles = ['src/cluster/access/team', 'src/cluster/access/team-errors']
+const powerFiles = ['src/cluster/guests/power-actions', 'src/cluster/guests/power-texts']
 
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
+  ...Object.fromEntries(Object.keys(stateAfter).map((action) => [`commands/vm/${action}`, powerFiles])),
   'commands/blueprint/export': ['src/features/blueprints/export'],
   'commands/ha/failback': ['src/cluster/ha/failback-plan'],
   'commands/ha/groups': ['commands/ha/group/list'],

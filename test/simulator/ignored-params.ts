@@ -8,7 +8,7 @@ const harmless: Record<string, string[]> = {
   'GET /nodes/{node}/hardware/pci': ['pci-class-blacklist'],
   // The server checks the ticket when it upgrades the connection.
   'GET /nodes/{node}/qemu/{vmid}/vncwebsocket': ['vncticket'],
-  // It is only unread for a container under HA, whose shutdown is always forced when it times out.
+  // The simulator only ignores this for a container under HA, because HA always forces a shutdown that times out.
   'POST /nodes/{node}/lxc/{vmid}/status/shutdown': ['forceStop'],
   // It only matters for a running VM, for which it is read.
   'POST /nodes/{node}/qemu/{vmid}/migrate': ['online'],

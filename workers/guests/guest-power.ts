@@ -17,7 +17,7 @@ import { z } from 'zod'
 import { followHaRequest, followReboot, waitForHaMove } from '../../src/cluster/guests/follow-power.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, guestButton, listGuestLocks, taskType } from '../../src/cluster/guests/guest-job.ts'
-import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-command.ts'
+import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-actions.ts'
 import {
   type ConditionReading,
   judgeState,
@@ -26,7 +26,7 @@ import {
 } from '../../src/cluster/guests/read-condition.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
-import { isHaMoving } from '../../src/core/evidence/ha-protection.ts'
+import { isHaMoving, mayHaStart } from '../../src/core/evidence/ha-protection.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker, type OutcomeWith, type RunContext, type TaskEnd } from '../../src/core/worker.ts'
@@ -205,13 +205,17 @@ async function readInitialState(context: Context): Promise<InitialState> {
 
   const before =
     action === 'start' ? await readCondition(proxmox, location) : judgeState(await proxmox.guestState(location))
-  // A guest that HA has just relocated is off for a few seconds, but won't stay off unless HA gets the stop.
-  const needsHaStop = isStop && location.haState === 'started'
+  // Don't skip the stop of a guest that is off if HA is about to start it, as it does right after a relocation. The
+  // stop is what tells HA to leave the guest off.
+  const needsHaStop = isStop && mayHaStart(location.haState)
   const hasNothingToDo = !needsHaStop && before.condition === (action === 'start' ? 'works' : 'stopped')
   return { node, before, isSkipped: maySkip === true && hasNothingToDo, wasFrozen: before.condition === 'frozen' }
 }
 
-/** Finds the guest once HA isn't moving it. Throws `ha-moving` if the move takes too long. */
+/**
+ * Returns the guest and its current node. If HA is moving the guest to another node, first waits for that move to end.
+ * @throws UserError `ha-moving` if the move hasn't ended when the wait times out.
+ */
 async function findGuestAfterHaMove(context: Context): Promise<Guest> {
   const { payload, proxmox, job, userError } = context
   const { vmid, name } = payload
@@ -261,7 +265,11 @@ async function wasForcedOff(
  */
 const isDoneByHa = ({ upid }: TaskEnd): boolean => (upid.split(':')[5] ?? '').startsWith('ha')
 
-/** Waits for HA to carry out the request. Throws if HA drops it or gives up, and warns if it is still pending. */
+/**
+ * Waits for HA to start or stop the guest, and returns the job's result. The result has a warning if HA may still act
+ * later, because it is disarmed or our wait has timed out.
+ * @throws UserError if HA ignored the stop because it was moving the guest, or has given up starting the guest.
+ */
 async function waitForHa(context: Context, guest: GuestRef, task: TaskEnd): Promise<PowerOutcome> {
   const { payload, translate, userError } = context
   const { vmid, name } = payload

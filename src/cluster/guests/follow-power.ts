@@ -2,13 +2,13 @@
  * The waits around a power task: for HA to finish moving a guest before it is stopped, for HA to carry out a request,
  * and for a rebooted guest to start again. These waits only read, so they are safe to repeat after a crash.
  */
-import { isHaMoving } from '../../core/evidence/ha-protection.ts'
+import { isHaMoving, mayHaStart } from '../../core/evidence/ha-protection.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { RunContext } from '../../core/worker.ts'
-import type { GuestRef, Proxmox } from '../../proxmox/port.ts'
+import type { Guest, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { readStartError } from '../../proxmox/tasks/task-error.ts'
 import { disarmedState } from './ha-state.ts'
-import { type PowerAction, stateAfter } from './power-command.ts'
+import { type PowerAction, stateAfter } from './power-actions.ts'
 import { type ConditionReading, isInTransition, judgeState, readCondition } from './read-condition.ts'
 
 /** How long to wait for HA to act. The HA manager and the node's HA service each work in 10-second rounds. */
@@ -89,33 +89,42 @@ class HaRequestWatch {
 
   /** Reads the guest once. Returns `undefined` if HA hasn't finished yet. */
   async findEnd(): Promise<HaRequestEnd | undefined> {
-    const proxmox = this.#proxmox
     const { vmid, action } = this.#request
-    const wantedState = stateAfter[action]
-    const shouldRun = wantedState === 'running'
-
     // Look up the guest's node each time, because HA may start it on a different one.
-    const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
-    if (!location) return undefined
+    const guest = (await this.#proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
+    if (!guest) return undefined
 
-    // To confirm a start, also read the guest's start task, because a VM that hangs while starting reports `running`.
-    const reading = shouldRun ? await readCondition(proxmox, location) : judgeState(await proxmox.guestState(location))
+    return stateAfter[action] === 'running' ? this.#findStartEnd(guest) : this.#findStopEnd(guest)
+  }
+
+  async #findStartEnd(guest: Guest): Promise<HaRequestEnd | undefined> {
+    // Also read the guest's start task, because a VM that hangs while starting reports `running`.
+    const reading = await readCondition(this.#proxmox, guest)
     this.latestReading = reading
-    if (shouldRun && reading.condition === 'stopped') {
-      this.startError = (await readStartError(proxmox, location, this.#sinceSeconds)) ?? this.startError
-      // After a failed start, HA keeps retrying, possibly on another node, until it enters the `error` state.
-      if (this.startError !== undefined && location.haState === 'error')
-        return { kind: 'given-up', startError: this.startError }
-      // Don't wait for a disarmed HA. The `ha arm` that would end the wait has to wait for this job.
-      if (location.haState === 'freeze' && (await this.#isDisarmed())) return { kind: 'disarmed', reading }
-    }
+    if (hasStartEnded(reading)) return { kind: 'settled', reading, node: guest.node }
+    if (reading.condition !== 'stopped') return undefined
 
-    const hasSettled = shouldRun ? hasStartEnded(reading) : reading.condition === wantedState
-    if (wantedState === 'stopped') {
-      if (!hasSettled && isHaMoving(location.haState)) return { kind: 'dropped' }
-      if (!hasHaStopEnded(location.haState)) return undefined
-    }
-    return hasSettled ? { kind: 'settled', reading, node: location.node } : undefined
+    this.startError = (await readStartError(this.#proxmox, guest, this.#sinceSeconds)) ?? this.startError
+    // After a failed start, HA keeps retrying, possibly on another node, until it enters the `error` state.
+    if (this.startError !== undefined && guest.haState === 'error')
+      return { kind: 'given-up', startError: this.startError }
+
+    // Stop waiting if HA is disarmed, because it only starts the guest after `ha arm`. That command is queued behind
+    // this job, so waiting would just delay it. A guest is also in `freeze` while its node reboots, but that
+    // ends by itself.
+    if (guest.haState === 'freeze' && (await this.#isDisarmed())) return { kind: 'disarmed', reading }
+    return undefined
+  }
+
+  async #findStopEnd(guest: Guest): Promise<HaRequestEnd | undefined> {
+    const reading = judgeState(await this.#proxmox.guestState(guest))
+    this.latestReading = reading
+    if (reading.condition !== 'stopped') return isHaMoving(guest.haState) ? { kind: 'dropped' } : undefined
+
+    // The guest is off, but keep waiting until the HA manager has finished with the stop too. Until then it may start
+    // the guest again, or, in the state `request_stop`, drop the user's next request for it.
+    if (mayHaStart(guest.haState) || guest.haState === 'request_stop') return undefined
+    return { kind: 'settled', reading, node: guest.node }
   }
 
   async #isDisarmed(): Promise<boolean> {
@@ -123,13 +132,6 @@ class HaRequestWatch {
     return disarmedState({ entries }) !== undefined
   }
 }
-
-/**
- * Returns whether the HA manager has finished with a stop. It isn't enough that the guest is off. HA starts the guest
- * again in the state `started` or after a move, and drops new requests for it in the state `request_stop`.
- */
-const hasHaStopEnded = (haState: string | undefined): boolean =>
-  haState !== 'started' && haState !== 'request_stop' && !isHaMoving(haState)
 
 /**
  * Waits for the guest to start again after its reboot task.

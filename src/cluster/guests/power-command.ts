@@ -3,8 +3,7 @@
  * command's own file passes its action and texts to `powerCommand`.
  *
  * A command only plans the change, and the `guest-power` worker sends the request later. Planning rejects actions that
- * can't work in the guest's current state and suggests one that would, such as `vm resume` for a paused VM. There are
- * three special cases:
+ * can't work in the guest's current state (see `power-actions.ts`). There are three special cases:
  *
  * - A command with `bulk` also accepts filters, as in `vm stop tag:lab`, and plans one job for all matching guests.
  * - If the user schedules the command with `at:`, we assume that the guest will be in the required state by then.
@@ -23,16 +22,8 @@ import {
   planJob,
   type Risk,
 } from '../../core/command.ts'
-import { createErrorFactory, UserError } from '../../core/errors.ts'
-import { type GuestCondition, isWorking } from '../../core/evidence/guest-condition.ts'
-import { isHaMoving } from '../../core/evidence/ha-protection.ts'
-import {
-  defineTranslation,
-  interpolate,
-  type Language,
-  type Translate,
-  type WrittenTexts,
-} from '../../core/language.ts'
+import { isWorking } from '../../core/evidence/guest-condition.ts'
+import { interpolate, type Language, type Translate, type WrittenTexts } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Placeholders, Template, Translation } from '../../core/placeholders.ts'
@@ -48,8 +39,9 @@ import {
   guestTitle,
   hasAgent,
   readGuest,
-  refuseLocked,
 } from './guest.ts'
+import { type PowerAction, refuseImpossible, stateAfter, vmOnlyActions } from './power-actions.ts'
+import { powerEn, powerError, powerEs } from './power-texts.ts'
 import { judgeState, readCondition } from './read-condition.ts'
 import {
   bulkCommandDefaults,
@@ -62,22 +54,6 @@ import {
 } from './selection.ts'
 import { guestsEn, guestsEs } from './texts.ts'
 
-export const stateAfter = {
-  start: 'running',
-  stop: 'stopped',
-  shutdown: 'stopped',
-  reboot: 'running',
-  reset: 'running',
-  suspend: 'paused',
-  resume: 'running',
-} as const
-export type PowerAction = keyof typeof stateAfter
-
-/**
- * Actions that we only allow for VMs. Proxmox can't reset containers, and its support for pausing them is experimental.
- */
-const vmOnlyActions: readonly PowerAction[] = ['reset', 'suspend', 'resume']
-
 interface PowerPayload {
   vmid: number
   kind: 'qemu' | 'lxc'
@@ -89,7 +65,7 @@ interface PowerPayload {
 
 type PowerWorker = Pick<Worker, 'permissions'> & { job(order: PowerPayload): JobRequest }
 
-type PowerStrings = Translation<typeof en.strings> & Required<Omit<PowerText, 'summary' | 'act' | 'args'>>
+type PowerStrings = Translation<typeof powerEn.strings> & Required<Omit<PowerText, 'summary' | 'act' | 'args'>>
 
 type PowerContext = CommonPlanContext<SelectionArgs & { timeout?: number | undefined; force?: boolean | undefined }> & {
   translate: Translate<PowerStrings>
@@ -160,8 +136,8 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
     args: z.object({ ...guestArgs, ...actionArgs }),
     positionals: ['guest'],
     text: {
-      en: mergeSharedTexts(text.en, en, bulk && guestsEn.selectionArgs),
-      es: mergeSharedTexts(text.es, es, bulk && guestsEs.selectionArgs),
+      en: mergeSharedTexts(text.en, powerEn, bulk && guestsEn.selectionArgs),
+      es: mergeSharedTexts(text.es, powerEs, bulk && guestsEs.selectionArgs),
     },
     async plan(planContext) {
       // Cast to restore the types of `timeout` and `force`, which are lost because only some actions have them.
@@ -289,62 +265,6 @@ function planForGuest(
   })
 }
 
-/**
- * Throws a `UserError` if Proxmox would reject the action, or would return OK and do nothing. `withMetGoal` marks the
- * errors where the guest is already in the requested state, so that a batch of commands treats them as done.
- */
-function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: GuestCondition): void {
-  const { guest, state, config, called } = facts
-  const { name, vmid } = guest
-  const { status } = state
-  const isPaused = condition === 'paused'
-  const isFrozen = condition === 'frozen'
-
-  if (guest.kind === 'lxc' && vmOnlyActions.includes(action)) throw powerError('is-container', { name, vmid })
-  if (guest.template) throw powerError('is-template', { name, called })
-  // A stopped guest can only be started.
-  if (status === 'stopped' && action !== 'start') {
-    if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
-
-    // The user's goal isn't met if HA may start the guest again, because HA wants it running or is relocating it.
-    const haMayStart = guest.haState === 'started' || isHaMoving(guest.haState)
-    const staysOff = (action === 'stop' || action === 'shutdown') && !haMayStart
-    const refusal = new UserError('not-running', { vmid })
-    throw staysOff ? refusal.withMetGoal() : refusal
-  }
-  // A guest that is paused, or frozen by an I/O error, can only be stopped, reset or resumed.
-  if (isPaused && action === 'suspend') throw powerError('is-paused', { name, vmid }).withMetGoal()
-  if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-paused', { name, vmid })
-  if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
-  if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
-
-  // Allow two locks: a VM suspended to disk stays locked until it is started, and Proxmox can resume a VM during its
-  // backup.
-  const startsFromDisk = action === 'start' && config.lock === 'suspended'
-  const resumesInBackup = action === 'resume' && config.lock === 'backup' && (isPaused || isFrozen)
-  if (!startsFromDisk && !resumesInBackup) refuseLocked(facts)
-  if (action === 'start' && guest.haState === 'error') throw new UserError('ha-error-first', { name, guest: vmid })
-}
-
-/**
- * Throws a specific error if the guest has a process that can't be started or resumed. Proxmox would just say "already
- * running" for all of these. If the guest's condition is unknown, we let the action proceed.
- */
-function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFacts, condition: GuestCondition): void {
-  const { name, vmid } = guest
-  const { status } = state
-  if (condition === 'stopped' || condition === 'unknown') return
-
-  if (condition === 'works') throw new UserError('already-running', { vmid }).withMetGoal()
-  if (condition === 'halted') throw powerError('is-halted', { name, vmid, status })
-  if (condition === 'start-failed') throw powerError('start-left-process', { name, vmid })
-  if (condition === 'starting' && action === 'start') throw powerError('is-starting', { name, vmid })
-
-  // `starting` is included because a paused VM that was reset waits in `prelaunch` until it is resumed.
-  const canResume = action === 'resume' && ['paused', 'frozen', 'starting'].includes(condition)
-  if (!canResume) throw powerError('in-other-state', { name, vmid, status })
-}
-
 /** Builds the equivalent shell command for `--explain`. */
 function buildShellLine(
   action: PowerAction,
@@ -362,7 +282,7 @@ function buildShellLine(
 /** Combines one command's texts with those that all power commands share, in the shape that `defineCommand` takes. */
 function mergeSharedTexts(
   { summary, act, args, ...strings }: PowerText,
-  shared: Translation<typeof en>,
+  shared: Translation<typeof powerEn>,
   selection: object | undefined,
 ) {
   return {
@@ -373,75 +293,3 @@ function mergeSharedTexts(
     errors: shared.errors,
   }
 }
-
-const en = {
-  guest: 'Name or VMID',
-  strings: {
-    timeout: 'Timeout',
-    beforeReboot: '{uptime} before the reboot',
-    runningNow: '{name} is running now. If it is still running at that time, nothing is done.',
-    stoppedNow: '{name} is stopped now. If it is still stopped at that time, nothing is done.',
-    startPostponed: 'HA does not start {name} while it is disarmed or the node restarts. It does so afterwards.',
-    thenRunning: '{seconds} s, then it keeps running',
-    thenStopped: '{seconds} s, then it is stopped hard',
-    noAgent: 'It has no guest agent: it shuts down only if its system responds to ACPI.',
-    thenRunningWithoutHa: '{seconds} s, then guests without HA keep running',
-  },
-  errors: {
-    'is-container': { says: '{name} is a container, and this is only possible with VMs.', hint: 'ct show {vmid}' },
-    'frozen-in-ha': {
-      says: 'HA does not stop {name} while it is disarmed or the node restarts.',
-      hint: 'ha status',
-    },
-    'is-template': { says: '{name} is a template, and templates cannot run.', hint: 'vm clone {called} name:NEW' },
-    'is-paused': { says: '{name} is paused.', hint: 'vm resume {vmid}' },
-    'is-halted': {
-      says: 'QEMU has halted {name} ({status}). Only a stop and a start bring it back.',
-      hint: '`vm stop {vmid}`, then `vm start {vmid}`',
-    },
-    'start-left-process': {
-      says: '{name} has a process, but its start task failed.',
-      hint: '`why {vmid}`. To start it again: `vm stop {vmid}`, then `vm start {vmid}`',
-    },
-    'is-starting': { says: '{name} has not finished starting.', hint: 'why {vmid}' },
-    'in-other-state': { says: '{name} has a process in the state "{status}".', hint: 'why {vmid}' },
-    'is-frozen': {
-      says: '{name} is frozen by an I/O error, so it can only be resumed, reset or stopped.',
-      hint: 'why {vmid}',
-    },
-  },
-} as const
-
-const es = defineTranslation(en, {
-  guest: 'Nombre o VMID',
-  strings: {
-    timeout: 'Tiempo de espera',
-    beforeReboot: '{uptime} antes del reinicio',
-    runningNow: '{name} está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
-    stoppedNow: '{name} no está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
-    startPostponed: 'HA no inicia {name} mientras está desarmada o el nodo se reinicia. Lo hace después.',
-    thenRunning: '{seconds} s; después sigue en ejecución',
-    thenStopped: '{seconds} s; después se detiene a la fuerza',
-    noAgent: 'No tiene guest agent: solo se apaga si su sistema responde a ACPI.',
-    thenRunningWithoutHa: '{seconds} s; después los guests sin HA siguen en ejecución',
-  },
-  errors: {
-    'is-container': '{name} es un contenedor, y esto solo es posible con VM.',
-    'frozen-in-ha': 'HA no detiene {name} mientras está desarmada o el nodo se reinicia.',
-    'is-template': '{name} es una plantilla, y las plantillas no se pueden iniciar.',
-    'is-paused': '{name} está en pausa.',
-    'is-halted': {
-      says: 'QEMU interrumpió la ejecución de {name} ({status}). Solo se recupera si la detienes y la inicias.',
-      hint: '`vm stop {vmid}` y después `vm start {vmid}`',
-    },
-    'start-left-process': {
-      says: '{name} tiene un proceso, pero su tarea de inicio falló.',
-      hint: '`why {vmid}`. Para iniciar de nuevo: `vm stop {vmid}` y después `vm start {vmid}`',
-    },
-    'is-starting': '{name} no ha terminado de iniciar.',
-    'in-other-state': '{name} tiene un proceso en el estado «{status}».',
-    'is-frozen': '{name} está congelada por un error de E/S, así que solo se puede reanudar, resetear o detener.',
-  },
-})
-
-const powerError = createErrorFactory(en.errors)

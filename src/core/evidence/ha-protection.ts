@@ -76,6 +76,12 @@ export const silentAfterSeconds = 30
 export const isHaMoving = (state: string | undefined): boolean =>
   state === 'migrate' || state === 'relocate' || state === 'request_start_balance'
 
+/**
+ * Returns whether HA may start a guest that is in this state, should it be off. HA restarts a guest in the state
+ * `started`, and a relocation stops the guest on one node to start it on another.
+ */
+export const mayHaStart = (state: string | undefined): boolean => state === 'started' || isHaMoving(state)
+
 /** The states in which the manager is taking care of a guest. In `fence` and `recovery`, it is recovering the guest. */
 const supervisedStates: ReadonlySet<string> = new Set([
   'started',

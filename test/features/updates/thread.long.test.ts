@@ -31,7 +31,7 @@ test('the migrations of `node update` are in its thread, with the names of the g
     await proof.close()
   })
 
-  // A new watcher learns the guests' names in the background, and the first migration would take less time than that.
+  // Wait until the new watcher has read the guests' names. Otherwise the first migration may be reported without one.
   const events = openEventLog(runtime, 'main')
   const knowsGuests = async () => listKnownGuests((await events.loadState()).state ?? {}).has('vm:201')
   await until(knowsGuests, "the watcher's first guest list")

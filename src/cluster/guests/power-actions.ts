@@ -1,0 +1,80 @@
+/**
+ * Lists the power actions of a guest, such as `start` and `stop`, and checks whether one can work in the guest's
+ * current state. If it can't, the error suggests an action that would, such as `vm resume` for a paused VM.
+ */
+import { UserError } from '../../core/errors.ts'
+import type { GuestCondition } from '../../core/evidence/guest-condition.ts'
+import { mayHaStart } from '../../core/evidence/ha-protection.ts'
+import { type GuestFacts, refuseLocked } from './guest.ts'
+import { powerError } from './power-texts.ts'
+
+export const stateAfter = {
+  start: 'running',
+  stop: 'stopped',
+  shutdown: 'stopped',
+  reboot: 'running',
+  reset: 'running',
+  suspend: 'paused',
+  resume: 'running',
+} as const
+export type PowerAction = keyof typeof stateAfter
+
+/**
+ * Actions that we only allow for VMs. Proxmox can't reset containers, and its support for pausing them is experimental.
+ */
+export const vmOnlyActions: readonly PowerAction[] = ['reset', 'suspend', 'resume']
+
+/**
+ * Throws a `UserError` if Proxmox would reject the action, or would return OK and do nothing. `withMetGoal` marks the
+ * errors where the guest is already in the requested state, so that a batch of commands treats them as done.
+ */
+export function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: GuestCondition): void {
+  const { guest, state, config, called } = facts
+  const { name, vmid } = guest
+  const { status } = state
+  const isPaused = condition === 'paused'
+  const isFrozen = condition === 'frozen'
+
+  if (guest.kind === 'lxc' && vmOnlyActions.includes(action)) throw powerError('is-container', { name, vmid })
+  if (guest.template) throw powerError('is-template', { name, called })
+  // A stopped guest can only be started.
+  if (status === 'stopped' && action !== 'start') {
+    if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
+
+    // Treat a stop or shutdown as already done only if the guest will stay off, which it won't if HA starts it again.
+    const staysOff = stateAfter[action] === 'stopped' && !mayHaStart(guest.haState)
+    const refusal = new UserError('not-running', { vmid })
+    throw staysOff ? refusal.withMetGoal() : refusal
+  }
+  // A guest that is paused, or frozen by an I/O error, can only be stopped, reset or resumed.
+  if (isPaused && action === 'suspend') throw powerError('is-paused', { name, vmid }).withMetGoal()
+  if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-paused', { name, vmid })
+  if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
+  if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
+
+  // Allow two locks: a VM suspended to disk stays locked until it is started, and Proxmox can resume a VM during its
+  // backup.
+  const startsFromDisk = action === 'start' && config.lock === 'suspended'
+  const resumesInBackup = action === 'resume' && config.lock === 'backup' && (isPaused || isFrozen)
+  if (!startsFromDisk && !resumesInBackup) refuseLocked(facts)
+  if (action === 'start' && guest.haState === 'error') throw new UserError('ha-error-first', { name, guest: vmid })
+}
+
+/**
+ * Throws a specific error if the guest has a process that can't be started or resumed. Proxmox would just say "already
+ * running" for all of these. If the guest's condition is unknown, we let the action proceed.
+ */
+function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFacts, condition: GuestCondition): void {
+  const { name, vmid } = guest
+  const { status } = state
+  if (condition === 'stopped' || condition === 'unknown') return
+
+  if (condition === 'works') throw new UserError('already-running', { vmid }).withMetGoal()
+  if (condition === 'halted') throw powerError('is-halted', { name, vmid, status })
+  if (condition === 'start-failed') throw powerError('start-left-process', { name, vmid })
+  if (condition === 'starting' && action === 'start') throw powerError('is-starting', { name, vmid })
+
+  // `starting` is included because a paused VM that was reset waits in `prelaunch` until it is resumed.
+  const canResume = action === 'resume' && ['paused', 'frozen', 'starting'].includes(condition)
+  if (!canResume) throw powerError('in-other-state', { name, vmid, status })
+}
