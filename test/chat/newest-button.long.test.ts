@@ -195,8 +195,17 @@ class Newcomer {
     // Lines without buttons, such as the steps of a job in its thread, are only read.
     const newest = cards.findLast(({ buttons }) => buttons.length > 0)
     const button = newest && this.#findMainButton(newest)
-    if (button) requests.push({ key: `${newest.id} ${button.label}`, answer: () => this.#press(button) })
+    if (button) requests.push({ key: this.#identifyRequest(newest, button), answer: () => this.#press(button) })
     return requests
+  }
+
+  /**
+   * Returns the key under which a button counts as pressed. The story's only incident appears in the channel and again
+   * in a private message, and a person acknowledges it once, even if the second card arrives before the answer.
+   */
+  #identifyRequest(card: ShownCard, { label }: ShownButton): string {
+    const isAcknowledgement = label === words[this.#surroundings.language].actions.ack
+    return isAcknowledgement ? label : `${card.id} ${label}`
   }
 
   /** The confirmation of a dangerous change is red. */
