@@ -7,9 +7,11 @@
  * The results from before the fault are saved as a job step, which survives a crash, but the samples are only kept in
  * memory. After a crash, the report therefore has no probe times instead of wrong ones.
  */
+import { bootMs } from '../watch/signals/roster.ts'
 import type { Measurements } from './job/measure.ts'
 import type { DrillObserver } from './job/observe.ts'
 import type { BaselineGuest, DrillContext } from './job/prepare.ts'
+import type { Verification } from './job/verify.ts'
 
 const probeIntervalMs = 250
 /**
@@ -21,6 +23,11 @@ const firstProbeIteration = 3
 export interface DowntimeProbes {
   /** The HA IDs (such as `vm:100`) of the guests whose probe succeeded before the fault. */
   answering: readonly string[]
+  /**
+   * Waits until the probes of these running guests succeed again, because a service needs time after its guest has
+   * started. Each guest gets the same time to boot that the watcher allows. Returns early if the drill is aborted.
+   */
+  waitForAnswers(running: Verification['ends']): Promise<void>
   /** Stops probing, and returns the measurements with each probe's downtime added. */
   addTo(measurements: Measurements): Measurements
   stop(): void
@@ -31,7 +38,7 @@ export interface DowntimeProbes {
  * the drill, so it isn't polled and is reported as `probeSilent`.
  */
 export async function startProbes(
-  { runStep, drills }: DrillContext,
+  { runStep, drills, pollUntil, readStopRequest }: DrillContext,
   guests: readonly BaselineGuest[],
   observer: DrillObserver,
 ): Promise<DowntimeProbes> {
@@ -64,6 +71,21 @@ export async function startProbes(
   return {
     answering,
     stop: () => clearInterval(timer),
+    async waitForAnswers(running) {
+      // After a crash we take no samples, so there is nothing to wait for.
+      if (!isFirstAttempt) return
+
+      const isBooting = (sid: string): boolean => {
+        const guest = running[sid]
+        if (!guest || samples.at(-1)?.answers[sid]) return false
+        return observer.clock.now() - guest.since < bootMs / 1000
+      }
+      const checkProbes = async (): Promise<'done' | undefined> => {
+        if (await readStopRequest()) return 'done'
+        return answering.some(isBooting) ? undefined : 'done'
+      }
+      await pollUntil(checkProbes, { intervalMs: probeIntervalMs, timeoutMs: bootMs })
+    },
     addTo(measurements) {
       clearInterval(timer)
       const timedSamples = samples.map((sample) => ({ ...sample, at: observer.clock.timeAt(sample.at) }))

@@ -172,6 +172,35 @@ test('kind:storage cuts the storage off for 90 s, and reports how long the guest
   expect(report.guests).toMatchObject([{ verdict: 'as-predicted' }, { verdict: 'as-predicted', probeSeconds: 0 }])
 })
 
+test('a drill waits for the service of a guest that starts last, and counts that time as downtime', async () => {
+  const drill = await SteppedDrill.open()
+  drill.probes = { 'vm:100': 0 }
+  drill.after('100 shut-down on pve2', () => (drill.probes['vm:100'] = 120))
+
+  const { outcome, report } = await drill.run('drill run pve2 accept:db kind:reboot expect:nothing')
+
+  expect(outcome?.warnings).toEqual([])
+  drill.expectDelay('100 started on pve2', 'drill.ended pve2', 120)
+  const web = report.guests.find(({ name }) => name === 'web')!
+  expect(web.signal).toBe('answers')
+  expectNear(web.probeSeconds, web.downSeconds! + 120, 6)
+})
+
+test.each([
+  ['five minutes after its guest has started', undefined, 300],
+  ['when a user aborts the drill', { by: 'web:ana' }, 100],
+])('the wait for a service that never answers ends %s', async (_when, stopRequest, seconds) => {
+  const drill = await SteppedDrill.open()
+  drill.probes = { 'vm:100': 0 }
+  drill.after('100 shut-down on pve2', () => (drill.probes['vm:100'] = Number.POSITIVE_INFINITY))
+  drill.after('100 started on pve2', () => (drill.stopRequest = stopRequest), 100)
+
+  const { outcome } = await drill.run('drill run pve2 accept:db kind:reboot expect:nothing')
+
+  drill.expectDelay('100 started on pve2', 'drill.ended pve2', seconds)
+  expect(outcome?.warnings).toEqual(['web: no answer since its start'])
+})
+
 test('a guest that recovers later than planned fails the drill, and alerts once the limit has passed', async () => {
   const drill = await SteppedDrill.open()
   drill.after('pve2 off', () => drill.setRule('pve2', { strict: '1' }))

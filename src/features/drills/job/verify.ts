@@ -6,8 +6,9 @@
  * the node is back, this phase:
  * 1. Waits for it to finish booting, and starts the guests that HA doesn't manage.
  * 2. Shuts down the guests that were off before and have been started by the boot.
- * 3. Waits up to 15 minutes for everything else to recover, and then reads all these guests once more.
- * 4. Refines the measured downtimes with the node's own task list.
+ * 3. Waits up to 15 minutes for everything else to recover, and up to 5 more for the guests' services to respond.
+ * 4. Reads all these guests once more.
+ * 5. Refines the measured downtimes with the node's own task list.
  *
  * A guest that can't be read is reported as unknown, never as fine or missing. Each wait stores its result as an
  * iteration of the job step `verify`, so after a crash only the unfinished wait is repeated.
@@ -92,6 +93,7 @@ export async function verifyRecovery(
   const startedByBoot = await stopOnbootGuests(drill)
   // Wait for the rest to recover. Each step refines the result of the one before, and isn't repeated after a crash.
   const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedHaIds))
+  if (!isStorageDrill) await drill.probes.waitForAnswers(afterGuests.ends)
 
   const afterStorage = isStorageDrill
     ? await runStep('verify', () => verifyStorage(drill, afterGuests), iterations.storage)

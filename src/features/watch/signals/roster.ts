@@ -42,7 +42,7 @@ export interface Lists {
 }
 
 /** The grace period after a boot. Misses aren't counted during this time unless the guest has already answered. */
-const bootMs = 5 * 60_000
+export const bootMs = 5 * 60_000
 
 /** Matches the types of tasks that change a guest's power state, such as `qmreboot` or `vzstop`. */
 const powerTask = /^(?:qm|vz)(?:start|stop|shutdown|reboot|reset|pause|suspend|resume|rollback)$/
