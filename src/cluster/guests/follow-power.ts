@@ -98,14 +98,16 @@ class HaRequestWatch {
   }
 
   async #findStartEnd(guest: Guest): Promise<HaRequestEnd | undefined> {
-    // Also read the guest's start task, because a VM that hangs while starting reports `running`.
+    // Use `readCondition`, which checks the guest's start task as well as its status. The status alone isn't enough,
+    // because a VM that hangs while starting reports `running`.
     const reading = await readCondition(this.#proxmox, guest)
     this.latestReading = reading
     if (hasStartEnded(reading)) return { kind: 'settled', reading, node: guest.node }
     if (reading.condition !== 'stopped') return undefined
 
     this.startError = (await readStartError(this.#proxmox, guest, this.#sinceSeconds)) ?? this.startError
-    // After a failed start, HA keeps retrying, possibly on another node, until it enters the `error` state.
+    // Only report a failed start once HA has put the guest in the `error` state. Until then, HA retries the start,
+    // possibly on another node.
     if (this.startError !== undefined && guest.haState === 'error')
       return { kind: 'given-up', startError: this.startError }
 

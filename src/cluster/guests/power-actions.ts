@@ -8,6 +8,7 @@ import { mayHaStart } from '../../core/evidence/ha-protection.ts'
 import { type GuestFacts, refuseLocked } from './guest.ts'
 import { powerError } from './power-texts.ts'
 
+/** The state that a guest should be in after each action. */
 export const stateAfter = {
   start: 'running',
   stop: 'stopped',
@@ -37,16 +38,18 @@ export function refuseImpossible(action: PowerAction, facts: GuestFacts, conditi
 
   if (guest.kind === 'lxc' && vmOnlyActions.includes(action)) throw powerError('is-container', { name, vmid })
   if (guest.template) throw powerError('is-template', { name, called })
-  // A stopped guest can only be started.
+  // Reject every action except `start` if the guest is stopped.
   if (status === 'stopped' && action !== 'start') {
     if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
 
-    // Treat a stop or shutdown as already done only if the guest will stay off, which it won't if HA starts it again.
+    // Mark a stop or shutdown as already done, so that a batch of commands continues. Don't do that if HA may start
+    // the guest again, because the next command would then wrongly assume that the guest is off.
     const staysOff = stateAfter[action] === 'stopped' && !mayHaStart(guest.haState)
     const refusal = new UserError('not-running', { vmid })
     throw staysOff ? refusal.withMetGoal() : refusal
   }
-  // A guest that is paused, or frozen by an I/O error, can only be stopped, reset or resumed.
+  // Reject every action except `stop`, `reset` and `resume` if the guest is paused, or frozen by an I/O error.
+  // Pausing a guest that is already paused counts as done.
   if (isPaused && action === 'suspend') throw powerError('is-paused', { name, vmid }).withMetGoal()
   if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-paused', { name, vmid })
   if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })

@@ -1,4 +1,4 @@
-/** The texts and errors that the power commands, such as `vm start` and `vm stop`, share. */
+/** The English and Spanish messages and errors shared by the power commands, such as `vm start` and `vm stop`. */
 import { createErrorFactory } from '../../core/errors.ts'
 import { defineTranslation } from '../../core/language.ts'
 

@@ -72,7 +72,8 @@ export async function startProbes(
     answering,
     stop: () => clearInterval(timer),
     async waitForAnswers(running) {
-      // After a crash we take no samples, so there is nothing to wait for.
+      // Skip the wait if the job has resumed after a crash. A resumed job doesn't poll the probes, so it would never
+      // see one succeed.
       if (!isFirstAttempt) return
 
       const isBooting = (sid: string): boolean => {

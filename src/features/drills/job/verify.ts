@@ -93,6 +93,7 @@ export async function verifyRecovery(
   const startedByBoot = await stopOnbootGuests(drill)
   // Wait for the rest to recover. Each step refines the result of the one before, and isn't repeated after a crash.
   const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedHaIds))
+  // Give the guests' services time to start. A storage drill waits for them in `verifyStorage` instead.
   if (!isStorageDrill) await drill.probes.waitForAnswers(afterGuests.ends)
 
   const afterStorage = isStorageDrill

@@ -41,7 +41,10 @@ export interface Lists {
   tasks: readonly Task[]
 }
 
-/** The grace period after a boot. Misses aren't counted during this time unless the guest has already answered. */
+/**
+ * The grace period after a boot. Misses aren't counted during this time unless the guest has already answered. A drill
+ * waits for a restarted guest's probe for the same time.
+ */
 export const bootMs = 5 * 60_000
 
 /** Matches the types of tasks that change a guest's power state, such as `qmreboot` or `vzstop`. */
