@@ -2,10 +2,9 @@
  * Evaluates the data that `quorum check` has collected and builds its report. `--json` prints the report as is, so
  * scripts rely on its fields, which are documented in docs/guide/check.md.
  *
- * A cluster is only `sound` if there are no findings and no read failed. `unread` also lists things that we can't see
- * even on a healthy cluster, such as the file systems of a VM without an agent, or backups when using a read-only
- * account. The effect of a node failure is a prediction rather than a finding, since a guest without HA is often meant
- * to stay down.
+ * A cluster is only `sound` if there are no findings and every check could be read, whatever the reason for a gap.
+ * `unread` also lists what has no data to read, such as the file systems of a VM without an agent. The effect of a node
+ * failure is a prediction rather than a finding, since a guest without HA is often meant to stay down.
  */
 import { anyNodeImpactCard, type PredictedLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
@@ -44,7 +43,7 @@ export interface CheckReport {
   impact: ImpactSummary[]
   /** Descriptions of what couldn't be checked. */
   unread: string[]
-  /** `false` if a read failed. */
+  /** `false` if a check couldn't be read. */
   isComplete: boolean
 }
 
@@ -64,12 +63,7 @@ export function judgeCluster(survey: ClusterSurvey, version: string, locale: Loc
   ].sort((a, b) => findingSeverities.indexOf(a.severity) - findingSeverities.indexOf(b.severity))
 
   const unreadLosses = listUnreadLosses(survey, locale)
-  // Don't count expected gaps as failed reads, or they would fail every daily run. With only one address, we can never
-  // read the other nodes' view of a QDevice (`out-of-reach`). These gaps are still listed in `unread`.
-  const unknowns = health.unknowns.filter(
-    (unknown) => !isHiddenFromAuditor(unknown) && unknown.reason !== 'out-of-reach',
-  )
-  const hasReadAll = unreadLosses.length === 0 && isFullyRead({ ...health, unknowns })
+  const hasReadAll = unreadLosses.length === 0 && isFullyRead(health)
   const resultIfNoFindings = hasReadAll ? 'sound' : 'incomplete'
   return {
     result: findings.length > 0 ? 'findings' : resultIfNoFindings,
@@ -105,14 +99,6 @@ function toCheckFinding(group: readonly ListedFinding[], context: LineContext): 
 function limitToOwnVote(finding: CheckFinding, { node, partner }: ClusterSurvey, { language }: Locale): CheckFinding {
   if (partner === undefined || !['votes-too-few', 'qdevice-disconnected'].includes(finding.kind)) return finding
   return { ...finding, text: interpolate(texts[language].lacksVote, { node, partner }) }
-}
-
-/**
- * Returns whether this gap is because a read-only account can't see backups. Proxmox only lists backups to accounts
- * that may also create and delete them.
- */
-function isHiddenFromAuditor({ check, reason, detail }: Summary['unknowns'][number]): boolean {
-  return check === 'backups' && reason === 'privilege' && /^(?:VM\.Backup|Datastore\.Allocate)/.test(detail)
 }
 
 function describeLosses(losses: readonly PredictedLoss[], { language }: Locale, mode: OutputMode): ImpactSummary[] {

@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { CheckReport } from '../../../src/app/check/result.ts'
 import { freezeVm } from '../../../src/simulator/faults/guest-faults.ts'
@@ -17,46 +17,25 @@ import {
   addSoundVm,
   answerWith,
   configOf,
-  makeHealthy,
   nasOf,
 } from '../../features/health/healthy-cluster.ts'
 import { blocksOf } from '../../fixtures/guides.ts'
-import { Shell } from '../../fixtures/pveum.ts'
-import { program } from '../../fixtures/test-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
-import { asRoot, runQuorumCheck, startWatchedSim, trusting, type WatchedSim } from './run-quorum-check.ts'
-
-const check = (args: string[], variables?: Record<string, string>) =>
-  runQuorumCheck(resolve(program, 'src/cli.js'), args, variables)
-
-const auditorId = 'check@pve!look'
-
-/** Runs the guide's lines that create the auditor, and returns the secret of its token. */
-async function createAuditor(sim: WatchedSim): Promise<string> {
-  const { users } = configOf(sim.cluster).access
-  if (!users.has('check@pve')) {
-    const shell = new Shell(sim)
-    const script = blocksOf('guide/check.md').find((block) => block.startsWith('pveum'))!
-    for (const line of script.trim().split('\n')) await shell.run(line)
-    await shell.close()
-    sim.requests.length = 0
-  }
-  return users.get('check@pve')!.tokens.get('look')!.secret
-}
-
-const checkAsAuditor = async (sim: WatchedSim, ...more: string[]) =>
-  check([...trusting(sim), '--token-id', auditorId, ...more], { PVE_TOKEN_SECRET: await createAuditor(sim) })
+import {
+  asRoot,
+  check,
+  checkAsAuditor,
+  createAuditor,
+  hideBackups,
+  startSoundCluster,
+  startWatchedSim,
+  trusting,
+  type WatchedSim,
+} from './run-quorum-check.ts'
 
 async function readJson(sim: WatchedSim, node = 0): Promise<CheckReport & { code: unknown }> {
   const { code, stdout } = await check([...trusting(sim, node), '--json'], asRoot(sim))
   return { code, ...JSON.parse(stdout) }
-}
-
-async function startSoundCluster(): Promise<WatchedSim> {
-  const sim = await startWatchedSim()
-  makeHealthy(sim.cluster)
-  addSoundVm(sim.cluster, 100)
-  return sim
 }
 
 test('a sound cluster gets a short answer and the code 0, from the line with which each guide opens', async () => {
@@ -84,20 +63,6 @@ test('a failed read ends with 3', async () => {
   expect(stdout).toContain('no findings, not everything could be checked')
 })
 
-test('an auditor gets 0 for a sound cluster with a VM without an agent, and is told what was not checked', async () => {
-  const sim = await startWatchedSim()
-  makeHealthy(sim.cluster)
-  addSoundVm(sim.cluster, 100, { state: 'running' })
-  await sim.cluster.clock.advance(30)
-
-  const { code, stdout } = await checkAsAuditor(sim)
-  expect(code).toBe(0)
-  expect(stdout).toMatch(/^Health of \w+: no findings\n/)
-  expect(stdout).toContain('1 without a guest agent')
-  expect(stdout).toMatch(/^Not checked\n\? Backups \(100\): this account lacks VM\.Backup/m)
-  expect(stdout).not.toContain('doctor')
-})
-
 test('an auditor is told of a failed backup only until a later one has succeeded', async () => {
   const sim = await startSoundCluster()
   const caller = new Caller(sim)
@@ -111,6 +76,7 @@ test('an auditor is told of a failed backup only until a later one has succeeded
   guest.lock = 'snapshot'
   await backUp()
   delete guest.lock
+  await hideBackups(sim)
   expect((await checkAsAuditor(sim)).stdout).toContain('The last backup of VM 101')
 
   await backUp()
