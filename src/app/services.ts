@@ -8,6 +8,7 @@
 
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
 import type { Team } from '../cluster/access/team.ts'
+import type { ConfigStore } from '../cluster/guests/config/config-store.ts'
 import type { Expiry } from '../cluster/guests/expiry/expiry.ts'
 import type { Drafts } from '../cluster/ha/drafts.ts'
 import type { Installs } from '../cluster/nodes/install/install.ts'
@@ -85,6 +86,8 @@ declare module '../core/services.ts' {
     drafts: Drafts
     drains: Drains
     installs: Installs
+    /** The configurations of guests that Quorum has read earlier. Use it through `readGuestConfigs`. */
+    configStore: ConfigStore
   }
 }
 

@@ -6,6 +6,7 @@
  * documented in `../services.ts`, and each feature adds its own.
  */
 
+import { openConfigStore } from '../../cluster/guests/config/config-store.ts'
 import { RedisDrafts } from '../../cluster/ha/drafts.ts'
 import type { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { RedisDrains } from '../../cluster/nodes/maintenance/drains.ts'
@@ -83,6 +84,7 @@ export function createDispatchServices(parts: {
     trail: runtime.audit.trail,
     drafts: new RedisDrafts(queueRedis, prefix, recordCrypto),
     drains: new RedisDrains(queueRedis, prefix, recordCrypto),
+    configStore: openConfigStore({ redis: queueRedis, prefix, recordCrypto }),
     installs: openInstalls(runtime),
     explainLine,
     checkRootAccess: parts.checkRootAccess,

@@ -215,6 +215,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
 
   // Guests and nodes.
   expiry: defineRecord({ vmid: number, dueAt: number, next: text, order: z.object({ cluster: text, target: text }) }),
+  'guest-configs': { schema: object },
   drain: defineRecord({ guests: listOf({ sid: text, name: text }) }),
   shutdown: defineRecord({
     id: text,

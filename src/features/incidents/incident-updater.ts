@@ -15,7 +15,6 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { type Expectation, findWholeClusterChange } from '../../core/expected.ts'
 import type { Log } from '../../core/log.ts'
 import { pause } from '../../core/pause.ts'
-import { steadyNow } from '../../core/time.ts'
 import { type Loops, type RunningLoop, stopAll } from '../../engine/loops/loops.ts'
 import type { Severities } from '../watch/severity.ts'
 import { applyEvents } from './apply-events.ts'
@@ -106,7 +105,7 @@ export class IncidentUpdater {
     const refreshIfDue = async (): Promise<void> => {
       if (performance.now() >= this.#nextRefreshAt) await this.refresh()
     }
-    const readStartBlockers = async (): Promise<void> => this.#options.startBlockers?.refresh(steadyNow(), signal)
+    const readStartBlockers = async (): Promise<void> => this.#options.startBlockers?.refresh(Date.now(), signal)
     const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
 
     // A loop keeps running when a round throws. If a batch of events wasn't committed, the next round reads it again.

@@ -7,6 +7,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { type CommandHarness, strings } from '../../commands/fixtures/harness.ts'
+import { MemoryConfigStore } from '../../commands/fixtures/memory-config-store.ts'
 import { openOddHarness } from '../../commands/fixtures/odd-harness.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { fieldOf } from '../guests/installation.ts'
@@ -19,7 +20,7 @@ test('which guests can start nowhere else is still known after their node has fa
   const harness = await openOddHarness()
   onTestFinished(() => harness.close())
   const { cluster } = harness.sim
-  const cache = new StartBlockerCache(harness.proxmox)
+  const cache = new StartBlockerCache(harness.proxmox, new MemoryConfigStore())
   await cache.refresh(Date.now(), signal)
   harness.sim.cluster.nodes[0]!.config.guests.get(302)!.keys.scsi1 = 'Storage:vm-302-disk-1'
   expect((await predictForPve1(harness, cache, signal)).get('vm:302')?.outcome).toBe('down')
@@ -36,7 +37,7 @@ test('which guests can start nowhere else is still known after their node has fa
 test('a restart is only promised once the configuration of the guest has been read', async ({ signal }) => {
   const harness = await openOddHarness()
   onTestFinished(() => harness.close())
-  const cache = new StartBlockerCache(harness.proxmox)
+  const cache = new StartBlockerCache(harness.proxmox, new MemoryConfigStore())
   const forecast = async () => {
     const recovery = (await predictForPve1(harness, cache, signal)).get('vm:300')
     const guests = [{ guest: 'vm:300', haState: 'started', recovery }]

@@ -6,6 +6,7 @@
  *     await lab.pass(20)
  *     lab.card().title
  */
+
 import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { withPlainTimes } from '../../../src/chat/web/plain-times.ts'
@@ -38,6 +39,7 @@ import { formCluster, makeHost, writeHostsFiles } from '../../../src/simulator/s
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
+import { MemoryConfigStore } from '../../commands/fixtures/memory-config-store.ts'
 import { callNode, directClient } from './direct-client.ts'
 
 export interface LabGuest {
@@ -133,7 +135,7 @@ export class OutageLab {
       this.sim,
       (node) => isRunning(node) && !lacksProxy(node) && (reachesCutNodes || node.network === 'up'),
     )
-    this.#startBlockers = new StartBlockerCache(this.proxmox)
+    this.#startBlockers = new StartBlockerCache(this.proxmox, new MemoryConfigStore())
     this.#worker = this.#createWorker()
   }
 

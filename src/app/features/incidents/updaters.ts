@@ -8,6 +8,7 @@
  * - a `VerdictPoster`, which explains why a node went down
  * - if the cluster has a UPS, a loop that reports power cuts
  */
+import { openConfigStore } from '../../../cluster/guests/config/config-store.ts'
 import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
@@ -104,7 +105,7 @@ export function createIncidentUpdater(
     readCluster: async (options) => read({ ...options, signals: await signals.read(cluster) }),
     addStorageDependents: (applied) => addStorageDependents(proxmox, applied),
     diagnose: (faults, signal) => diagnoseFaults(proxmox, faults, signal),
-    startBlockers: new StartBlockerCache(proxmox),
+    startBlockers: new StartBlockerCache(proxmox, openConfigStore({ ...runtime, redis: runtime.queueRedis })),
     power: {
       refresh: (signal) => wakeAddresses.refresh(cluster, proxmox, signal),
       listManualNodes: (nodes) => devices.listUnwakeableNodes(cluster, nodes),

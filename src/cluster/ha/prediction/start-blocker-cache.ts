@@ -4,39 +4,38 @@
  * the guest's own node.
  *
  * A "start blocker" is something that the guest needs and another node doesn't have, such as a local disk or a bridge.
- * The cache is in memory and fills a few guests at a time, so the prediction is `unknown` for a guest that hasn't been
- * read yet.
+ * We derive the blockers from the stored configurations (see config-cache.ts), which outlast a restart. The prediction
+ * is `unknown` for a guest that has never been read.
  */
+
 import { isDeepStrictEqual } from 'node:util'
-import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../../core/observed.ts'
-import { requestEach } from '../../../core/parallel.ts'
-import type { Guest, GuestConfig, Proxmox } from '../../../proxmox/port.ts'
+import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
+import { refreshConfigs } from '../../guests/config/config-cache.ts'
+import type { ConfigStore } from '../../guests/config/config-store.ts'
 import { sidOf } from '../../guests/ha-state.ts'
 import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts } from '../../guests/start-facts.ts'
 import { findStorageFaults, type StorageFaults } from '../../storage/lost-storages.ts'
 
-/** Limits the requests per refresh, whatever the cluster's size. A large cluster needs several refreshes. */
-const maxGuestsPerRefresh = 20
-/** How long until an entry is due to be read again. `find` keeps returning it in the meantime. */
-const freshForMs = 5 * 60_000
-
 interface Entry {
   /** The guest's node when it was read. The blockers refer to all other nodes. */
   node: string
   blockers: readonly StartBlocker[]
+  /** When the configuration that the blockers are based on was read. */
   readAtMs: number
 }
 
 /** Call `refresh` regularly to keep the cache current. `find` never makes a request. */
 export class StartBlockerCache {
   readonly #proxmox: Proxmox
+  readonly #configStore: ConfigStore
   readonly #entries = new Map<string, Entry>()
   #storageFaults: StorageFaults = new Map()
 
-  constructor(proxmox: Proxmox) {
+  constructor(proxmox: Proxmox, configStore: ConfigStore) {
     this.#proxmox = proxmox
+    this.#configStore = configStore
   }
 
   /** Returns what prevents a guest of `node` from starting on other nodes, or `undefined` if that isn't known. */
@@ -47,50 +46,44 @@ export class StartBlockerCache {
     return isCurrent ? entry.blockers : undefined
   }
 
-  /** Reads one batch of HA guests: first those that are new or have moved, then those with the oldest entries. */
+  /**
+   * Reads one batch of configurations into the store, and updates the blockers of the HA guests that have a newer one.
+   * @param nowMs the time in milliseconds since the epoch
+   */
   async refresh(nowMs: number, signal: AbortSignal): Promise<void> {
-    const { guests, nodes, storages } = await this.#proxmox.resources({ signal })
+    const proxmox = this.#proxmox
+    const resources = await proxmox.resources({ signal })
+    const stored = await refreshConfigs({ proxmox, configStore: this.#configStore, signal }, resources, nowMs)
 
-    const storageFaults = findStorageFaults({ nodes, storages })
-    // Blockers depend on which storages are available, so make every entry due when that changes.
-    if (!isDeepStrictEqual(storageFaults, this.#storageFaults)) {
-      for (const entry of this.#entries.values()) entry.readAtMs = nowMs - freshForMs
-    }
-    this.#storageFaults = storageFaults
-
-    const managed = guests.filter(({ haState }) => haState !== undefined)
+    const managed = resources.guests.filter(({ haState }) => haState !== undefined)
     const sids = new Set(managed.map(sidOf))
     // Forget the guests that HA no longer manages.
     for (const sid of this.#entries.keys()) if (!sids.has(sid)) this.#entries.delete(sid)
 
-    const remainingNodes = new Set(listRemainingNodes(nodes))
-    const dueGuests = managed
-      .filter((guest) => remainingNodes.has(guest.node))
-      .filter((guest) => nowMs - this.#readAtMs(guest) >= freshForMs)
-      .sort((a, b) => this.#readAtMs(a) - this.#readAtMs(b))
-      .slice(0, maxGuestsPerRefresh)
+    // Blockers depend on which storages are available, so all of them are due when that changes.
+    const storageFaults = findStorageFaults(resources)
+    const areAllDue = !isDeepStrictEqual(storageFaults, this.#storageFaults)
+    const offlineNodes = listAbsentNodes(resources.nodes)
+    const due = managed.flatMap((guest) => {
+      const reading = stored.get(guest.vmid)
+      if (reading?.node !== guest.node) return []
 
-    const configs = new Map<Guest, GuestConfig>()
-    await requestEach(dueGuests, async (guest) => {
-      const config = await bestEffort(
-        this.#proxmox.guestConfig(guest, { signal }),
-        'an unread guest is predicted as unknown',
-      )
-      if (config) configs.set(guest, config)
+      const entry = this.#entries.get(sidOf(guest))
+      // Keep what we worked out before the guest's node failed, when more of the cluster could be read.
+      if (entry && offlineNodes.includes(guest.node)) return []
+
+      const isNewer = reading.readAtMs !== entry?.readAtMs
+      return areAllDue || isNewer ? [{ guest, reading }] : []
     })
-    if (configs.size === 0) return
+    if (due.length === 0) return
 
-    const facts = await readStartFacts(this.#proxmox, [...configs.values()], signal)
-    for (const [guest, config] of configs) {
-      const otherNodes = nodes.map(({ name }) => name).filter((name) => name !== guest.node)
-      const blockers = findStartBlockers(guest, config, { ...facts, storageFaults }, otherNodes)
-      this.#entries.set(sidOf(guest), { node: guest.node, blockers, readAtMs: nowMs })
+    const configs = due.map(({ reading }) => reading.config)
+    const facts = { ...(await readStartFacts(proxmox, configs, signal)), storageFaults }
+    for (const { guest, reading } of due) {
+      const otherNodes = resources.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
+      const blockers = findStartBlockers(guest, reading.config, facts, otherNodes)
+      this.#entries.set(sidOf(guest), { node: guest.node, blockers, readAtMs: reading.readAtMs })
     }
-  }
-
-  /** Returns when the guest was last read, or 0 if it's new or has moved since, which makes it due first. */
-  #readAtMs(guest: Guest): number {
-    const entry = this.#entries.get(sidOf(guest))
-    return entry?.node === guest.node ? entry.readAtMs : 0
+    this.#storageFaults = storageFaults
   }
 }
