@@ -1,8 +1,12 @@
-/** Runs before each test file, and removes two causes of failures that come and go. */
+/**
+ * Runs before each test file. It removes two causes of failures that come and go, and fails any test in which Quorum
+ * harms a simulated cluster.
+ */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server } from 'node:http'
 import fc from 'fast-check'
-import { afterAll } from 'vitest'
+import { afterAll, afterEach, beforeEach } from 'vitest'
+import { HarmWatch } from './harm.ts'
 
 // Each run of the tests tries the same inputs. `npm run proof -- properties` draws other seeds.
 fc.configureGlobal({ seed: Number(process.env.PROOF_SEED ?? 1) })
@@ -15,3 +19,8 @@ function keepIdleConnections(message: unknown): void {
 
 subscribe('http.server.request.start', keepIdleConnections)
 afterAll(() => void unsubscribe('http.server.request.start', keepIdleConnections))
+
+const harmWatch = new HarmWatch()
+beforeEach(() => harmWatch.beginTest())
+afterEach(() => harmWatch.endTest())
+afterAll(() => harmWatch.close())

@@ -22,6 +22,7 @@ import { cutNetwork, cutPower, healNetwork, powerOn } from './endpoints/nodes/no
 import { faultRoutes } from './fault-routes.ts'
 import { setStorageNetwork } from './faults/storage-network.ts'
 import { labState } from './lab-state.ts'
+import type { Cause } from './model/harm.ts'
 import { nodeByName, type SimCluster } from './model/model.ts'
 import { publishUpdates, repairPackages } from './model/packages.ts'
 import { type Backing, backingKey } from './model/storages.ts'
@@ -73,8 +74,9 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
     const node = nodeByName(cluster, c.req.param('name'))
     if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
 
-    if (change.body.power === 'off') cutPower(cluster, node)
-    if (change.body.power === 'on') powerOn(cluster, node)
+    const cause = findDeviceRequest(c.req.path, c.req.header('user-agent'))
+    if (change.body.power === 'off') cutPower(cluster, node, cause)
+    if (change.body.power === 'on') powerOn(cluster, node, cause)
     if (change.body.network === 'cut') cutNetwork(cluster, node)
     if (change.body.network === 'up') healNetwork(cluster, node)
     return c.json(labState(cluster))
@@ -144,6 +146,14 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
   app.route('/', faultRoutes(cluster))
   app.route('/', upsRoutes(cluster))
   return app
+}
+
+/**
+ * Returns the request if Quorum has sent it, which uses the control API as the nodes' power device. Returns `undefined`
+ * for any other client, because that is injecting a fault.
+ */
+function findDeviceRequest(path: string, client: string | undefined): Cause | undefined {
+  return client === 'Quorum' ? { call: `POST ${path}`, client, vmids: [] } : undefined
 }
 
 const DISK_ACTIONS = { pull: pullDisk, reinsert: reinsertDisk, insert: insertDisk }

@@ -21,7 +21,10 @@ interface SavedCluster {
   seed: number
   ca: string
   nowSeconds: number
-  data: Omit<SimCluster, 'clock' | 'random' | 'hashOrder' | 'listeners' | 'ha' | 'intercept' | 'onIgnoredParam'>
+  data: Omit<
+    SimCluster,
+    'clock' | 'random' | 'hashOrder' | 'listeners' | 'harms' | 'ha' | 'intercept' | 'onIgnoredParam'
+  >
 }
 
 /** Returns whether no task, boot or corosync timeout is in progress. They all wait on timers, which can't be saved. */
@@ -47,7 +50,7 @@ export async function settle(cluster: SimCluster): Promise<void> {
 
 /** Serializes an idle cluster. We use V8's format because it preserves maps and objects that several nodes share. */
 export function saveCluster({ seed, ca, cluster }: RunningSim): Buffer {
-  const { clock, random, hashOrder, listeners, ha, intercept, onIgnoredParam, ...data } = cluster
+  const { clock, random, hashOrder, listeners, harms, ha, intercept, onIgnoredParam, ...data } = cluster
   return serialize({ seed, ca, nowSeconds: clock.now(), data } satisfies SavedCluster)
 }
 

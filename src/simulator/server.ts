@@ -202,7 +202,8 @@ async function handleRequest(api: Api, node: SimNode, request: IncomingMessage, 
     const target = parseTarget(request)
     format = target.format
 
-    const call = { method, path: cleanPath(target.path), credentials: readCredentials(request) }
+    const client = request.headers['user-agent']
+    const call = { method, path: cleanPath(target.path), credentials: readCredentials(request), client }
     const auth = await identify(api, node, call)
     const sent = await readParams(request, method, target.query)
 

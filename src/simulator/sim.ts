@@ -128,6 +128,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
     shared: new Map(),
     directories: new Map(),
     listeners: new Set(),
+    harms: [],
     answerDelayMs: options.delayMs ?? 0,
   }
   loadScenario(cluster, setup, await issueIdentities(setup), secrets)
@@ -198,6 +199,7 @@ async function issueIdentity(host: HostAddress, authority: NodeCertificate, nowM
 function loadScenario(cluster: SimCluster, setup: ScenarioSetup, identities: HostIdentity[], secrets: Secrets) {
   cluster.scenario = setup.name
   cluster.startedAt = cluster.clock.now()
+  cluster.harms = []
   cluster.shared.clear()
   cluster.directories.clear()
   setup.fill(cluster, identities, secrets)

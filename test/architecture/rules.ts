@@ -96,6 +96,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
     'ceph',
     'ha',
     'requests',
+    'harm',
     'system',
     'logs',
     'model',

@@ -11,6 +11,7 @@
  * The player maps each recorded task ID (UPID) to the simulator's, so recordings of a task's status and log work
  * automatically. Use `untilTaskEnds` to wait for the task first.
  */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { Agent, request } from 'node:https'
 import { gunzipSync } from 'node:zlib'
@@ -18,6 +19,7 @@ import type { SimNode } from '../../src/simulator/model/model.ts'
 import { makeCsrfToken, makeTicket } from '../../src/simulator/requests/login.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
 import { findTask } from '../../src/simulator/system/tasks.ts'
+import { otherClient } from '../harm.ts'
 
 /** One recorded request and its response. */
 export interface Recording {
@@ -167,17 +169,27 @@ export class Player {
 
   private request(method: string, url: URL, headers: Record<string, string>, body: string | undefined) {
     return new Promise<Answer>((resolve, reject) => {
-      const call = request(url, { method, headers, agent: this.agents }, (response) => {
-        const chunks: Buffer[] = []
-        response.on('data', (chunk: Buffer) => chunks.push(chunk))
-        response.on('end', () => {
-          const text = Buffer.concat(chunks).toString('utf8')
-          const contentType = response.headers['content-type'] ?? null
-          const reason = response.statusMessage ?? ''
-          const json = contentType?.startsWith('application/json') ?? false
-          resolve({ status: response.statusCode ?? 0, reason, contentType, text, body: json ? JSON.parse(text) : null })
-        })
-      })
+      const call = request(
+        url,
+        { method, headers: { 'user-agent': otherClient, ...headers }, agent: this.agents },
+        (response) => {
+          const chunks: Buffer[] = []
+          response.on('data', (chunk: Buffer) => chunks.push(chunk))
+          response.on('end', () => {
+            const text = Buffer.concat(chunks).toString('utf8')
+            const contentType = response.headers['content-type'] ?? null
+            const reason = response.statusMessage ?? ''
+            const json = contentType?.startsWith('application/json') ?? false
+            resolve({
+              status: response.statusCode ?? 0,
+              reason,
+              contentType,
+              text,
+              body: json ? JSON.parse(text) : null,
+            })
+          })
+        },
+      )
       call.on('error', reject)
       call.end(body)
     })

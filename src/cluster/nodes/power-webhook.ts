@@ -24,7 +24,7 @@ export function openPowerWebhook(address: string): PowerDevice {
 /** Posts a command as JSON. Credentials in the URL are moved to a header, because `fetch` rejects such URLs. */
 export async function postCommand(address: string, command: object): Promise<void> {
   const url = new URL(address)
-  const headers = new Headers({ 'content-type': 'application/json' })
+  const headers = new Headers({ 'content-type': 'application/json', 'user-agent': 'Quorum' })
   if (url.username !== '' || url.password !== '') {
     const login = decodePercent(`${url.username}:${url.password}`)
     headers.set('authorization', `Basic ${Buffer.from(login).toString('base64')}`)

@@ -18,6 +18,7 @@ import { shutdownWorker, startWorker, stopWorker } from '../endpoints/qemu/qemu-
 import type { GuestAction, HaEnvironment, HaSettings, ShutdownPolicy } from '../ha/environment.ts'
 import type { Locks } from '../ha/locks.ts'
 import type { Watchdog } from '../ha/watchdog.ts'
+import { noteRecovery } from '../harm/replicas.ts'
 import { formatSid } from '../model/guests.ts'
 import {
   clusterNodes,
@@ -107,7 +108,10 @@ export function createNodeEnvironment({
     // Moves a guest's configuration from a fenced node to `target`.
     steal(sid, target) {
       const guest = findGuest(sid)
-      if (guest) moveGuest(sim, getVisibleConfig(node), guest, target)
+      if (!guest) return
+
+      noteRecovery(guest, target)
+      moveGuest(sim, getVisibleConfig(node), guest, target)
     },
     unlock: (sid) => void delete findGuest(sid)?.lock,
     // Older HA managers don't count guests outside HA as load, so they get an empty map.

@@ -19,6 +19,7 @@ import type { Ceph, CephPackages } from './ceph.ts'
 import type { GuestChange, GuestConfig, GuestProcess, LastSeen } from './guests.ts'
 import { emptyHa, type HaConfig } from './ha.ts'
 import type { Hardware, NetworkInterface } from './hardware.ts'
+import type { Cause, Harm } from './harm.ts'
 import type { Intercept } from './intercept.ts'
 import type { Journal } from './journal.ts'
 import type { Mapping } from './mappings.ts'
@@ -273,6 +274,8 @@ export interface SimCluster {
   /** LDAP and Active Directory servers, by address. */
   directories: Map<string, Directory>
   listeners: Set<(event: SimEvent) => void>
+  /** The harm that requests have done since the scenario was loaded, oldest first. */
+  harms: Harm[]
   /** Boot delays for all nodes, where they differ from the default. */
   bootGaps?: Partial<BootGaps>
   /** Makes a booting node wait for quorum before it starts its API, for at most 84 seconds, as Proxmox does. */
@@ -319,6 +322,8 @@ export const runsPve9 = ({ sim, node }: { sim: SimCluster; node: SimNode }) => i
 export interface NodeContext {
   sim: SimCluster
   node: SimNode
+  /** The request that is being carried out. Undefined for what HA, a boot or an injected fault does. */
+  cause?: Cause | undefined
 }
 
 export const emit = (sim: SimCluster, event: SimEvent) => {

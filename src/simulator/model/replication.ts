@@ -28,7 +28,23 @@ export interface ReplicationJob {
   requestedAt?: number
 }
 
-const jobsOf = ({ replication }: ClusterConfig, { vmid }: GuestConfig): ReplicationJob[] =>
+/** The time between runs under Proxmox's default schedule. */
+export const SYNC_INTERVAL_SECONDS = 15 * 60
+
+export const startOfSyncInterval = (seconds: number): number =>
+  Math.floor(seconds / SYNC_INTERVAL_SECONDS) * SYNC_INTERVAL_SECONDS
+
+/** Returns when the job last ran: on the quarter hour or on request. A stalled job keeps the time when it got stuck. */
+export const lastTryAt = ({ stalledAt, requestedAt = 0 }: ReplicationJob, now: number): number =>
+  stalledAt ?? Math.max(startOfSyncInterval(now), requestedAt)
+
+/** Returns when the job last succeeded, or 0. If the last run failed, we pretend that the one before it succeeded. */
+export function lastSyncAt(job: ReplicationJob, now: number): number {
+  if (job.hasNeverSynced) return 0
+  return lastTryAt(job, now) - (job.error === undefined ? 0 : SYNC_INTERVAL_SECONDS)
+}
+
+export const jobsOf = ({ replication }: ClusterConfig, { vmid }: GuestConfig): ReplicationJob[] =>
   [...(replication?.values() ?? [])].filter((job) => job.guest === vmid)
 
 /** Returns the IDs of the guest's volumes that have a replica on the node `target`. */

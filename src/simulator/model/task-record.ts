@@ -28,5 +28,7 @@ export interface TaskRecord extends UpidParts {
   percent?: number
   /** The program name under which the task writes to the system log. */
   tag: string
+  /** The node that a migration or clone puts its guest on. Proxmox has no such field. */
+  targetNode?: string | undefined
   stop: AbortController
 }

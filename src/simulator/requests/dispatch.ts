@@ -12,17 +12,19 @@
 
 import { badParams, forbidden, PveFault } from '../base/fault.ts'
 import type { Reply } from '../base/reply.ts'
+import type { Cause } from '../model/harm.ts'
 import type { Method } from '../model/intercept.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
 import { canReach, clusterNodes, getVisibleConfig, lacksProxy, nodeByName } from '../model/model.ts'
 import type { EndpointFacts, PveSchema } from '../schema/facts.ts'
 import { loadSchema } from '../schema/load.ts'
 import { findEndpoint, mergeParams, verifyParams } from '../schema/verify.ts'
+import { taskOwner } from '../system/tasks.ts'
 import { inHashOrder } from './hash-order.ts'
 import { runAndReportIgnored } from './ignored-params.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import { type Auth, authoriseEndpoint } from './permissions.ts'
-import { makeContext, type Routes } from './router.ts'
+import { makeContext, type Params, type Routes } from './router.ts'
 import { areWorkersHeld, delaySlowRead, waitForLvm } from './slow-reads.ts'
 import { type RequestParams, toReply } from './wire.ts'
 
@@ -36,6 +38,8 @@ export interface Call {
   method: Method
   path: string
   credentials: Credentials
+  /** The `User-Agent` header. */
+  client?: string | undefined
 }
 
 const CALLS_WITHOUT_LOGIN = new Set([
@@ -97,7 +101,8 @@ export async function dispatch(
   if (!verified.ok) throw badParams(verified.errors)
 
   const anonymous = { userid: '' }
-  const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? anonymous })
+  const cause = describeCause(call, auth, verified.params)
+  const context = makeContext({ sim, node, entry, cause, params: verified.params, auth: auth ?? anonymous })
   if (request.upload) context.upload = request.upload
   // Simulate slow responses. A `protected` endpoint needs an API worker, and those may all be stuck in LVM commands.
   if (endpointSchema.protected && areWorkersHeld(context)) await waitForLvm(context)
@@ -111,6 +116,11 @@ export async function dispatch(
   const reply = toReply(await answer)
   // Shuffle whatever Proxmox returns in no particular order.
   return call.method === 'GET' ? inHashOrder(endpoint.template, reply, sim.hashOrder ?? sim.random) : reply
+}
+
+function describeCause({ method, path, client }: Call, auth: Auth | undefined, { vmid, newid }: Params): Cause {
+  const user = auth && taskOwner({ user: auth.userid, tokenid: auth.tokenid })
+  return { call: `${method} ${path}`, user, client, vmids: [vmid, newid].map(Number).filter(Number.isInteger) }
 }
 
 /** Throws a 403 if the caller uses an API token for an endpoint that requires a login ticket. */

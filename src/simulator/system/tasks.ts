@@ -35,6 +35,8 @@ export interface TaskHandle extends Worker {
   /** Logs a `WARN: ` line. The task will then end with `WARNINGS: n` instead of `OK`. */
   warn(text: string): void
   progress(percent: number): void
+  /** Declares the node that the task puts its guest on. */
+  setTargetNode(name: string | undefined): void
   readonly signal: AbortSignal
 }
 
@@ -102,6 +104,9 @@ async function execute(sim: SimCluster, node: SimNode, record: TaskRecord, run: 
     },
     progress: (percent) => {
       record.percent = percent
+    },
+    setTargetNode: (name) => {
+      record.targetNode = name
     },
     sleep: (seconds) => sim.clock.sleep(seconds, signal),
   }

@@ -17,7 +17,8 @@ beforeAll(async () => {
     },
     set isOn(isOn) {
       if (isOn) powerOn(world.installation.sim.cluster, world.node('pve1'))
-      else cutPower(world.installation.sim.cluster, world.node('pve1'))
+      else
+        cutPower(world.installation.sim.cluster, world.node('pve1'), { call: 'ForceOff', client: 'Quorum', vmids: [] })
     },
   })
   const redfish = { url: bmc.url, ...bmc.login, tls: { fingerprints: [bmc.fingerprint] } }

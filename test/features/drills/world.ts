@@ -87,7 +87,7 @@ export class DrillWorld {
       request.on('end', () => {
         world.device.told.push(`${name} ${body}`)
         if (world.device.isDeaf && body.includes('on')) return void response.writeHead(500).end()
-        const headers = { 'content-type': 'application/json' }
+        const headers = { 'content-type': 'application/json', 'user-agent': request.headers['user-agent']! }
         fetch(`${installation.sim.control}/api/lab/nodes/${name}`, { method: 'POST', headers, body }).then(
           ({ status }) => response.writeHead(world.device.isBroken ? 500 : status).end(),
           () => response.writeHead(502).end(),

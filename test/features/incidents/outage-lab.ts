@@ -310,6 +310,7 @@ function createCluster(nodeCount: number): SimCluster {
     shared: new Map(),
     directories: new Map(),
     listeners: new Set(),
+    harms: [],
   }
   const common = { domain: 'lab.test', authority, certificate: authority, uptime: 86_400, rootPassword: 'unused' }
   sim.nodes = Array.from({ length: nodeCount }, (_, i) =>

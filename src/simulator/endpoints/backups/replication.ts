@@ -9,7 +9,13 @@
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { isPve9 } from '../../model/model.ts'
-import type { ReplicationJob } from '../../model/replication.ts'
+import {
+  lastSyncAt,
+  lastTryAt,
+  type ReplicationJob,
+  SYNC_INTERVAL_SECONDS,
+  startOfSyncInterval,
+} from '../../model/replication.ts'
 import { type Context, type Routes, withCfsLock } from '../../requests/router.ts'
 
 export const routes: Routes = {
@@ -19,9 +25,6 @@ export const routes: Routes = {
   'POST /nodes/{node}/replication/{id}/schedule_now': runNow,
   'DELETE /cluster/replication/{id}': deleteJob,
 }
-
-/** The time between runs under Proxmox's default schedule. */
-const INTERVAL_SECONDS = 15 * 60
 
 function listVisibleJobs(ctx: Context): [id: string, job: ReplicationJob][] {
   return [...(ctx.config.replication ?? [])].filter(([, { guest }]) => ctx.can(`/vms/${guest}`, 'VM.Audit'))
@@ -42,28 +45,21 @@ function listJobs(ctx: Context): Json {
 /** Lists the state of the jobs whose guest is on this node. */
 function listStates(ctx: Context): Json {
   const { now, config, node } = ctx
-  const startOfInterval = (seconds: number): number => Math.floor(seconds / INTERVAL_SECONDS) * INTERVAL_SECONDS
   return listVisibleJobs(ctx)
     .filter(([, job]) => config.guests.get(job.guest)?.node === node.name)
-    .map(([id, { guest, target, error, hasNeverSynced, isDisabled, pid, stalledAt, requestedAt = 0 }]) => {
-      const failCount = error === undefined ? 0 : 1
-      // Runs happen on the quarter hour or on request. A stalled job keeps the time at which it got stuck.
-      const lastTry = stalledAt ?? Math.max(startOfInterval(now), requestedAt)
-      return {
-        id,
-        guest,
-        target,
-        type: 'local',
-        error,
-        disable: isDisabled ? 1 : undefined,
-        pid,
-        fail_count: failCount,
-        last_try: lastTry,
-        // If the last attempt failed, pretend that the one before it succeeded.
-        last_sync: hasNeverSynced ? 0 : lastTry - failCount * INTERVAL_SECONDS,
-        next_sync: startOfInterval(lastTry) + INTERVAL_SECONDS,
-      }
-    })
+    .map(([id, job]) => ({
+      id,
+      guest: job.guest,
+      target: job.target,
+      type: 'local',
+      error: job.error,
+      disable: job.isDisabled ? 1 : undefined,
+      pid: job.pid,
+      fail_count: job.error === undefined ? 0 : 1,
+      last_try: lastTryAt(job, now),
+      last_sync: lastSyncAt(job, now),
+      next_sync: startOfSyncInterval(lastTryAt(job, now)) + SYNC_INTERVAL_SECONDS,
+    }))
 }
 
 function findJobToChange(ctx: Context): ReplicationJob {

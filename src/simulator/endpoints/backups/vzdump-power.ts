@@ -63,7 +63,7 @@ async function backUpStoppingContainer({ place, task, guest: { vmid }, write }: 
  */
 async function backUpStoppedVm({ place, task, guest, write }: GuestBackup): Promise<void> {
   task.log('INFO: starting kvm to execute backup task')
-  launch(place, guest)
+  launch(place, guest, { isForBackup: true })
   setQmpStatus(place, guest.vmid, 'prelaunch')
 
   try {

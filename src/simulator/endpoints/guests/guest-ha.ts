@@ -6,8 +6,10 @@
  * the HA manager, and succeed after about a second, before anything has happened to the guest. The manager reads the
  * request in its next round and may drop it. The actual work is done by a later task of `root@pam`, such as `qmstart`.
  */
+
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
+import { noteHaRequest } from '../../harm/addresses.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import { isQuorate } from '../../model/model.ts'
 import type { Context } from '../../requests/router.ts'
@@ -24,6 +26,7 @@ export function haStart(ctx: Context, sid: string) {
     const resource = resources.get(sid)
     if (!resource) throw failedCommand(command)
     resource.keys.state = 'started'
+    noteHaRequest(ctx, ctx.vmid)
   })
 }
 

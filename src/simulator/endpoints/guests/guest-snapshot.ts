@@ -12,6 +12,7 @@
 
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
+import { noteErasedVolume } from '../../harm/volumes.ts'
 import { isCloudinit, listDisks, sizeOfDrive } from '../../model/drives.ts'
 import type { GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'
 import type { NodeContext } from '../../model/model.ts'
@@ -143,7 +144,9 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
     await task.sleep(0.5)
     for (const { drive } of listDisks(snapshot.keys).filter((disk) => !isCloudinit(disk.drive))) {
       await task.sleep(0.3)
-      requireVolume(ctx, drive.file).volume.size = sizeOfDrive(drive)
+      const found = requireVolume(ctx, drive.file)
+      noteErasedVolume(ctx, found)
+      found.volume.size = sizeOfDrive(drive)
     }
 
     editGuest(ctx, vmid, (edited) => {

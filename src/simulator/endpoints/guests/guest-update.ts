@@ -8,8 +8,10 @@
  * Removing or replacing a disk doesn't delete its volume. The volume stays in the configuration as `unused0`, `unused1`
  * and so on, and is deleted when that key is removed.
  */
+
 import { badParams, fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
+import { listConflicts, noteNewConflicts } from '../../harm/addresses.ts'
 import { isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, listDisks, parseDrive } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import type { NodeContext } from '../../model/model.ts'
@@ -34,7 +36,9 @@ export interface ConfigChange {
 
 /** Applies the change and deletes the volumes that it frees. New volumes in `change.keys` must already exist. */
 export async function changeConfig(context: NodeContext, vmid: number, change: ConfigChange, worker: Worker) {
+  const conflictsBefore = listConflicts(context, vmid)
   const volidsToDelete = editGuest(context, vmid, (guest) => recordChange(context, guest, change, worker))
+  noteNewConflicts(context, vmid, conflictsBefore)
 
   const guest = findGuestOnNode(context, vmid)
   if (!guest) return

@@ -14,7 +14,7 @@
 
 import { MIB, renderBytes } from '../../base/sizes.ts'
 import { isDriveKey, parseDrive, printDrive } from '../../model/drives.ts'
-import type { NodeContext } from '../../model/model.ts'
+import { canReach, type NodeContext } from '../../model/model.ts'
 import { logMirrorEnd, mirrorProgress, supportedFormat } from '../qemu/qemu-copy.ts'
 import { type FoundVolume, findVolume, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { waitInSteps } from '../storage/storage-copy.ts'
@@ -135,8 +135,14 @@ export function useCopies({ place, vmid, running }: Migration, disks: LocalDisk[
   })
 }
 
-/** Deletes the copies from the target node after an error. */
+/**
+ * Deletes the copies from the target node after an error. The partial copies stay there if the target is unreachable,
+ * or if the source node's shutdown has interrupted the migration.
+ */
 export function deleteCopies(migration: Migration, disks: LocalDisk[]) {
+  const { node } = migration.place
+  if (node.power === 'stopping' || !canReach(node, migration.target)) return
+
   const copies = disks.flatMap(({ copy }) => copy?.volid ?? [])
   discardVolumes(onTarget(migration), copies, migration.log)
 }

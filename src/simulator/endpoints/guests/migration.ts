@@ -94,6 +94,7 @@ export function newMigration(
 ): Migration {
   const { clock } = place.sim
   const startedAt = clock.now()
+  task.setTargetNode(target.name)
   return {
     place,
     vmid,

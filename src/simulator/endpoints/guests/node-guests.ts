@@ -9,8 +9,10 @@
  * The results are based on `test/recordings/operations/all.jsonl.gz`, and the order on
  * `test/recordings/maintenance/shutdown.jsonl.gz`.
  */
+
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
+import { noteKilledTasks } from '../../harm/nodes.ts'
 import { formatSid, type GuestConfig, guestName, guestsOn } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import { getVisibleConfig, isQuorate, type NodeContext, type SimNode } from '../../model/model.ts'
@@ -90,6 +92,7 @@ export function startGuestsAtBoot(place: NodeContext): void {
 export async function stopGuestsAtShutdown(place: NodeContext): Promise<void> {
   const { sim, node } = place
   const interrupted = node.tasks.filter((task) => isTaskRunning(task) && (isBootTask(task) || task.type === 'vzdump'))
+  noteKilledTasks(sim, node, interrupted)
   for (const task of interrupted) stopTask(task)
 
   await new Promise<void>((resolve) => {

@@ -6,10 +6,12 @@
  * These endpoints only change the configuration or queue a command. Nothing happens to the guest until the CRM's next
  * round (see `ha/manager.ts`). For example, a migration that a rule forbids still gets a 200 response.
  */
+
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { dropFromRules, resourcesDigest } from '../../ha/config.ts'
 import { readRules } from '../../ha/rules.ts'
+import { noteHaRequest } from '../../harm/addresses.ts'
 import { type HaResource, isHaManaged } from '../../model/ha.ts'
 import { runsPve9 } from '../../model/model.ts'
 import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } from '../../requests/router.ts'
@@ -78,6 +80,7 @@ function createResource(ctx: Context) {
     const { resources } = ctx.config.ha
     if (resources.has(resource.sid)) throw fail(`resource ID '${resource.sid}' already defined`)
     resources.set(resource.sid, resource)
+    noteHaRequest(ctx, Number(sidParam(ctx).name))
   })
 }
 
@@ -116,6 +119,7 @@ function updateResource(ctx: Context) {
     checkDigest(ctx, resourcesDigest(ctx.config))
     const resource = requireResource(ctx)
     resource.keys = updatedKeys(ctx, resource.keys, OPTIONS)
+    noteHaRequest(ctx, Number(sidParam(ctx).name))
   })
 }
 

@@ -59,6 +59,7 @@ async function runClone(
   newid: number,
   cloneVolume: CloneVolume,
 ) {
+  task.setTargetNode(ctx.optStr('target'))
   addGuest(ctx, newid, withNewMacs(ctx, keys), 'create', 'lxc')
   task.log(`creating a clone of container ${vmid} with ID ${newid}`)
 

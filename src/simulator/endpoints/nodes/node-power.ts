@@ -10,8 +10,21 @@
  *
  * Boots and shutdowns run on timers. Since the power may be cut in the meantime, these check that the node is still in
  * the same boot (`bootedAt`) before they continue.
+ *
+ * The parameter `cause` is the request that switches a node, to which any harm is attributed. Injected faults omit it.
  */
 
+import { noteAddressesAtStop } from '../../harm/addresses.ts'
+import {
+  findPowerCause,
+  isBreakable,
+  listDependentTasks,
+  noteKilledTasks,
+  notePowerChange,
+  noteWatchdogReset,
+  trackQuorum,
+} from '../../harm/nodes.ts'
+import { noteReplicasAtHalt } from '../../harm/replicas.ts'
 import { logMembershipChange } from '../../logs/corosync-messages.ts'
 import { updateJournal, writeLog } from '../../logs/journal.ts'
 import { LINK_DOWN, LINK_UP } from '../../logs/kernel-messages.ts'
@@ -25,11 +38,13 @@ import {
   type ShutdownOrigin,
 } from '../../logs/system-messages.ts'
 import { type BootGaps, DEFAULT_BOOT_GAPS } from '../../model/boot.ts'
+import { guestsOn } from '../../model/guests.ts'
+import type { Cause } from '../../model/harm.ts'
 import { clusterNodes, emit, isQuorate, isRunning, type SimCluster, type SimNode } from '../../model/model.ts'
 import { bootNewestKernel, endAbandonedDpkg } from '../../model/packages.ts'
 import { rememberGuests, rememberNode, rememberTasks } from '../../model/stats.ts'
 import { isUpsEmpty } from '../../model/ups.ts'
-import { killTasks } from '../../system/tasks.ts'
+import { killTasks, stopTask } from '../../system/tasks.ts'
 import { startGuestsAtBoot, stopGuestsAtShutdown } from '../guests/node-guests.ts'
 
 const SECONDS = {
@@ -49,20 +64,27 @@ const SECONDS = {
 }
 
 /** Simulates a power loss. Guests and tasks end immediately, but the other nodes only notice after a timeout. */
-export function cutPower(sim: SimCluster, node: SimNode) {
+export function cutPower(sim: SimCluster, node: SimNode, cause?: Cause) {
   if (node.power === 'off') return
+  notePowerChange(node, cause)
   switchOff(sim, node, 'cut')
   scheduleMembershipUpdate(sim, node)
 }
 
-function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
+function switchOff(sim: SimCluster, node: SimNode, how: 'shutdown' | 'cut') {
+  noteKilledTasks(sim, node, listDependentTasks(sim, node))
+  noteReplicasAtHalt(sim, node, how)
+  for (const guest of guestsOn(node.config, node)) {
+    if (node.processes.has(guest.vmid)) noteAddressesAtStop({ sim, node }, guest)
+  }
+
   updateJournal({ sim, node })
   // Save the last statistics and tasks, which the other nodes keep showing. A shutdown saves the statistics earlier.
-  if (node.network === 'up' && cause === 'cut' && node.power !== 'stopping') rememberGuests(sim, node)
+  if (node.network === 'up' && how === 'cut' && node.power !== 'stopping') rememberGuests(sim, node)
   if (node.network === 'up') rememberTasks(node)
 
   node.power = 'off'
-  node.offBy = cause
+  node.offBy = how
   delete node.bootAwaits
   delete node.isProxyStopped
   for (const vmid of node.processes.keys()) emit(sim, { kind: 'guest', node, vmid, change: 'lost-with-node' })
@@ -77,6 +99,7 @@ function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
 /** Simulates a reset by the watchdog, which is like a power loss followed by a boot. */
 export function resetNode(sim: SimCluster, node: SimNode) {
   logWatchdogExpiry({ sim, node })
+  noteWatchdogReset(sim, node)
   emit(sim, { kind: 'watchdog-reset', node })
   cutPower(sim, node)
   powerOn(sim, node)
@@ -96,18 +119,20 @@ function updateMembership(sim: SimCluster, node: SimNode) {
   const isIsolated = isRunning(node) && node.network === 'cut' && node.config.corosync !== undefined
   if (isMember === node.member && isIsolated === node.isolated) return
 
-  logMembershipChange(sim, node, () => {
+  function applyMembership(): void {
     node.member = isMember
     node.isolated = isIsolated
     if (isMember) delete node.frozen
-  })
+  }
+  trackQuorum(sim, node, () => logMembershipChange(sim, node, applyMembership))
   emit(sim, { kind: 'membership', node })
 }
 
 /** Boots the node. Does nothing unless it is off, able to start (no `staysOff` fault), and its UPS isn't empty. */
-export function powerOn(sim: SimCluster, node: SimNode) {
+export function powerOn(sim: SimCluster, node: SimNode, cause?: Cause) {
   if (node.power !== 'off' || node.staysOff || isUpsEmpty(sim.ups)) return
 
+  notePowerChange(node, cause)
   node.power = 'booting'
   delete node.offBy
   node.bootedAt = sim.clock.now()
@@ -245,9 +270,16 @@ function reconnect(sim: SimCluster, node: SimNode) {
 }
 
 /** Starts a clean shutdown or reboot. Guests are shut down first, and killed if they exceed their timeout. */
-export function shutDown(sim: SimCluster, node: SimNode, command: ShutdownCommand, origin: ShutdownOrigin = 'api') {
+export function shutDown(
+  sim: SimCluster,
+  node: SimNode,
+  command: ShutdownCommand,
+  origin: ShutdownOrigin = 'api',
+  cause?: Cause,
+) {
   if (node.power !== 'on') return
 
+  notePowerChange(node, cause)
   logShutdownRequest({ sim, node }, command, origin)
   node.power = 'stopping'
   // The status daemon `pvestatd` stops first, so the other nodes keep showing its last data.
@@ -259,7 +291,7 @@ export function shutDown(sim: SimCluster, node: SimNode, command: ShutdownComman
 
 /**
  * Runs the shutdown in systemd's order: first the guests that aren't under HA, then the HA daemons, which take care of
- * the remaining guests. Finally, it halts the node.
+ * the remaining guests. Finally, it interrupts the tasks that are still running, and halts the node.
  */
 async function stopServices(sim: SimCluster, node: SimNode, command: ShutdownCommand) {
   const { bootedAt } = node
@@ -269,7 +301,11 @@ async function stopServices(sim: SimCluster, node: SimNode, command: ShutdownCom
   await stopGuestsAtShutdown({ sim, node })
   if (isStillStopping()) await sim.ha?.leave(node, command)
 
-  sim.clock.at(Math.max(sim.clock.now() + 1, startedAt + SECONDS.halt), () => {
+  const haltAt = Math.max(sim.clock.now() + 1, startedAt + SECONDS.halt)
+  await sim.clock.sleep(haltAt - 1 - sim.clock.now())
+  if (isStillStopping()) interruptTasks(sim, node)
+
+  sim.clock.at(haltAt, () => {
     if (!isStillStopping()) return
     // If this option is set, the node stays on for that long after its API has stopped.
     if (!sim.secondsOnWithoutProxy) return halt(sim, node, command)
@@ -282,9 +318,16 @@ async function stopServices(sim: SimCluster, node: SimNode, command: ShutdownCom
   })
 }
 
+/** Sends the node's tasks a signal, as systemd does when it stops `pvedaemon`. Each task can still clean up. */
+function interruptTasks(sim: SimCluster, node: SimNode): void {
+  const tasks = node.tasks.filter(isBreakable)
+  noteKilledTasks(sim, node, tasks)
+  for (const task of tasks) stopTask(task)
+}
+
 function halt(sim: SimCluster, node: SimNode, command: ShutdownCommand) {
   logHalt({ sim, node }, command)
   switchOff(sim, node, 'shutdown')
   updateMembership(sim, node)
-  if (command === 'reboot') sim.clock.after(SECONDS.reboot, () => powerOn(sim, node))
+  if (command === 'reboot') sim.clock.after(SECONDS.reboot, () => powerOn(sim, node, findPowerCause(node)))
 }

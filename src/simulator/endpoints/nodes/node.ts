@@ -19,8 +19,8 @@ export const routes: Routes = {
   'GET /version': showVersion,
   'GET /nodes/{node}/version': showVersion,
   'GET /nodes/{node}/status': showStatus,
-  'POST /nodes/{node}/status': ({ sim, node, params }) =>
-    shutDown(sim, node, params.command === 'reboot' ? 'reboot' : 'shutdown'),
+  'POST /nodes/{node}/status': ({ sim, node, params, cause }) =>
+    shutDown(sim, node, params.command === 'reboot' ? 'reboot' : 'shutdown', 'api', cause),
   'GET /nodes/{node}/config': ({ node }) => ({
     wakeonlan: node.wakeonlan,
     'startall-onboot-delay': node.startallDelaySeconds,
@@ -104,7 +104,7 @@ function configure(ctx: Context) {
 }
 
 /** Sends a Wake-on-LAN packet from the node that received the request (`entry`), and returns the MAC address. */
-function wake({ sim, config, entry, params }: Context) {
+function wake({ sim, config, entry, params, cause }: Context) {
   const name = String(params.node)
   if (name === entry.name) throw badParams({ node: `'${name}' is local node, cannot wake my self!` })
 
@@ -113,7 +113,7 @@ function wake({ sim, config, entry, params }: Context) {
   if (!node.wakeonlan) throw fail(`No wake on LAN MAC address defined for '${name}'!`)
 
   // The packet isn't acknowledged, so the response is the same even if it doesn't arrive.
-  if (entry.network === 'up') powerOn(sim, node)
+  if (entry.network === 'up') powerOn(sim, node, cause)
   return /(?:[\da-f]{2}:){5}[\da-f]{2}/i.exec(node.wakeonlan)?.[0] ?? node.wakeonlan
 }
 

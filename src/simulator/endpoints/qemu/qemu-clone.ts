@@ -26,7 +26,7 @@ import {
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import { isStorageOnNode } from '../../model/storages.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
-import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
+import { canCleanUp, isInterrupted, type TaskHandle } from '../../system/tasks.ts'
 import {
   addGuest,
   checkLock,
@@ -147,6 +147,7 @@ function checkVmidFree(ctx: Context, newid: number) {
 
 async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, pool: string | undefined) {
   const { newid, target } = request
+  task.setTargetNode(target)
   await task.sleep(RACE_SECONDS)
   checkVmidFree(ctx, newid)
   checkWritable(ctx, ctx.vmid)
@@ -183,7 +184,8 @@ async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, p
       discardVolumes(ctx, createdVolids, task.log)
       deleteGuestConfig(ctx, newid)
     }
-    throw fail(`clone failed: ${(error as Error).message}`)
+    const isEndedByShutdown = isInterrupted(task) && ctx.node.power === 'stopping'
+    throw fail(`clone failed: ${isEndedByShutdown ? 'interrupted by signal' : (error as Error).message}`)
   }
 
   if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(newid)

@@ -92,9 +92,9 @@ function start(ctx: Context): Json {
  * Starts a VM or container on behalf of another task, such as the one that created it. The start runs in a separate
  * task as the same user.
  */
-export function startInTask({ sim, auth }: Context, { node }: TaskHandle, vmid: number) {
+export function startInTask({ sim, auth, cause }: Context, { node }: TaskHandle, vmid: number) {
   const { userid: user, tokenid } = auth
-  const context = { sim, node }
+  const context = { sim, node, cause }
   const isContainer = findGuestOnNode(context, vmid)?.type === 'lxc'
   const spec = { type: isContainer ? 'vzstart' : 'qmstart', id: String(vmid), user, tokenid }
   startTask(sim, node, spec, isContainer ? containerStart(context, vmid) : startWorker(context, vmid))

@@ -11,6 +11,8 @@
 
 import { fail } from '../../base/fault.ts'
 import { MIB } from '../../base/sizes.ts'
+import { noteAddressesAtStart, noteAddressesAtStop } from '../../harm/addresses.ts'
+import { noteLastWrite, noteStartFromReplica } from '../../harm/replicas.ts'
 import { guestEndMessages, logGuestStart } from '../../logs/guest-messages.ts'
 import { writeLog } from '../../logs/journal.ts'
 import { isCloudinit, isNetKey, isVolume, listDrives, listUsedStorages, parseNet } from '../../model/drives.ts'
@@ -22,7 +24,7 @@ import { countCores, currentName, getMemoryBytes, saveReportedFigures } from '..
 import { backingKey, hasDiskOnFullStorage, isBlockedByStorage, type PoolCondition } from '../../model/storages.ts'
 import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../system/tasks.ts'
 import { findPlugError } from '../guests/guest-bridges.ts'
-import { findGuestOnNode, hasTag, requireRunning } from '../guests/guest-configs.ts'
+import { findGuestOnNode, hasTag, requireGuest, requireRunning } from '../guests/guest-configs.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { activate, findVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 
@@ -34,6 +36,8 @@ function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
 
 interface LaunchOptions extends Pick<GuestProcess, 'bootedAt' | 'isOpeningDisk' | 'trouble'> {
   paused?: boolean
+  /** Set if the process only reads the disks of a stopped VM for a backup, without booting it. */
+  isForBackup?: boolean
 }
 
 /** Creates the guest's process without any checks. A live migration passes `bootedAt`, since it doesn't reboot. */
@@ -57,8 +61,14 @@ export function launch(context: NodeContext, guest: GuestConfig, options: Launch
   logGuestStart(context, process)
 
   const isLiveMigration = options.bootedAt !== undefined
+  if (!isLiveMigration && !options.isForBackup) noteStart(context, guest)
   if (!isLiveMigration && !options.isOpeningDisk)
     emit(sim, { kind: 'guest', node, vmid: guest.vmid, change: 'started' })
+}
+
+function noteStart(context: NodeContext, guest: GuestConfig): void {
+  noteStartFromReplica(context, guest)
+  noteAddressesAtStart(context, guest)
 }
 
 /** Sets QEMU's state. The cluster's guest list only shows it after the next update from `pvestatd`. */
@@ -76,7 +86,9 @@ const WRITE_RETRY_SECONDS = 1
 export function resumeProcess(context: NodeContext, vmid: number) {
   const process = requireRunning(context, vmid)
   const hasFailedWrite = process.qmpstatus === 'io-error'
+  const bootsNow = process.qmpstatus === 'prelaunch'
   setQmpStatus(context, vmid, 'running')
+  if (bootsNow) noteStart(context, requireGuest(context, vmid))
   if (!hasFailedWrite) return
 
   context.sim.clock.after(WRITE_RETRY_SECONDS, () => {
@@ -99,6 +111,12 @@ export function removeProcess(context: NodeContext, vmid: number, end: ProcessEn
   const { sim, node } = context
   const guest = findGuestOnNode(context, vmid)
   if (guest) saveReportedFigures(context, guest)
+
+  const hasBooted = node.processes.has(vmid) && node.processes.get(vmid)?.qmpstatus !== 'prelaunch'
+  if (guest && hasBooted) {
+    noteLastWrite(sim, guest)
+    noteAddressesAtStop(context, guest)
+  }
 
   const wasRunning = node.processes.delete(vmid)
   if (guest && isQuorate(sim, node)) applyPending(context, guest)

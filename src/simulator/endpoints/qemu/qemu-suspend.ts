@@ -106,7 +106,7 @@ export function resumeFromDisk(context: NodeContext, vmid: number, task: TaskHan
     const { vmstate } = guest.keys
     task.log(`activating and using '${vmstate}' as vmstate`)
     const stateVolume = findVolume(context, String(vmstate))
-    if (stateVolume) freeVolume(stateVolume, task.log)
+    if (stateVolume) freeVolume(context, stateVolume, task.log)
 
     guest.keys = withoutSavedState(guest.keys)
     delete guest.lock

@@ -174,7 +174,7 @@ async function removeVolume(ctx: Context, task: TaskHandle, target: TargetVolume
   await withStorageLock(ctx, entry, task, () => {
     const found = findVolume(ctx, volid)
     if (found?.volume.protected) throw fail(`cannot remove protected volume '${target.name}' on '${entry.storage}'`)
-    if (found) freeVolume(found, task.log)
+    if (found) freeVolume(ctx, found, task.log)
     else reportMissing(target, task)
   })
   task.log(`Removed volume '${volid}'`)

@@ -8,8 +8,10 @@
  *
  * Creating or deleting a volume on a shared storage needs a cluster-wide lock, and therefore fails without quorum.
  */
+
 import { fail } from '../../base/fault.ts'
 import { GIB, MIB } from '../../base/sizes.ts'
+import { noteErasedVolume } from '../../harm/volumes.ts'
 import { isPve9, type NodeContext } from '../../model/model.ts'
 import { type Backing, getUsedBytes, type StorageEntry, type Volume } from '../../model/storages.ts'
 import type { Worker } from '../../system/tasks.ts'
@@ -54,7 +56,7 @@ export async function createVolume(
 /** Deletes a volume while holding the storage's lock. Does nothing if the volume doesn't exist. */
 export async function deleteVolume(place: NodeContext, worker: Worker, volid: string) {
   const found = findVolume(place, volid)
-  if (found) await withStorageLock(place, found.entry, worker, () => freeVolume(found, worker.log))
+  if (found) await withStorageLock(place, found.entry, worker, () => freeVolume(place, found, worker.log))
 }
 
 /** Deletes volumes to clean up after an error, without taking the lock. Logs and skips any that can't be deleted. */
@@ -62,7 +64,7 @@ export function discardVolumes(place: NodeContext, volids: string[], log: Log) {
   for (const volid of volids) {
     try {
       const found = findVolume(place, volid)
-      if (found) freeVolume(found, () => {})
+      if (found) freeVolume(place, found, () => {})
     } catch (error) {
       log(`unable to remove volume '${volid}' - ${(error as Error).message}`)
     }
@@ -203,10 +205,12 @@ export function imageName(entry: StorageEntry, vmid: number, stem: string, forma
 }
 
 /** Removes the volume from its storage. Throws if linked clones still use it as their base image. */
-export function freeVolume({ backing, entry, volume, volid }: FoundVolume, log: Log) {
+export function freeVolume(place: NodeContext, found: FoundVolume, log: Log) {
+  const { backing, entry, volume, volid } = found
   if (backing.volumes.some((other) => other.parent === volume.name)) {
     throw fail(`base volume '${volid}' is still in use by linked cloned`)
   }
+  noteErasedVolume(place, found)
   backing.volumes.splice(backing.volumes.indexOf(volume), 1)
   if (getLayout(entry) === 'lvm' || getLayout(entry) === 'lvmthin') {
     log(`  Logical volume "${baseName(volume.name)}" successfully removed.`)
