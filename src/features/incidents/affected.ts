@@ -53,7 +53,6 @@ export interface ObservedGuest {
   replacedAt?: number | undefined
 }
 
-export const maxAffected = 200
 /** HA states of a guest that was stopped on request. */
 const stoppedHaStates = new Set(['stopped', 'request_stop', 'stopping', 'disabled'])
 
@@ -150,14 +149,13 @@ const stateAfterEvent: Partial<Record<EventKind, { state: AffectedGuest['state']
   'guest.move-failed': { state: 'running' },
 }
 
-/** Updates the guest that the event is about, or adds it to the incident if it is new and there is room. */
+/** Updates the guest that the event is about, or adds it to the incident if it is new. */
 export function updateGuest(incident: Incident, event: ClusterEvent, guests: readonly ObservedGuest[] = []): Incident {
   const sid = event.guest
   if (sid === undefined || !tellsWhetherGuestRuns(event)) return incident
 
   const before = incident.affected.find(({ guest }) => guest === sid)
-  const takesNewGuests = !incident.isNotice && incident.affected.length < maxAffected
-  if (!before && !takesNewGuests) return incident
+  if (!before && incident.isNotice) return incident
   if (before?.isDeleted) return incident
 
   const observed = guests.find(({ guest }) => guest === sid)

@@ -14,7 +14,7 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { type Expectation, findWholeClusterChange } from '../../core/expected.ts'
 import type { Expectations } from '../../engine/jobs/expectations.ts'
 import type { Loops, RunningLoop } from '../../engine/loops/loops.ts'
-import { maxAffected, type ObservedGuest } from '../incidents/affected.ts'
+import type { ObservedGuest } from '../incidents/affected.ts'
 import type { ReadCluster } from '../incidents/cluster-observer.ts'
 import type { EventLog } from '../watch/event-log.ts'
 import type { ClusterView } from '../watch/freshness.ts'
@@ -101,7 +101,7 @@ export class OutageFollower {
       const key = `guest.not-started ${guest} ${job}`
       return { kind: 'guest.not-started', cluster, key, severity: 'critical', at, node, guest, values: { name } }
     }
-    await report(unstarted.slice(0, maxAffected).map(toEvent))
+    await report(unstarted.map(toEvent))
   }
 
   /** Ends the expectation, and notes in an unfinished shutdown record that the cluster was brought back by hand. */

@@ -26,6 +26,14 @@ describe('a failed node', () => {
     ])
   })
 
+  test('it follows every guest that its events name, however many there are', () => {
+    const recoveries = Array.from(
+      { length: 250 },
+      (_, index): Reported => ['guest.recovered', { guest: `vm:${1000 + index}`, from: 'pve1', to: 'pve2' }],
+    )
+    expect(failover().events(130, ...recoveries).only.affected).toHaveLength(252)
+  })
+
   test('escalation counts from now after the clock was set back, and that is no new alert', () => {
     const { only } = new Cluster().events(0, lost()).refresh(-3600).refresh(-3500)
     expect(only).toMatchObject({ alertedAt: at(-3600), alerts: 1 })
