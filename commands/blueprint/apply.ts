@@ -11,6 +11,7 @@ import { z } from 'zod'
 import { getConfirmedHaState, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import type { HaChange } from '../../src/cluster/ha/changes.ts'
 import { stopWarnings } from '../../src/cluster/ha/config-plan.ts'
+import { warnOfMigrations } from '../../src/cluster/ha/failover/check-change.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import type { Field } from '../../src/core/message.ts'
@@ -97,6 +98,7 @@ export default defineCommand({
       title: stepTitle(step, strings),
       payload: step.job.payload,
     }))
+    const haChanges = listHaChanges(jobs)
     const wipedLuns = jobs.flatMap(({ wipes }) => wipes ?? [])
 
     const details: Parameters<typeof planJob>[1] = {
@@ -106,7 +108,8 @@ export default defineCommand({
       warnings: [
         ...wipedLuns.map((lun) => translate('wipes', { lun })),
         ...jobs.flatMap(({ warnings }) => warnings ?? []),
-        ...stopWarnings(current.ha, listHaChanges(jobs), strings),
+        ...stopWarnings(current.ha, haChanges, strings),
+        ...(await warnOfMigrations(context, current.ha, haChanges)),
         ...describeWarnings(blueprint, current, strings),
       ],
       explain: {

@@ -1,14 +1,15 @@
 /**
  * The `ha arm` command, which turns HA back on after it was disarmed. While HA is disarmed, Proxmox neither fences
  * (resets) failed nodes nor recovers their guests. Proxmox only queues the request to arm, so workers/ha/ha-arm.ts
- * waits for the new state.
+ * waits for the new state. The user has to confirm if HA would then stop or restart a running guest.
  *
  * The command also hands back to HA any guests that `cluster shutdown` set to `ignored` and that are still in that
  * state. This part works even if HA is already armed.
  */
 
 import { z } from 'zod'
-import { refuseWithoutQuorum, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { readHa, refuseWithoutQuorum, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { warnOfArming } from '../../src/cluster/ha/failover/check-arming.ts'
 import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -24,7 +25,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'changes',
   subjects: { changes: ['ha'] },
-  permissions: [readPermissions.cluster, readPermissions.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   workers: [haArm],
   args: z.object({}),
   text: {
@@ -72,8 +73,9 @@ export default defineCommand({
   examples: [{ input: 'ha arm', refuses: 'is-armed' }],
   async plan({ proxmox, cluster, translate, strings, services, signal, userError }) {
     const { ha } = strings
-    const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
-    refuseWithoutQuorum({ entries }, cluster)
+    const snapshot = await readHa(proxmox, signal)
+    const { entries } = snapshot
+    refuseWithoutQuorum(snapshot, cluster)
 
     // Only versions that can disarm HA have a `fencing` entry in their status, so this doubles as the version check.
     const fencing = entries.find(({ type }) => type === 'fencing')
@@ -83,6 +85,8 @@ export default defineCommand({
     if (!fencing && sids.length === 0) throw userError('cannot-disarm')
     // `withMetGoal` makes this count as success in a pasted block of commands.
     if (!isDisarmed && sids.length === 0) throw userError('is-armed').withMetGoal()
+
+    const dangers = isDisarmed ? await warnOfArming({ proxmox, services, strings, signal }, snapshot) : []
 
     const fields = [
       ...optionalField(ha.labels.ha, isDisarmed && `${state} → armed`),
@@ -94,9 +98,10 @@ export default defineCommand({
     return planJob(haArm.job(sids.length > 0 ? { to: 'armed', sids } : { to: 'armed' }), {
       title: translate('title'),
       running: translate('running'),
-      node: pickClockNode({ nodes }),
+      node: pickClockNode(snapshot),
       fields,
-      warnings: isDisarmed ? [translate('means')] : [],
+      warnings: isDisarmed ? [...dangers, translate('means')] : [],
+      risk: dangers.length > 0 ? 'endangers' : undefined,
       explain: { shell, clicks: [ha.clicks.noClicks] },
       state: { state },
     })

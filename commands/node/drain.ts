@@ -15,6 +15,7 @@ import { type PlacementFacts, readPlacementAhead } from '../../src/cluster/guest
 import { judgeIntake } from '../../src/cluster/guests/receiving-nodes.ts'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { planDrain, type StayingGuest } from '../../src/cluster/ha/drain/drain.ts'
+import { warnOfMemoryShortage } from '../../src/cluster/ha/memory-shortage.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findFailbacksToDisable } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
@@ -153,7 +154,7 @@ export default defineCommand({
     if (hasMaintenanceMode(version))
       fields.push({ name: translate('maintenance'), value: translate('maintenanceIs', { node }) })
 
-    const warnings: string[] = []
+    const warnings = warnOfMemoryShortage(facts.model, moves, strings)
     if (ha.groups !== undefined && failbacks.length > 0) warnings.push(translate('groups', { ids }))
     if (mayGetGuestsBack(facts.snapshot, node)) warnings.push(translate('rebalances', { node }))
 

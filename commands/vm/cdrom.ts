@@ -5,7 +5,7 @@
  *
  * In Proxmox, a drive is a key in the VM's configuration, such as `ide2: local:iso/debian.iso,media=cdrom`. A running
  * VM sees a new disc immediately, but only gets a new drive at its next start. A VM can't start on a node that doesn't
- * have its disc's storage, so we warn about such nodes.
+ * have its disc's storage, so we warn about such nodes, and ask first if HA manages the VM.
  */
 
 import { z } from 'zod'
@@ -188,7 +188,9 @@ export default defineCommand({
     const warnings: string[] = []
     if (isRunning && isEject) warnings.push(translate('inUse'))
     if (isRunning && !existingDrive) warnings.push(translate('afterStart'))
-    if (iso) warnings.push(...(await warnOfUnreachableIso(context, facts, iso)))
+    const isoWarnings = iso ? await warnOfUnreachableIso(context, facts, iso) : []
+    warnings.push(...isoWarnings)
+    const preventsFailover = state.haManaged && isoWarnings.length > 0
 
     const describeDisc = (disc: string) => (disc === noDisc ? translate('empty') : disc)
     const before = existingDrive ? describeDisc(existingDrive.disc) : translate('noDrive')
@@ -211,6 +213,7 @@ export default defineCommand({
         ...optionalField(translate('bootOrder'), boot && parseConfig({ boot }).bootOrder.join(', ')),
       ],
       warnings,
+      risk: preventsFailover ? 'endangers' : undefined,
       explain: {
         shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${newDisc},media=cdrom`, boot })}   # ${node}`],
         clicks,

@@ -19,7 +19,7 @@ import {
   warnOfClosedNode,
 } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { placeGuest, readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
-import { freeMemoryOf, withoutZfsCaches } from '../../src/cluster/guests/free-memory.ts'
+import { withoutZfsCaches } from '../../src/cluster/guests/free-memory.ts'
 import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
@@ -28,6 +28,7 @@ import { readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
 import { modelGuest } from '../../src/cluster/ha/cluster-model.ts'
 import { planDrain } from '../../src/cluster/ha/drain/drain.ts'
 import { haMoveErrors } from '../../src/cluster/ha/ha-move-command.ts'
+import { warnOfMemoryShortage } from '../../src/cluster/ha/memory-shortage.ts'
 import {
   findObstacles,
   formatMigrationCommand,
@@ -43,7 +44,7 @@ import { createTranslate, defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import type { GuestPlacement } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { arg, formatSize, MiB } from '../../src/core/values/args.ts'
+import { arg, MiB } from '../../src/core/values/args.ts'
 import guestMigrate from '../../workers/guests/guest-migrate.ts'
 import haMigrate from '../ha/migrate.ts'
 
@@ -67,7 +68,6 @@ const text = defineTexts({
       offline: 'offline',
       restart: 'restart: containers cannot migrate live',
       copied: 'Local disks copied',
-      tight: 'Node {node} has only {free} of free memory, and the guest may use {memory}.',
     },
     errors: {
       ...haMoveErrors.en,
@@ -160,7 +160,6 @@ const text = defineTexts({
       offline: 'fuera de línea',
       restart: 'con reinicio: los contenedores no migran en vivo',
       copied: 'Discos locales que se copian',
-      tight: 'El nodo {node} solo tiene {free} de memoria libre, y el guest puede usar {memory}.',
     },
     errors: {
       ...haMoveErrors.es,
@@ -332,11 +331,11 @@ export default defineCommand({
     const localDisks = localDisksOf(migrationFacts.snapshot, vmid).map(({ key }) => key)
     const migration = { target: node, running, localDisks: args.local || localDisks.length > 0, storage }
 
-    const freeBytes = freeMemoryOf(target)
-    const lacksMemory = running && target.maxMemory > 0 && freeBytes < guest.maxMemory
-    const warnings: string[] = []
-    if (lacksMemory)
-      warnings.push(translate('tight', { node, free: formatSize(freeBytes), memory: formatSize(guest.maxMemory) }))
+    const warnings = warnOfMemoryShortage(
+      { ...migrationFacts.model, guests: [model] },
+      [{ sid, target: node }],
+      strings,
+    )
     warnings.push(...warnOfClosedNode(node, closed, strings))
 
     const plan = await planGuestJob(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {

@@ -82,6 +82,7 @@ const impossible = codes(`
   is-disarmed is-halted is-html is-paused is-starting iso-elsewhere join-bad-name join-no-answer join-offline-member
   join-unknown-name key-lost key-paused migrate-unknown
   linked-stays name-taken network-from-snippet network-no-port network-other-type network-so-already
+  no-drive no-place which-drive
   network-which no-free-slot no-images-storage no-import no-install-listener no-links no-node no-node-large-enough
   no-online-node no-other-node no-own-cluster no-qcow2 no-size-limit no-storage no-storage-for no-such-iso no-such-lun
   no-wake-address no-zone node-offline node-too-small not-a-decision not-for-images not-on-target nothing-selected

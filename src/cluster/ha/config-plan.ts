@@ -167,7 +167,7 @@ function stopsRunningGuest({ guests }: HaSnapshot, change: HaChange): boolean {
   return requestsStop && isRunning
 }
 
-const isStoppedState = (state: string | undefined): boolean => state === 'stopped' || state === 'disabled'
+export const isStoppedState = (state: string | undefined): boolean => state === 'stopped' || state === 'disabled'
 
 /** Finds the running containers that these changes would make HA move, which restarts them. */
 function findRestartedContainers(snapshot: HaSnapshot, changes: readonly HaChange[]): string[] {

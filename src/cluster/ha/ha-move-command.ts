@@ -41,6 +41,8 @@ import { judgeIntake } from '../guests/receiving-nodes.ts'
 import { type Affinities, effectsOfMove, type MoveEffects } from './affinity.ts'
 import { type ModelGuest, modelGuest } from './cluster-model.ts'
 import { toEffectiveAffinities } from './due-moves.ts'
+import { describeUncheckedMigrations } from './failover/check-migrations.ts'
+import { warnOfMemoryShortage } from './memory-shortage.ts'
 import { findObstacles, type MigrationFacts, readMigrationFacts } from './migration.ts'
 import { type MoveBack, predictMoveBack, warnOfMoveBack } from './move-back.ts'
 
@@ -135,7 +137,8 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       const fields = [{ name: strings.labels.node, value: `${sourceNode} → ${node}` }]
       if (along.length > 0) fields.push({ name: translate('along'), value: along.join(', ') })
 
-      const warnings: string[] = []
+      const dangers = warnOfDangers(facts, payload, strings)
+      const warnings = [...dangers]
       const vmWarning = text[caller.language].vm
       if (sid.startsWith('ct:')) warnings.push(translate('ct', { node }))
       else if (vmWarning) warnings.push(interpolate(vmWarning, { node }))
@@ -154,8 +157,9 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
         warnings,
         explain: { shell: [`ha-manager ${how} ${sid} ${node}`], clicks: [click] },
       }
-      // Require a confirmation if the move causes downtime, or if the move back could fail.
-      if (stopsRunningGuest(snapshot, payload) || moveBackObstacles.length > 0) plan.risk = 'endangers'
+      // Require a confirmation if the move causes downtime or may do so, or if the move back could fail.
+      if (stopsRunningGuest(snapshot, payload) || dangers.length > 0 || moveBackObstacles.length > 0)
+        plan.risk = 'endangers'
 
       return planJob(worker.job(payload), plan)
     },
@@ -229,21 +233,34 @@ function describeFirstObstacle(
   return { ...values, why: interpolate(text, values) }
 }
 
+/** Returns the guest and those that move along with it, in the state that they have during the move. */
+function listMovedGuests({ model }: MigrationFacts, { sid, along, how }: MovePayload): ModelGuest[] {
+  const movedGuests = model.guests.filter((guest) => guest.sid === sid || along.includes(guest.sid))
+  // A relocation stops the guest first, so the limits of a live migration don't apply.
+  return movedGuests.map((guest) => ({ ...guest, running: guest.running && how === 'migrate' }))
+}
+
+/** Returns warnings if the target lacks memory, or if we couldn't read whether a guest can run there. */
+function warnOfDangers(facts: MigrationFacts, payload: MovePayload, strings: Strings): string[] {
+  const { target } = payload
+  const guests = listMovedGuests(facts, payload)
+  const moves = guests.map(({ sid }) => ({ sid, target }))
+  const warnings = warnOfMemoryShortage(facts.model, moves, strings)
+
+  const isUnchecked = (guest: ModelGuest): boolean =>
+    findObstacles(facts, guest, target, { isAllowed: true }).some(({ why }) => why === 'unknown')
+  const uncheckedNames = guests.filter(isUnchecked).map(({ name }) => name)
+  if (uncheckedNames.length > 0) warnings.push(describeUncheckedMigrations(uncheckedNames, strings))
+  return warnings
+}
+
 /**
  * Throws if the guest, or one that moves along with it, can't get to the target or can't start there.
  * @throws UserError `ha-cannot-move`
  */
-function refuseObstacles(
-  facts: MigrationFacts,
-  { sid, along, how, target }: MovePayload,
-  localization: Localization,
-): void {
-  const movedGuests = facts.model.guests.filter((guest) => guest.sid === sid || along.includes(guest.sid))
-
-  for (const guest of movedGuests) {
-    // A relocation stops the guest first, so the limits of a live migration don't apply.
-    const duringMove = { ...guest, running: guest.running && how === 'migrate' }
-    const obstacle = describeFirstObstacle(facts, duringMove, target, localization)
+function refuseObstacles(facts: MigrationFacts, payload: MovePayload, localization: Localization): void {
+  for (const guest of listMovedGuests(facts, payload)) {
+    const obstacle = describeFirstObstacle(facts, guest, payload.target, localization)
     if (obstacle) throw new UserError('ha-cannot-move', obstacle)
   }
 }

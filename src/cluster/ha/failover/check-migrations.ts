@@ -9,17 +9,20 @@ import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
-import { findObstacles, type MigrationFacts, type Obstacle } from '../migration.ts'
+import { warnOfMemoryShortage } from '../memory-shortage.ts'
+import { findObstacles, type MigrationFacts } from '../migration.ts'
 import type { PredictedMove } from '../prediction/settle.ts'
 import { failoverTexts } from './texts.ts'
 
 export interface MigrationNotice {
   warnings: string[]
-  /** The kinds of obstacle that were found, such as `cpu`. Empty if no migration is known to have a problem. */
-  obstacles: Obstacle['why'][]
+  /** Whether a migration would fail, which leaves its guest running where it is. */
+  isBlocked: boolean
+  /** Whether a migration could crash a guest, or couldn't be checked. */
+  mayInterrupt: boolean
 }
 
-/** Returns a warning per guest and kind of obstacle, and one more that lists the guests we couldn't check. */
+/** Returns a warning per guest and kind of obstacle, one per node that lacks memory, and one for unchecked guests. */
 export function checkMigrations(
   facts: MigrationFacts,
   moves: readonly PredictedMove[],
@@ -28,7 +31,12 @@ export function checkMigrations(
   const language = getLanguage(strings)
   const texts = failoverTexts[language]
   const guests = new Map(facts.model.guests.map((guest) => [guest.sid, guest]))
-  const notice: MigrationNotice = { warnings: [], obstacles: [] }
+  const memoryWarnings = warnOfMemoryShortage(facts.model, moves, strings)
+  const notice: MigrationNotice = {
+    warnings: memoryWarnings,
+    isBlocked: false,
+    mayInterrupt: memoryWarnings.length > 0,
+  }
   const uncheckedNames: string[] = []
 
   for (const { sid, from: node, targets } of moves) {
@@ -59,11 +67,19 @@ export function checkMigrations(
           ? interpolate(texts.riskyMigration, values)
           : interpolate(texts.blockedMigration, { ...values, why: interpolate(strings.hosts.stays[why], values) })
       notice.warnings.push(warning)
-      notice.obstacles.push(why)
+      if (why === 'cpu') notice.mayInterrupt = true
+      else notice.isBlocked = true
     }
   }
 
-  if (uncheckedNames.length > 0)
-    notice.warnings.push(interpolate(texts.uncheckedMigrations, { names: joinInSentence(uncheckedNames, language) }))
+  if (uncheckedNames.length > 0) {
+    notice.warnings.push(describeUncheckedMigrations(uncheckedNames, strings))
+    notice.mayInterrupt = true
+  }
   return notice
+}
+
+export function describeUncheckedMigrations(names: readonly string[], strings: Strings): string {
+  const language = getLanguage(strings)
+  return interpolate(failoverTexts[language].uncheckedMigrations, { names: joinInSentence(names, language) })
 }

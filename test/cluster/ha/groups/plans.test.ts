@@ -223,7 +223,7 @@ test('one line adds up to ten guests to HA, not counting those that HA has alrea
   expect((await site.say(`ha group create big pve1 guests:web,${vmids.slice(1)}`)).state).toBe('queued')
 })
 
-test('the plan for a large group reads the configurations of 20 guests, first of those that will move', async () => {
+test('the plan for a large group reads the configuration of every guest, first of those that will move', async () => {
   const site = await openSite('8.4', { groups: { big: { nodes: 'pve1,pve2', guests: ['mail'] } } })
   const { guests } = site.cluster.nodes[0]!.config
   for (let vmid = 300; vmid < 322; vmid++) {
@@ -239,7 +239,7 @@ test('the plan for a large group reads the configurations of 20 guests, first of
   }
 
   await site.say('ha group set big pve2,pve3')
-  expect([readVmids.size, readVmids.has('321')]).toEqual([20, true])
+  expect([readVmids.size, [...readVmids][0]]).toEqual([23, '321'])
 })
 
 test.each([
