@@ -135,7 +135,7 @@ export default defineCommand({
     async function planBlueprintDrill(entry: Blueprint['validate'][number]) {
       const { drill: kind, within } = entry
       const node = findNode(current.ha.nodes, entry.node, cluster).name
-      const facts = await readDrillFacts(proxmox, { services, cluster, node, signal })
+      const facts = await readDrillFacts(proxmox, { services, cluster, node, kind, signal })
 
       const expect = Object.entries(entry.expect).map(([vmid, to]) => {
         const guest = current.ha.guests.find((existing) => existing.vmid === Number(vmid))

@@ -12,10 +12,12 @@
 import { z } from 'zod'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
-import { joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import { locateBot } from '../../src/cluster/hosts/own-place.ts'
+import { previewClusterShutdown } from '../../src/cluster/nodes/guard/preview.ts'
+import { describeTaskWait, isFreeOfTasks, nameTasks } from '../../src/cluster/nodes/guard/running-tasks.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { defineCommand, type Explanation, planJob } from '../../src/core/command.ts'
+import { isSwitchedOff } from '../../src/core/evidence/guest-condition.ts'
 import { listAbsentNodes, listRemainingNodes, pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
@@ -84,10 +86,10 @@ export default defineCommand({
     ],
   },
   examples: [{ input: 'cluster shutdown', plans: 'cluster-shutdown' }],
-  async plan({ proxmox, cluster, strings, services, caller, translate, signal }) {
+  async plan({ proxmox, cluster, services, caller, translate, signal }) {
     const { power, powerDevices } = services
     const labels = shutdownTexts[caller.language].strings
-    const [resources, entries, options, ceph, ups, record, status] = await Promise.all([
+    const [resources, entries, options, ceph, ups, record, status, tasks] = await Promise.all([
       readResources(proxmox, signal),
       proxmox.haStatus({ signal }),
       proxmox.clusterOptions({ signal }),
@@ -95,6 +97,7 @@ export default defineCommand({
       tryWithin(upsTimeoutMs, () => power.readUps(cluster)),
       power.readShutdown(cluster),
       bestEffort(proxmox.clusterStatus({ signal }), 'without addresses only quorum.yaml says where Quorum runs'),
+      previewClusterShutdown(proxmox, { signal }),
     ])
 
     if (!isPowerEnding(ups)) refuseWithoutQuorum({ entries }, cluster)
@@ -122,11 +125,10 @@ export default defineCommand({
     const online = [...new Set([...listRemainingNodes(resources.nodes), ...respondingNodes])]
     const offline = listAbsentNodes(resources.nodes).filter((name) => !online.includes(name))
     const runningGuests = resources.guests.filter(
-      ({ node, status, template }) => online.includes(node) && status !== 'stopped' && !template,
+      (guest) => online.includes(guest.node) && !isSwitchedOff(guest) && !guest.template,
     )
     // The HA IDs, such as `vm:100`, of the guests that HA is meant to keep running.
     const startedSids = entries.filter(({ requestState }) => requestState === 'started').flatMap(({ sid }) => sid ?? [])
-    const lockedGuests = runningGuests.filter(({ lock }) => lock !== undefined)
     const hasCeph = ceph.state !== 'absent'
     // Check whether at least one node has a power device (simulator, BMC or webhook) that can switch it back on.
     const canPowerOn = online.some((node) =>
@@ -148,6 +150,8 @@ export default defineCommand({
       { name: labels.stubborn, value: forcedStopSentences.join(' ') },
       { name: labels.duration, value: duration.text },
     ]
+    if (!isFreeOfTasks(tasks) && !isPowerEnding(ups))
+      fields.unshift(await describeTaskWait(tasks, { work: services.work, cluster, language: caller.language }))
     if (botShutdown.text !== undefined) fields.push({ name: 'Quorum', value: botShutdown.text })
     fields.push(...haFields)
     if (hasCeph)
@@ -156,7 +160,8 @@ export default defineCommand({
     const warnings = [...botShutdown.warnings, ...duration.warnings]
     if (!canPowerOn) warnings.push(translate('noRemotePower'))
     if (offline.length > 0) warnings.push(translate('offline', { nodes: offline.join(', ') }))
-    if (lockedGuests.length > 0) warnings.push(translate('locked', { guests: joinGuestNames(lockedGuests, strings) }))
+    if (isPowerEnding(ups) && tasks.isKnown && tasks.value.length > 0)
+      warnings.push(translate('cutsOffTasks', { tasks: nameTasks(tasks.value, caller.language) }))
     // Warn if an earlier shutdown hasn't been undone yet.
     if (record && isStillOwed(record)) warnings.push(translate('continues'))
     if (lacksQuorum) warnings.unshift(translate('noQuorum'))
@@ -168,8 +173,8 @@ export default defineCommand({
       fields,
       warnings,
       explain: explainByHand({ ha, hasCeph, nodes: online, startedSids }, translate),
-      // Leave the guests out of the confirmed state. They may change before a scheduled shutdown is due, and the
-      // shutdown applies to all of them anyway.
+      // Leave the guests and tasks out of the confirmed state. They may change before a scheduled shutdown is due, and
+      // the shutdown applies to all of them anyway.
       state: { nodes: online, ha, hasCeph, place, canPowerOn },
     })
   },

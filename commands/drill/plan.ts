@@ -8,6 +8,7 @@
  */
 import { z } from 'zod'
 import type { Prediction } from '../../src/cluster/ha/prediction/impact.ts'
+import { describeReplication } from '../../src/cluster/nodes/guard/replicas.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { commandButton, type Message } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -114,6 +115,7 @@ export default defineCommand({
       // For a storage drill, show how long the storage will be cut off instead of the guests' downtime.
       fields: [kind === 'storage' ? holdField(plan, strings) : { name: translate('downtime'), value: downtime }],
     }
+    card.fields?.push(...describeReplication(plan.replicated ?? [], context.caller.language))
     if (canRunIfAccepted) card.actions = [commandButton(`drill run ${node} kind:${runLine.id}`, translate('run'))]
     // No drill can run without a second node, so in that case only show the checks in the chat.
     if (lacksSecondNode(checks)) card.abridged = { text: listChecks(checks, order, strings).join('\n') }

@@ -19,6 +19,9 @@ import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import type { OwnLocation } from '../../src/cluster/hosts/own-place.ts'
 import { repositoryErrors, requireRepositories } from '../../src/cluster/hosts/packages/repositories.ts'
 import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
+import { previewRollingReboots } from '../../src/cluster/nodes/guard/preview.ts'
+import { describeTaskWait, isFreeOfTasks } from '../../src/cluster/nodes/guard/running-tasks.ts'
+import { nodeGuardTexts } from '../../src/cluster/nodes/guard/texts.ts'
 import { kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
@@ -28,6 +31,7 @@ import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
+import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -90,7 +94,7 @@ export default defineCommand({
         click:
           'Right-click {node}, "Bulk Migrate". Under "Updates" click "Refresh" and "Upgrade". For a new kernel, "Reboot". Migrate the guests back',
       },
-      errors: { ...updateTexts.en.errors, ...repositoryErrors },
+      errors: { ...updateTexts.en.errors, ...nodeGuardTexts.en.errors, ...repositoryErrors },
     },
     es: {
       summary: 'Instalar actualizaciones nodo por nodo; lo pide un admin y lo aprueba otra persona',
@@ -125,7 +129,7 @@ export default defineCommand({
         click:
           'Clic derecho en {node}, «Bulk Migrate». En «Updates» haz clic en «Refresh» y «Upgrade». Con un kernel nuevo, «Reboot». Migra los guests de vuelta',
       },
-      errors: { ...updateTexts.es.errors, ...repositoryErrors },
+      errors: { ...updateTexts.es.errors, ...nodeGuardTexts.es.errors, ...repositoryErrors },
     },
   },
   phrases: {
@@ -180,6 +184,10 @@ export default defineCommand({
     const avoid = drainedNodes.filter((node) => !nodes.includes(node))
     const drains = nodes.map((node) => ({ node, ...planDrain(facts, node, { copies: args.local, avoid }) }))
     for (const drain of drains) requireDrainable(drain, args, facts.model, strings)
+
+    const tasks = args.reboot ? await previewRollingReboots(proxmox, nodes, { signal }) : known([])
+    const taskWait = { work: services.work, cluster, language: caller.language }
+    const taskFields = isFreeOfTasks(tasks) ? [] : [await describeTaskWait(tasks, taskWait)]
 
     const moves = drains.flatMap((drain) => drain.moves)
     const stays = drains.flatMap((drain) => drain.stays)
@@ -237,6 +245,7 @@ export default defineCommand({
       role: 'admin',
       fields: [
         ...nodeFields,
+        ...taskFields,
         { name: translate('steps'), value: translate(isSingleNode ? stepsAlone : stepsInCluster) },
         asDetail({ name: translate('installation'), value: translate(usesRoot ? 'byRoot' : 'byPaste') }),
       ],

@@ -62,6 +62,13 @@ const broken: Record<string, Project[]> = {
     { 'src/features/drills/check.ts': `import { en } from '../../text/en.ts'` },
     { 'elsewhere/lost.ts': `export const lost = true` },
   ],
+  'only the guard takes a node down': [
+    { 'src/features/updates/reboot.ts': `await proxmox.hostPower(node, 'reboot')` },
+    { 'src/features/updates/reboot.ts': `const { hostPower } = proxmox` },
+    { 'src/features/drills/cut.ts': `await powerDevices.switchPower(node, 'off')` },
+    { 'src/features/drills/cut.ts': `await powerDevices.switchPower(node, state)` },
+    { 'src/features/drills/cut.ts': `await powerDevices.switchNetwork(node, 'cut', storage)` },
+  ],
   'a topic imports only the topics below it': [
     { 'src/cluster/guests/guest.ts': `import { restore } from '../backups/restore.ts'` },
     { 'src/features/incidents/timeline.ts': `import type { Drill } from '../drills/drills.ts'` },

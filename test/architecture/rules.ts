@@ -209,6 +209,16 @@ const adHocProxmoxTimeout =
  */
 const annotatedTexts = /\bconst \w+: (?:Translation|Bilingual)<.*> = \{/
 
+/** Matches what can take a node down: Proxmox's call, and switching its power or network to anything but on. */
+const nodeStopRequest = /\bhostPower\b|\.switch(?:Power|Network)\((?![^()]*, '(?:on|up)')|\.switchTo\((?!'on')/
+
+/** The guard, and the files that implement those requests for it. */
+const mayTakeNodesDown = [
+  'src/cluster/nodes/guard/node-guard.ts',
+  'src/proxmox/calls/host.ts',
+  'src/features/power-devices/power-devices.ts',
+]
+
 /**
  * Files that are exempt from the pattern rules, because they don't read a cluster or they implement the helpers that
  * the rules require.
@@ -250,6 +260,10 @@ export const rules: readonly Rule[] = [
   {
     says: 'only src/proxmox searches the text of an error from Proxmox',
     faults: (modules) => findInProduct(errorTextSearch)(modules).filter((file) => !file.startsWith('src/proxmox/')),
+  },
+  {
+    says: 'only the guard takes a node down',
+    faults: (modules) => findInProduct(nodeStopRequest)(modules).filter((file) => !mayTakeNodesDown.includes(file)),
   },
   { says: 'a comment line has at most 120 characters', faults: (modules) => modules.flatMap(longCommentLines) },
   { says: 'two files export no common name', faults: sharedNames },

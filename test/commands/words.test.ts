@@ -62,6 +62,7 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
   })
 })
 
+const nodeGuardFiles = filesBelow('src/cluster/nodes/guard')
 const updateFiles = [
   ...filesBelow('src/features/updates'),
   ...filesBelow('src/cluster/hosts/packages'),
@@ -78,7 +79,7 @@ const rooms: Record<string, string[]> = {
   'commands/ha/failback': ['src/cluster/ha/failback-plan'],
   'commands/ha/groups': ['commands/ha/group/list'],
   'commands/ct/create': ['src/cluster/guests/create/new-guest'],
-  'commands/node/update': updateFiles,
+  'commands/node/update': [...updateFiles, ...nodeGuardFiles],
   'workers/nodes/node-update': [...updateFiles, 'commands/node/update'],
   'commands/task/log': ['src/proxmox/tasks/task-history'],
   'commands/vm/clone': ['src/cluster/guests/create/clone-plan'],
@@ -139,11 +140,11 @@ const rooms: Record<string, string[]> = {
   'commands/vm/set': ['src/cluster/guests/settings', 'src/cluster/guests/config/start-order'],
   'commands/ha/add': ['src/cluster/ha/own-failback'],
   'commands/ha/set': ['src/cluster/ha/own-failback'],
-  'workers/nodes/node-power': ['src/cluster/ceph/loss'],
-  'commands/node/reboot': ['src/cluster/ceph/loss'],
-  'commands/cluster/shutdown': filesBelow('src/features/power/shutdown'),
-  'workers/cluster/cluster-shutdown': filesBelow('src/features/power/shutdown'),
-  'commands/node/shutdown': ['src/cluster/ceph/loss'],
+  'workers/nodes/node-power': [...nodeGuardFiles, 'src/cluster/ceph/loss'],
+  'commands/node/reboot': [...nodeGuardFiles, 'src/cluster/ceph/loss'],
+  'commands/cluster/shutdown': [...nodeGuardFiles, ...filesBelow('src/features/power/shutdown')],
+  'workers/cluster/cluster-shutdown': [...nodeGuardFiles, ...filesBelow('src/features/power/shutdown')],
+  'commands/node/shutdown': [...nodeGuardFiles, 'src/cluster/ceph/loss'],
   'workers/cluster/cluster-join': [
     'src/cluster/nodes/membership/joined-node',
     'src/cluster/nodes/membership/start-join',
@@ -151,7 +152,7 @@ const rooms: Record<string, string[]> = {
   'workers/guests/vm-clone': ['src/cluster/guests/create/clone-guest'],
   'workers/cluster/cluster-start': filesBelow('src/features/power/start'),
   'workers/nodes/node-wake': ['src/cluster/nodes/power-device'],
-  'workers/drills/drill': [...filesBelow('src/features/drills'), 'src/cluster/ceph/loss'],
+  'workers/drills/drill': [...nodeGuardFiles, ...filesBelow('src/features/drills'), 'src/cluster/ceph/loss'],
 }
 
 describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({ name, text }) => {

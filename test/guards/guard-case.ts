@@ -231,6 +231,8 @@ export async function runJob(
     expectChanges: async () => {},
     postInThread: async () => {},
     endExpectation: async () => {},
+    hasFinishedStep: () => false,
+    work: harness.services.work,
     readStopRequest: async () => undefined,
   }
   const run = ({ worker, payload }: JobRequest): Promise<Outcome> =>

@@ -9,7 +9,7 @@
  * take a node down again, and the interrupted drill continues.
  */
 import { z } from 'zod'
-import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
+import { cleanUpAfterStop } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { createTranslate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
@@ -150,7 +150,7 @@ export default defineWorker({
         await reportFailedJob({ ...context, payload, job, translate }, results.child(i + 1), failure)
       }
     } finally {
-      await cleanUpNoout(context, upids, results)
+      await cleanUpAfterStop(context, upids, results)
     }
   },
   leftovers: ({ payload, ...rest }) =>

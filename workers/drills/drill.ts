@@ -1,7 +1,7 @@
 /**
  * The worker that runs an approved drill. It deliberately takes a node down, measures how HA recovers the guests, and
  * then restores everything. Drills are started by `drill run`, a schedule or `blueprint validate`. The phases are:
- * prepare, inject the fault, measure, restore the node, verify and report.
+ * prepare, pass the guard, inject the fault, measure, restore the node, verify and report.
  *
  * An interrupted job must never leave the node broken. The worker therefore declares `restores`, which turns a
  * cancellation into a request to restore the node early. At the end it also clears Ceph's `noout` flag, which stops
@@ -10,13 +10,20 @@
  * Each phase stores its result. After a crash, the job resumes at the interrupted phase and never causes the fault a
  * second time.
  */
-import { cleanUpNoout, listNooutLeftovers, nooutPermission, releaseNoout } from '../../src/cluster/ceph/noout.ts'
+import { listNooutLeftovers, nooutPermission, releaseNoout } from '../../src/cluster/ceph/noout.ts'
+import { NodeGuard, nodeGuardPermissions } from '../../src/cluster/nodes/guard/node-guard.ts'
+import { cleanUpAfterStop, listReplicaLeftovers } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { armDeadManSwitch } from '../../src/features/drills/job/dead-man-switch.ts'
-import { findEarlyStop, injectFault, undoUnrecordedFault } from '../../src/features/drills/job/inject-fault.ts'
+import {
+  findEarlyStop,
+  injectFault,
+  passGuard,
+  undoUnrecordedFault,
+} from '../../src/features/drills/job/inject-fault.ts'
 import { measure } from '../../src/features/drills/job/measure.ts'
 import { checkStep, type Drill, type DrillContext, prepareDrill } from '../../src/features/drills/job/prepare.ts'
 import { listDrillLeftovers } from '../../src/features/drills/job/remains.ts'
@@ -27,6 +34,7 @@ import { drillOrder } from '../../src/features/drills/order.ts'
 import { probedStep, reportFailedJob } from '../../src/features/drills/report/failed-job.ts'
 import { type DrillReport, type DrillResult, reportDrill } from '../../src/features/drills/report/report.ts'
 import { reportOutcome, summarizeReport } from '../../src/features/drills/report/report-card.ts'
+import { isPowerEnding } from '../../src/features/power/shutdown/battery.ts'
 
 export default defineWorker({
   payload: drillOrder,
@@ -34,7 +42,7 @@ export default defineWorker({
     readPermissions.cluster,
     readPermissions.storages,
     nooutPermission,
-    { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
+    ...nodeGuardPermissions,
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
   restores: true,
@@ -44,7 +52,9 @@ export default defineWorker({
   text: drillJobTexts,
 
   async run(context) {
-    const drill = await prepareDrill(context).catch(async (error) => {
+    const isOnBattery = async (): Promise<boolean> => isPowerEnding(await context.power.readUps(context.job.cluster))
+    const guard = new NodeGuard(context, context.payload, { isInUse: isOnBattery, job: 'gives-up' })
+    const drill = await prepareDrill(context, guard).catch(async (error) => {
       // If Redis has lost the job's journal, the checks run again and may reject a node that this same drill has
       // already taken down. Restore the node in that case.
       if (error instanceof UserError) await undoUnrecordedFault(context)
@@ -76,7 +86,7 @@ export default defineWorker({
     try {
       await reportFailedJob(context, results, failure)
     } finally {
-      await cleanUpNoout(context, upids, results)
+      await cleanUpAfterStop(context, upids, results)
     }
   },
 
@@ -89,15 +99,16 @@ export default defineWorker({
     const noout = await listNooutLeftovers(context.proxmox, results, context.job.language)
     const lines = await listDrillLeftovers(context, prepared)
     if (prepared) lines.push(context.translate('seeReport', { id: context.job.id }))
-    return [...lines, ...noout]
+    return [...lines, ...(await listReplicaLeftovers(context, results)), ...noout]
   },
 })
 
 /** Runs the main phases of the drill: injects the fault, measures the recovery, restores the node and verifies it. */
 async function breakAndRestore(drill: Drill): Promise<DrillResult> {
   // If the drill was aborted before the fault, leave the node alone and return an empty result for the report.
-  const stop = await findEarlyStop(drill)
+  const stop = (await passGuard(drill)) ?? (await findEarlyStop(drill))
   if (stop) {
+    await drill.guard.release()
     const { at } = drill.baseline
     return { measurements: { guests: {}, timeline: [], stop }, verification: { at, missing: [], ends: {} } }
   }

@@ -11,6 +11,7 @@
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { GuestId, locateGuest } from '../../src/cluster/guests/guest-job.ts'
+import { buildReplicationRequest, replicationPermissions } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -21,11 +22,7 @@ const waitMinutes = 30
 export default defineWorker({
   /** `replication` is the replication job's ID, such as `100-0`. With `mayEnable`, a disabled job is enabled first. */
   payload: GuestId.extend({ replication: z.string(), mayEnable: z.boolean() }),
-  permissions: [
-    // This privilege only exists since Proxmox VE 9.
-    { path: '/vms/{vmid}', privileges: ['VM.Replicate'], since: 9 },
-    { path: '/storage', privileges: ['Datastore.Allocate'] },
-  ],
+  permissions: replicationPermissions,
   locks: ({ replication }) => [`replication:${replication}`],
   text: {
     en: {
@@ -85,15 +82,7 @@ export default defineWorker({
 
     // Whether the latest attempt began after the user entered the command.
     const hasBegun = ({ lastTrySeconds }: ReplicationRun): boolean => lastTrySeconds >= job.ordered.at
-    await applyOnce('schedule', {
-      call: `POST /nodes/${node}/replication/${id}/schedule_now`,
-      async isDone() {
-        const run = await readRun()
-        // Proxmox marks a replication as due by resetting the time of its last attempt to 0.
-        return run.lastTrySeconds === 0 || hasBegun(run)
-      },
-      send: () => proxmox.scheduleReplication(node, id),
-    })
+    await applyOnce('schedule', buildReplicationRequest(proxmox, { node, id, sinceSeconds: job.ordered.at }))
 
     return runStep('wait', async () => {
       const findFinishedRun = async (): Promise<ReplicationRun | undefined> => {

@@ -3,9 +3,9 @@
  *
  * Proxmox starts no task for these commands, and the node stops responding. So we ask another cluster member, if there
  * is one, whether the node is offline or is back with a later boot time. The job runs in these phases:
- * 1. Predict the cluster events that the outage will cause, so that they don't raise alerts.
+ * 1. Wait for running tasks, and predict the cluster events that the outage will cause, so that they raise no alerts.
  * 2. For a reboot, set Ceph's `noout` flag if needed, so that Ceph doesn't rebuild the data on the node's disks.
- * 3. Send the command, and wait for the node to go down.
+ * 3. Pass the guard, which also brings replicas up to date. Send the command, and wait for the node to go down.
  * 4. For a shutdown, confirm it with the node's BMC (management controller) if it has one, and wait for HA to recover
  *    the guests on other nodes. For a reboot, wait for the node to return, and clear `noout`.
  *
@@ -15,7 +15,6 @@
  */
 import { z } from 'zod'
 import {
-  cleanUpNoout,
   listNooutLeftovers,
   type NooutOwner,
   nooutPermission,
@@ -31,11 +30,15 @@ import {
   hasBootedSince,
   listWorkersForAbsentNode,
   mayHaveArrived,
+  mayHaveSentCommand,
   type PowerCommand,
   sendPowerCommand,
 } from '../../src/cluster/hosts/node-presence.ts'
 import { lacksApi, type NodeState, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { requireBoot } from '../../src/cluster/nodes/boot.ts'
+import { NodeGuard, nodeGuardPermissions } from '../../src/cluster/nodes/guard/node-guard.ts'
+import { cleanUpAfterStop, listReplicaLeftovers } from '../../src/cluster/nodes/guard/replica-sync.ts'
+import { nodeGuardTexts } from '../../src/cluster/nodes/guard/texts.ts'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { isAlive } from '../../src/core/evidence/node-liveness.ts'
@@ -50,6 +53,7 @@ import {
   waitForRecovery,
   waitUntilOff,
 } from '../../src/features/power/node-outage.ts'
+import { isPowerEnding } from '../../src/features/power/shutdown/battery.ts'
 
 /**
  * The iteration numbers for results that reuse another step's name. Running jobs have stored them, so don't change
@@ -79,10 +83,13 @@ const NodePowerPayload = z.object({
 const text = defineTexts({
   en: {
     steps: {
+      tasks: nodeGuardTexts.en.steps.tasks,
       predict: 'Predict the impact',
       noout: nooutTexts.en.noout,
+      replicate: nodeGuardTexts.en.steps.replicate,
       act: 'Send the command',
       down: 'Wait until it is off',
+      release: nodeGuardTexts.en.steps.release,
       recovered: 'Wait until HA has recovered its guests on other nodes',
       back: 'Wait until it is back in the cluster',
       redundancy: nooutTexts.en.redundancy,
@@ -105,16 +112,20 @@ const text = defineTexts({
         hint: 'node shutdown {node}',
       },
       ...lossErrors.en,
+      ...nodeGuardTexts.en.errors,
       'still-up': { says: 'Node {node} is still running one hour after the command.', hint: 'node list' },
       'not-back': { says: 'Node {node} went down and has not come back.', hint: 'node wake {node}' },
     },
   },
   es: {
     steps: {
+      tasks: nodeGuardTexts.es.steps.tasks,
       predict: 'Prever el impacto',
       noout: nooutTexts.es.noout,
+      replicate: nodeGuardTexts.es.steps.replicate,
       act: 'Enviar la orden',
       down: 'Esperar a que se apague',
+      release: nodeGuardTexts.es.steps.release,
       recovered: 'Esperar a que HA recupere sus guests en otros nodos',
       back: 'Esperar a que vuelva al clúster',
       redundancy: nooutTexts.es.redundancy,
@@ -134,6 +145,7 @@ const text = defineTexts({
     errors: {
       'booted-since': 'El nodo {node} arrancó otra vez desde que se pidió apagarlo. No se envió otra orden.',
       ...lossErrors.es,
+      ...nodeGuardTexts.es.errors,
       'still-up': 'El nodo {node} sigue encendido una hora después de la orden.',
       'not-back': 'El nodo {node} se apagó y no ha vuelto.',
     },
@@ -148,6 +160,7 @@ interface Outage {
   context: Context
   prediction: OutagePrediction
   command: PowerCommand
+  guard: NodeGuard
 }
 
 /** `isDown` is also set if the node has already booted again, because we may have missed its time offline. */
@@ -158,19 +171,26 @@ type Delivery = 'maybe-sent' | 'never-sent'
 
 export default defineWorker({
   payload: NodePowerPayload,
-  permissions: [
-    readPermissions.cluster,
-    readPermissions.storages,
-    { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
-    nooutPermission,
-  ],
+  permissions: [readPermissions.cluster, readPermissions.storages, ...nodeGuardPermissions, nooutPermission],
   locks: ({ node }) => ['ha', `node:${node}`],
   // While we wait for the node to return, users must still be able to run `node wake` and change the HA configuration.
   sharesLocksWith: listWorkersForAbsentNode,
   text,
   async run(context) {
-    const { payload, job, proxmox, runStep, signal } = context
+    const { payload, job, proxmox, power, runStep, signal } = context
     const { node, action } = payload
+
+    // On battery a shutdown saves power, so it goes on despite running tasks. A reboot can be done later.
+    const guard = new NodeGuard(
+      context,
+      { node, kind: action },
+      {
+        isInUse: async () => isPowerEnding(await power.readUps(job.cluster)),
+        job: action === 'shutdown' ? 'goes-on' : 'gives-up',
+      },
+    )
+    // Wait before the prediction, because a migration that ends meanwhile changes which guests are on the node.
+    if (!context.hasFinishedStep('predict', 1)) await runStep('tasks', () => guard.waitForTasks())
 
     const prediction = await runStep('predict', () => predictImpact(proxmox, payload, signal))
     // Store the time before the command, so that after a crash we can tell whether the node has rebooted since. If
@@ -178,19 +198,25 @@ export default defineWorker({
     const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
     const startTime = await runStep('predict', readStartTime, iterations.startTime)
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
-    const outage = { context, prediction, command }
+    const outage = { context, prediction, command, guard }
 
     const nooutOwner = action === 'reboot' && prediction.stopsOsds ? await setNoout(context) : 'nobody'
     // Suppress the predicted alerts and send the command. Once it is sent, they stay suppressed even if this job fails.
     await expectUntilJobEnds(outage, downTimeoutMs)
+    if (await needsGuard(outage)) await guard.prepare()
     const delivery = await new CommandSender(outage).sendOnce()
 
     await expectOutage(outage, downTimeoutMs)
     const { seenBy } = await runStep('down', () => waitUntilDown(outage))
+    await guard.release()
 
-    return action === 'shutdown' ? finishShutdown(outage, delivery, seenBy) : finishReboot(outage, nooutOwner)
+    const outcome = await (action === 'shutdown'
+      ? finishShutdown(outage, delivery, seenBy)
+      : finishReboot(outage, nooutOwner))
+    if (guard.warning !== undefined) outcome.warnings = [guard.warning, ...(outcome.warnings ?? [])]
+    return outcome
   },
-  cleanUp: cleanUpNoout,
+  cleanUp: cleanUpAfterStop,
   /** Assumes that the command was already sent if the node is down, or has booted since the user's request. */
   async hasActed({ payload, job, proxmox }) {
     const { uptime, liveness } = await readNodeState(proxmox, payload.node, { isAlone: payload.lone })
@@ -201,10 +227,18 @@ export default defineWorker({
   async leftovers({ payload, job, proxmox, results }) {
     return [
       await describePresence(proxmox, payload.node, results, job.language),
+      ...(await listReplicaLeftovers({ proxmox, job }, results)),
       ...(await listNooutLeftovers(proxmox, results, job.language)),
     ]
   },
 })
+
+/** Returns whether the command is still to be sent. If an earlier run may have sent it, it is too late to wait. */
+async function needsGuard(outage: Outage): Promise<boolean> {
+  const { context } = outage
+  if (!context.job.mayHaveActed) return true
+  return !mayHaveSentCommand(context) && !(await readState(outage)).isDown
+}
 
 /** Suppresses alerts for the predicted events. */
 const expectUntilJobEnds = ({ context, prediction }: Outage, forMs: number): Promise<void> =>
@@ -280,16 +314,18 @@ class CommandSender {
   }
 
   async #send(): Promise<void> {
-    const { context, prediction, command } = this.#outage
+    const { context, prediction, command, guard } = this.#outage
     const { job, proxmox, signal } = context
-    const { node, action } = command
+    const { node } = command
     // Check Ceph again, because a resumed job or a child job may have been planned long ago.
     if (prediction.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
+    // Check before the command is stored, so that a refusal doesn't look like a command that may have arrived.
+    await guard.requireClear()
 
     this.#mayBeSent = true
     await expectOutage(this.#outage, downTimeoutMs)
     try {
-      await sendPowerCommand(context, command, () => proxmox.hostPower(node, action))
+      await sendPowerCommand(context, command, () => guard.takeDown())
     } catch (error) {
       // If the request definitely didn't arrive, there will be no outage, so stop suppressing alerts when the job ends.
       if (!mayHaveArrived(error)) await expectUntilJobEnds(this.#outage, downTimeoutMs)

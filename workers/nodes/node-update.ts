@@ -10,10 +10,11 @@
  * their stored result, and the interrupted node resumes from its own inner steps. After a failure, a new job works out
  * from the cluster what is left to do.
  */
-import { cleanUpNoout, listNooutLeftovers } from '../../src/cluster/ceph/noout.ts'
+import { listNooutLeftovers } from '../../src/cluster/ceph/noout.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../../src/cluster/hosts/node-presence.ts'
 import { terminalPermission } from '../../src/cluster/hosts/packages/install-packages.ts'
+import { cleanUpAfterStop } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { hasLeftCluster } from '../../src/core/evidence/node-liveness.ts'
@@ -79,7 +80,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
     }
     return { ...summarize(context, results), verified: known({ pending, results }) }
   },
-  cleanUp: cleanUpNoout,
+  cleanUp: cleanUpAfterStop,
   /** Lists what a failed update left behind: offline or drained nodes, stopped guests and Ceph's `noout` flag. */
   async leftovers({ payload, job, proxmox, results, translate }) {
     // The node that was told to reboot and hasn't been seen since, if any.

@@ -34,7 +34,10 @@ export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'u
 /** A typed handle for the step `act`. `forIteration(n)` selects the stored entry `act#n`. */
 const storeCommand = defineStep('act').returning<PowerCommand>()
 
-type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'runStep'>
+type Context = Pick<
+  RunContext<unknown, { steps: { act: string }; done: string }>,
+  'job' | 'runStep' | 'hasFinishedStep'
+>
 
 /**
  * Stores the command and then sends it. Each attempt of the job uses two iterations of the step `act`: the even one
@@ -53,6 +56,14 @@ export async function sendPowerCommand(
     if (!mayHaveArrived(error)) await runStep('act', async () => 'not-sent', 2 * job.attempt + 1)
     throw error
   }
+}
+
+/** Returns whether an earlier run has finished the step `act`, or has stored a command that may have arrived. */
+export function mayHaveSentCommand({ job, hasFinishedStep }: Context): boolean {
+  const attempts = Array.from({ length: job.attempt }, (_, index) => index + 1)
+  const mayHaveSent = (attempt: number): boolean =>
+    hasFinishedStep('act', 2 * attempt) && !hasFinishedStep('act', 2 * attempt + 1)
+  return hasFinishedStep('act', 1) || attempts.some(mayHaveSent)
 }
 
 /** Returns whether the request may have reached the node despite the error. */

@@ -6,8 +6,8 @@
  * which depends on the cluster's shutdown policy. It also warns if Quorum itself runs on the node, or if there is no
  * way to power the node on again.
  *
- * Of these consequences, only a risk to the data in Ceph makes us reject the command. The others are just warnings,
- * because an admin may intend them.
+ * We reject the command if it would endanger the data in Ceph, or if the guard (`guard/node-guard.ts`) would reject it.
+ * The other consequences are just warnings, because an admin may intend them.
  */
 
 import { z } from 'zod'
@@ -35,8 +35,11 @@ import { outcomeTones } from '../ha/prediction/impact-card.ts'
 import { describeQuorum } from '../ha/prediction/outlook.ts'
 import { listStoppedParts, locateQuorumIn } from '../ha/prediction/own-loss.ts'
 import { hasLoweredVotes } from '../ha/prediction/quorum-outcome.ts'
-import { warnOfSelfFencing } from '../ha/prediction/self-fencing.ts'
 import { describeQdevice } from '../hosts/describe-qdevice.ts'
+import { previewNodeStop, refuseUnsafeStop, requireBotOutlivesNode } from './guard/preview.ts'
+import { describeReplication, withoutLostWrites } from './guard/replicas.ts'
+import { describeTaskWait, isFreeOfTasks } from './guard/running-tasks.ts'
+import { nodeGuardTexts } from './guard/texts.ts'
 import { hasPowerDevice } from './power-device.ts'
 import { isPlainRecovery, summarizeRecoveries } from './stop-summary.ts'
 
@@ -94,8 +97,18 @@ export function nodePowerCommand(
     args: z.object({ node: arg.node() }),
     positionals: ['node'],
     text: {
-      en: { summary: summary.en, act: act.en, args: { node: 'The node' }, errors: errors.en },
-      es: { summary: summary.es, act: act.es, args: { node: 'El nodo' }, errors: errors.es },
+      en: {
+        summary: summary.en,
+        act: act.en,
+        args: { node: 'The node' },
+        errors: { ...errors.en, ...nodeGuardTexts.en.errors },
+      },
+      es: {
+        summary: summary.es,
+        act: act.es,
+        args: { node: 'El nodo' },
+        errors: { ...errors.es, ...nodeGuardTexts.es.errors },
+      },
     },
     phrases,
     examples: [
@@ -110,18 +123,27 @@ export function nodePowerCommand(
       const node = findNode(nodes, args.node, cluster).name
       const otherNodes = nodes.filter((member) => member.name !== node && isUp(member)).map(({ name }) => name)
 
-      const [{ snapshot, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
+      const [{ snapshot, impact, cephLoss, objections }, wakeAddress, preview] = await Promise.all([
         readNodeStop(proxmox, { node, kind: action }, signal),
         bestEffort(proxmox.wakeAddress(node, { signal }), 'without an address the plan warns'),
+        previewNodeStop(proxmox, { node, kind: action }, { signal }),
       ])
       if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, caller.language)
+      refuseUnsafeStop(preview)
+      const { tasks, replicated } = preview
 
       // Work out what would stop, and whether the node could be powered on again.
-      const { after, predictions } = impact
+      const { after } = impact
+      const predictions = impact.predictions.map(withoutLostWrites)
       const quorumLocation = await locateQuorumIn(snapshot, services.power, cluster)
       const stoppedQuorumParts = listStoppedParts(quorumLocation, impact).map((part) =>
         part === 'bot' && quorumLocation.kind === 'guest' ? quorumLocation.guest.name : part,
       )
+      await requireBotOutlivesNode(proxmox, preview, {
+        stopsBot: stoppedQuorumParts.length > 0,
+        language: caller.language,
+        signal,
+      })
       const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.powerDevices.powerControl(node))
       const hasOtherNodes = hasSecondNode(nodes)
       const policy = snapshot.options?.shutdownPolicy ?? 'conditional'
@@ -142,6 +164,10 @@ export function nodePowerCommand(
       const haPredictions = predictions.filter(({ sid }) => managedSids.has(sid))
       const guestFields = haPredictions.map((prediction) => describeOutcome(prediction, strings))
 
+      const guardFields = describeReplication(replicated, caller.language)
+      if (!isFreeOfTasks(tasks))
+        guardFields.unshift(await describeTaskWait(tasks, { work: services.work, cluster, language: caller.language }))
+
       // Collect the warnings about quorum, the guests and Quorum itself.
       const losesQuorum = objections.includes('quorum-lost')
       const usesLastSpareVote = after.quorate && after.margin === 0
@@ -153,7 +179,6 @@ export function nodePowerCommand(
       if (hasOtherNodes && !snapshot.options)
         warnings.push(interpolate(strings.ha.impact.card.unread, { what: 'datacenter.cfg' }))
       if (losesQuorum) warnings.push(power.quorumLost)
-      warnings.push(...warnOfSelfFencing({ impact, objections }, snapshot.ha, quorumLocation, strings))
       if (objections.includes('quorum-unknown'))
         warnings.push(after.assumedNodes ? power.quorumAssumed : power.quorumUnknown)
       if (qdeviceNote) warnings.push(qdeviceNote.text)
@@ -182,13 +207,14 @@ export function nodePowerCommand(
         title: interpolate(power.titles[action], { node }),
         // This node's clock timestamps the job, so prefer one that stays up.
         node: otherNodes[0] ?? node,
-        fields: [...shownClusterFields, ...guestFields],
+        fields: [...guardFields, ...shownClusterFields, ...guestFields],
         warnings,
         explain: {
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],
           clicks: [interpolate(power.clickSelect, { node }), power.click[action]],
         },
-        // The user's confirmation is only valid while these facts stay the same.
+        // The user's confirmation is only valid while these facts stay the same. Running tasks aren't among them,
+        // because the job waits for whichever tasks it finds.
         state: { policy, quorate: after.quorate, predictions: predictions.map(({ sid, outcome }) => [sid, outcome]) },
       })
       return withSummary(job, {

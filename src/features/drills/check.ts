@@ -21,11 +21,13 @@ import { listStoppedParts } from '../../cluster/ha/prediction/own-loss.ts'
 import { predictQuorum } from '../../cluster/ha/prediction/quorum-outcome.ts'
 import type { OwnLocation } from '../../cluster/hosts/own-place.ts'
 import { listNodesWithView, quorumWithout, type Voters } from '../../cluster/hosts/quorum.ts'
+import type { ReplicatedGuest } from '../../cluster/nodes/guard/replicas.ts'
 import { hasPowerDevice, type PowerControl } from '../../cluster/nodes/power-device.ts'
 import type { StorageCut } from '../../cluster/storage/storage-cut.ts'
 import type { HaVerdict } from '../../core/evidence/ha-protection.ts'
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { interpolate } from '../../core/language.ts'
+import type { Observed } from '../../core/observed.ts'
 import type { Strings } from '../../core/ports.ts'
 import { isMoving } from './downtime.ts'
 import type { drillEn } from './texts.ts'
@@ -47,8 +49,10 @@ export interface DrillCheck {
 
 /** What else is happening in the cluster, and where Quorum runs. */
 export interface ClusterActivity {
-  /** The running Proxmox tasks that a fault would break, such as backups and migrations. Replications aren't tasks. */
-  tasks: readonly string[]
+  /** The running Proxmox tasks that a fault would break, such as backups and migrations. */
+  tasks: Observed<readonly string[]>
+  /** The guests that HA would start from a replica. */
+  replicated: readonly ReplicatedGuest[]
   /** The IDs of Quorum's running jobs that conflict with the drill. */
   jobs: readonly string[]
   /** The IDs of the open incidents. */
@@ -153,7 +157,7 @@ function checkCluster(facts: CommonFacts, kind: LossKind): DrillCheck[] {
     ...checkQuorum(facts.impact.node, votersOf(facts.model)),
     ...checkCeph(stop),
     ...checkHa(facts),
-    failIfAny('busy', facts.tasks),
+    facts.tasks.isKnown ? failIfAny('busy', facts.tasks.value) : failed('tasks-read', facts.tasks.reason.detail),
     failIfAny('jobs', facts.jobs),
     warnIfAny('incidents', facts.incidents),
   ]
@@ -287,7 +291,7 @@ function checkStorages({ model, impact }: NodeFaultFacts): DrillCheck[] {
 }
 
 /** Checks for guests that would stay down, lose data, or be short of memory on their new node. */
-function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts): DrillCheck[] {
+function checkGuests({ kind, model: cluster, impact, accepted, replicated }: NodeFaultFacts): DrillCheck[] {
   const { node, predictions } = impact
 
   // Guests without HA go down with the node, so the user must accept each one.
@@ -326,18 +330,14 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
   const mayCrash = predictions.filter(({ code, failbackRisk }) => code === 'cpu' || failbackRisk === 'cpu')
   if (mayCrash.length > 0) checks.push(failIfAny('cpu', formatGuestNames(mayCrash)))
 
-  // A guest that starts from a replica loses whatever it has written since the last sync.
-  const replicated = predictions.filter(({ replica }) => replica)
-  if (replicated.length > 0) checks.push(warnIfAny('replica', formatGuestNames(replicated)))
-
-  const outdated = replicated.filter(({ replica }) => replica === 'stale')
-  if (outdated.length > 0) checks.push(warnIfAny('replica-stale', formatGuestNames(outdated)))
-
-  // Only warn about a running replication, because ZFS keeps the previous replica if it is interrupted.
-  const syncing = cluster.guests.filter(
-    (guest) => guest.node === node && guest.replicas?.some(({ isSyncing }) => isSyncing),
-  )
-  if (syncing.length > 0) checks.push(warnIfAny('replicating', formatGuestNames(syncing)))
+  // The drill replicates these guests first. After a sudden fault, they still lose what they have written since then.
+  const unsyncable = replicated.filter(({ isBroken }) => isBroken)
+  if (unsyncable.length > 0) {
+    const remedy = `vm replicate ${vmidOfSid(unsyncable[0]!.sid)}`
+    checks.push({ ...failIfAny('replica-stale', formatGuestNames(unsyncable)), remedy })
+  }
+  const losingWrites = predictions.filter(({ replica }) => replica)
+  if (losingWrites.length > 0) checks.push(warnIfAny('replica', formatGuestNames(losingWrites)))
 
   const shortOfMemory = predictions.filter(({ tight }) => tight)
   checks.push(warnIfAny('memory', formatGuestNames(shortOfMemory)))

@@ -7,10 +7,11 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { describePrediction } from '../../cluster/guests/prediction.ts'
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { nameGuest } from '../../cluster/ha/prediction/impact-card.ts'
+import { describeReplication } from '../../cluster/nodes/guard/replicas.ts'
 import { isPlainRecovery, summarizeRecoveries } from '../../cluster/nodes/stop-summary.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import type { PlanSummary } from '../../core/cards/plan-summary.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { getLanguage, interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -21,7 +22,7 @@ import { acceptAll, type DrillOrder, formatOptions } from './order.ts'
 import type { DrillPlan } from './predict.ts'
 
 /** Returns a field for the kind of drill, one for each running guest, and for a storage drill its duration. */
-export function drillFields({ impact }: DrillPlan, { kind }: DrillOrder, strings: Strings): Field[] {
+export function drillFields({ impact, replicated = [] }: DrillPlan, { kind }: DrillOrder, strings: Strings): Field[] {
   const { drill, impact: texts } = strings.ha
   const running = impact.predictions.filter(({ outcome }) => outcome !== 'off')
 
@@ -30,6 +31,7 @@ export function drillFields({ impact }: DrillPlan, { kind }: DrillOrder, strings
     const { outcome } = describeInDrill(prediction, strings)
     fields.push({ name: nameGuest(prediction), value: outcome })
   }
+  fields.push(...describeReplication(replicated, getLanguage(strings)))
   if (kind === 'storage') fields.push(holdField({ impact }, strings))
   return fields
 }

@@ -17,20 +17,22 @@ import { locateQuorumIn, markOwnGuest } from '../../cluster/ha/prediction/own-lo
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
 import { isOnlyWayIn } from '../../cluster/hosts/node-probe.ts'
 import type { OwnPlaceSources } from '../../cluster/hosts/own-place.ts'
+import { previewNodeStop } from '../../cluster/nodes/guard/preview.ts'
+import { type ReplicatedGuest, withoutLostWrites } from '../../cluster/nodes/guard/replicas.ts'
+import { type BreakableTask, nameTask } from '../../cluster/nodes/guard/running-tasks.ts'
+import { isSuddenStop } from '../../cluster/nodes/guard/situation.ts'
 import { type PowerControl, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
 import { planStorageCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
-import { bestEffort } from '../../core/observed.ts'
+import { bestEffort, mapObserved } from '../../core/observed.ts'
 import type { DrillTargets } from '../../core/order.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
-import type { OwnJob, OwnWork } from '../../core/work/own-work.ts'
+import type { OwnJob } from '../../core/work/own-work.ts'
 import { listDrillSubjects, matchDependencies } from '../../core/work/subjects.ts'
-import { isConsoleTask } from '../../proxmox/calls/recent-tasks.ts'
 import { type ClusterActivity, checkNodeFault, checkStorageFault, type DrillCheck } from './check.ts'
-import type { ClusterTask } from './drills.ts'
 import type { DrillOrder } from './order.ts'
 
 export interface DrillPlan {
@@ -38,6 +40,8 @@ export interface DrillPlan {
   checks: DrillCheck[]
   /** The longest acceptable downtime for a guest that moves. */
   withinSeconds: number
+  /** The guests that the drill stops and replicates before the node goes down. */
+  replicated?: readonly ReplicatedGuest[]
 }
 
 interface DrillFacts extends ClusterActivity {
@@ -52,6 +56,8 @@ interface DrillFacts extends ClusterActivity {
 
 /** A margin on top of the predicted downtime, to allow for Proxmox's timers and for starting a guest. */
 const toleranceSeconds = 60
+/** The extra downtime of a guest that is replicated after it has stopped. Proxmox begins that run within a minute. */
+const replicationSeconds = 120
 
 /** Predicts the effects of a drill and runs all safety checks on facts that have already been read. */
 export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
@@ -78,8 +84,16 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
   }
 
   const impact = markOwnGuest(predictNodeLoss(model, { node, kind }), facts.own)
-  const checks = checkNodeFault({ ...common, kind, impact, expectsNothing })
-  return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
+  const { replicated } = facts
+  if (replicated.length === 0 || isSuddenStop(order)) {
+    const checks = checkNodeFault({ ...common, kind, impact, expectsNothing })
+    return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
+  }
+
+  // The guard stops these guests and replicates them, so they lose nothing but are down for longer.
+  const synced = { ...impact, predictions: impact.predictions.map(withoutLostWrites) }
+  const checks = checkNodeFault({ ...common, kind, impact: synced, expectsNothing })
+  return { impact: synced, checks, withinSeconds: impact.down.to + toleranceSeconds + replicationSeconds, replicated }
 }
 
 /**
@@ -93,9 +107,8 @@ export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
     code,
   })),
   // Ignore `onboot`, because the drill undoes its effect and approvals stored by earlier releases don't include it.
-  // Ignore `replicating`, because replications start and finish all the time.
   checks: checks
-    .filter(({ code, result }) => result !== 'pass' && code !== 'onboot' && code !== 'replicating')
+    .filter(({ code, result }) => result !== 'pass' && code !== 'onboot')
     .map(({ code, result }) => ({ code, result })),
 })
 
@@ -109,47 +122,31 @@ export const listDrillTargets = (plans: readonly DrillPlan[]): DrillTargets => (
 
 type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'own' | 'powerControl'>
 
-type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
+type FaultTarget = Pick<DrillOrder, 'node' | 'kind' | 'storage'>
 
-/** Matches the types of tasks that leave something broken if their node fails, such as `vzdump` (a backup). */
-const fragileTask = /^(?:vzdump|qmigrate|vzmigrate|qmclone|vzclone|qmrestore|vzrestore|imgcopy|move|hamigrate|srv)/
-
-/** Reads the part of a drill's facts that comes from Proxmox, including the running tasks that the fault endangers. */
-export async function readPlanFacts(
-  proxmox: ProxmoxPort,
-  { node, storage }: FaultTarget,
-  { work, signal }: { work: Pick<OwnWork, 'findByTask'>; signal: AbortSignal },
-) {
-  const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
+/** Reads the part of a drill's facts that comes from Proxmox, including what the guard for nodes would find. */
+export async function readPlanFacts(proxmox: ProxmoxPort, { node, kind, storage }: FaultTarget, signal: AbortSignal) {
+  const [look, preview, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
     readLossFacts(proxmox, { node, storage }, signal),
-    proxmox.clusterTasks({ signal }),
+    previewNodeStop(proxmox, { node, kind }, { signal }),
     // Whether this node is our only way to reach the cluster's API.
     isOnlyWayIn(proxmox, node, signal),
     bestEffort(proxmox.wakeAddress(node, { signal }), 'the plan then warns that a person is needed').then(Boolean),
     readCephLoss(proxmox, { node }, { signal }),
   ])
 
-  // A task of any type may hang when its node loses a storage.
-  const mayHang = (task: ClusterTask) => storage !== undefined && task.node === node && !isConsoleTask(task)
-  const fragileTasks = tasks
-    .filter((task) => task.endtime === undefined)
-    .filter((task) => fragileTask.test(task.type) || mayHang(task))
-
-  const endangeredTasks: string[] = []
-  for (const task of fragileTasks) {
-    // A task doesn't show which other nodes it involves, so we include tasks from all nodes. If Quorum started one on
-    // another node, though, we leave it to the `jobs` check, which knows what the job affects.
-    const isCoveredByJobsCheck = task.node !== node && (await work.findByTask(proxmox.cluster, task.upid)) !== undefined
-    if (!isCoveredByJobsCheck) endangeredTasks.push(`${task.type} ${task.id} (${task.node})`)
-  }
-
-  const facts: ClusterFacts = { look, isOnlyWay, hasWakeAddress, cephLoss, tasks: endangeredTasks }
+  // Leave two kinds of work to the job, which waits for them: a replication, which is short and often starts on the
+  // same full hour as a drill, and a clone on another node, which rarely involves this one.
+  const preventsDrill = (task: BreakableTask): boolean =>
+    task.upid !== undefined && (task.node === node || !task.type.endsWith('clone'))
+  const tasks = mapObserved(preview.tasks, (found) => found.filter(preventsDrill).map(nameTask))
+  const facts: ClusterFacts = { look, isOnlyWay, hasWakeAddress, cephLoss, tasks, replicated: preview.replicated }
   if (storage !== undefined) facts.cut = planStorageCut(storage, look.storages, look.ha)
   return facts
 }
 
 interface FactSources {
-  work: Pick<Services['work'], 'listUnfinished' | 'findByTask'>
+  work: Pick<Services['work'], 'listUnfinished'>
   incidents: Pick<Services['incidents'], 'list'>
   power: OwnPlaceSources
   powerDevices: Services['powerDevices']
@@ -163,7 +160,7 @@ export async function readDrillFacts(
 ): Promise<DrillFacts> {
   const { services, cluster, node, signal } = order
   const [facts, jobs, incidents] = await Promise.all([
-    readPlanFacts(proxmox, order, { work: services.work, signal }),
+    readPlanFacts(proxmox, order, signal),
     services.work.listUnfinished(cluster),
     services.incidents.list({ cluster, live: true, limit: 50 }),
   ])

@@ -25,7 +25,7 @@ import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { getLanguage } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
 import { known } from '../../core/observed.ts'
-import type { JobRequest, Outcome, Worker } from '../../core/worker.ts'
+import type { ChangeEffect, JobRequest, Outcome, Worker } from '../../core/worker.ts'
 import { readActiveStorages, requireHealthy, requireSpareVotes, requireStorages, waitToPass } from './cluster-checks.ts'
 import { type Downtime, measureDowntimes } from './downtime.ts'
 import {
@@ -229,16 +229,24 @@ export class NodeUpdate {
     const node = this.#node
     const reboot = this.#workers.power.job({ node, action: 'reboot', lone: payload.isSingleNode })
 
-    // Repeat the safety checks right before sending the command. After a crash, the stored ones can be hours old.
-    const hostPower: typeof proxmox.hostPower = async (...call) => {
-      await requireDrained(this.#context, node)
-      requireSpareVotes(await readVoters(proxmox, {}), [node], payload.absentNodes)
-      await proxmox.hostPower(...call)
-    }
+    // Add the update's own checks to the reboot's guard. After a crash or a wait, the stored ones can be hours old.
+    const withChecks = (change: ChangeEffect): ChangeEffect => ({
+      ...change,
+      send: async () => {
+        await requireDrained(this.#context, node)
+        requireSpareVotes(await readVoters(proxmox, {}), [node], payload.absentNodes)
+        return change.send()
+      },
+    })
 
-    // Run the ordinary reboot job, but with our `ordered` time and the guarded `hostPower`.
+    // Run the ordinary reboot job, but with our `ordered` time. Its step `act` sends the command.
     const run: Worker['run'] = (part) =>
-      reboot.worker.run({ ...part, job: { ...part.job, ordered }, proxmox: { ...proxmox, hostPower } })
+      reboot.worker.run({
+        ...part,
+        job: { ...part.job, ordered },
+        applyOnce: (name, change, iteration) =>
+          part.applyOnce(name, name === 'act' ? withChecks(change) : change, iteration),
+      })
     await this.#runJob('reboot', { ...reboot, worker: { ...reboot.worker, run } })
   }
 

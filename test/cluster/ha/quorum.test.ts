@@ -5,6 +5,7 @@ import { predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { describeQuorum } from '../../../src/cluster/ha/prediction/outlook.ts'
 import { computeQuorum, countQdeviceVotes } from '../../../src/cluster/hosts/quorum.ts'
 import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
+import { known } from '../../../src/core/observed.ts'
 import { checkNodeFault } from '../../../src/features/drills/check.ts'
 import { en } from '../../../src/text/en.ts'
 
@@ -136,7 +137,8 @@ const noOtherFacts = {
   cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
   haVerdict: judgeHa([]),
   hasServices: false,
-  tasks: [],
+  tasks: known([]),
+  replicated: [],
   jobs: [],
   accepted: [],
   own: { kind: 'not-found' as const, redisNodes: [] },

@@ -4,6 +4,7 @@ import type { Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
 import { predictStorageLoss, storageImpact } from '../../../src/cluster/ha/prediction/storage-cut.ts'
 import { listStoragesLostWith } from '../../../src/cluster/storage/storage-cut.ts'
 import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
+import { known } from '../../../src/core/observed.ts'
 import { checkStorageFault } from '../../../src/features/drills/check.ts'
 import { compareWithPrediction, measureGuest } from '../../../src/features/drills/downtime.ts'
 import { findStopReason } from '../../../src/features/drills/job/measure.ts'
@@ -117,7 +118,8 @@ function checks(guests: ModelGuest[], more: object = {}) {
     haVerdict: judgeHa([]),
     hasServices: true,
     cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} } as const,
-    tasks: [],
+    tasks: known([]),
+    replicated: [],
     jobs: [],
     accepted: [],
     own: { kind: 'not-found' as const, redisNodes: [] },
@@ -137,7 +139,7 @@ test.each<[string, ModelGuest[], object, string[]]>([
   ['accepted by name', [still, guest('vm:7', { drives: [drive('Storage')] })], { accepted: ['7'] }, []],
   ['nothing on it', [guest('vm:100')], {}, ['fail used']],
   ['no lab', [still], { powerControl: { canCutStorage: false } }, ['fail lab']],
-  ['a backup', [still], { tasks: ['vzdump 100 (pve1)'] }, ['fail busy']],
+  ['a backup', [still], { tasks: known(['vzdump 100 (pve1)']) }, ['fail busy']],
   ['the bot lives there', [still], { own: { kind: 'node', node: 'pve1', redisNodes: [] } }, ['fail lives']],
   ['no other node answers us', [still], { isOnlyWay: true }, ['fail only-way']],
   [

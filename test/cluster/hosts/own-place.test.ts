@@ -44,7 +44,9 @@ test('the job of a drill looks again where Quorum runs, before the fault', async
     runStep: (_step: unknown, work: () => unknown) => work(),
     userError: (_code: string, { checks }: { checks: string }) => new Error(checks),
   }
-  await expect(prepareDrill(context as unknown as DrillContext)).rejects.toThrow('Quorum or its Redis runs on pve2')
+  await expect(prepareDrill(context as unknown as DrillContext, undefined as never)).rejects.toThrow(
+    'Quorum or its Redis runs on pve2',
+  )
 })
 
 test('a drill on its node cannot be scheduled', async () => {
@@ -58,17 +60,20 @@ test('the doctor names the stated place without a warning', async () => {
   expect(checks.filter(({ found }) => found.includes('chatops'))).toMatchObject([{ verdict: 'pass' }])
 })
 
-test.each(['impact pve1', 'node reboot pve1'])(
-  'without the QDevice, `%s` says that the other node takes Quorum down',
-  async (line) => {
-    const qdevice = harness.sim.cluster.nodes[0]!.config.corosync!.qdevice!
-    qdevice.isConnected = false
-    onTestFinished(() => {
-      qdevice.isConnected = true
-    })
-    expect(await read(line)).toMatch(/reset pve2 too. That stops: db, chatops.*Quorum itself/s)
-  },
-)
+test('without the QDevice, `impact` says that the other node takes Quorum down, and a reboot is refused', async () => {
+  const qdevice = harness.sim.cluster.nodes[0]!.config.corosync!.qdevice!
+  qdevice.isConnected = false
+  onTestFinished(() => {
+    qdevice.isConnected = true
+  })
+  expect(await read('impact pve1')).toMatch(/reset pve2 too. That stops: db, chatops.*Quorum itself/s)
+  expect(await read('node reboot pve1')).toContain('HA would then reset pve2')
+})
+
+test('the shutdown of its node is refused while a replicated guest runs there', async () => {
+  harness.power.ownPlace = { kind: 'guest', vmid: 103 }
+  expect(await read('node shutdown pve2')).toMatch(/Migrate db first.*Quorum itself/)
+})
 
 test('a node is found by the setting, and by its address', async () => {
   harness.power.ownPlace = { kind: 'node', node: 'PVE1' }
@@ -83,7 +88,6 @@ test('a node is found by the setting, and by its address', async () => {
 })
 
 test.each([
-  [103, 'node shutdown pve2'],
   [103, 'node reboot pve2'],
   [103, 'node drain pve2 local:true'],
   [103, 'node update pve2 local:true'],

@@ -52,7 +52,7 @@ test('a drill sends nothing if the service has ended since its checks', async ()
   await expect(injectFault(drill as never)).rejects.toThrow(/checks-failed.*corosync-qdevice: pve2/)
 })
 
-test('with one address, the other node is unknown: no alarm, no drill that needs it, and updates go on', async () => {
+test('with one address, the other node is unknown: no alarm, and no drill or reboot that needs it', async () => {
   startProcess({ endpoints: harness.sim.endpoints.slice(0, 1) })
   const unknown = "The QDevice's vote on pve2 is unknown"
   // This also replaces the stored findings, which `status` shows.
@@ -65,7 +65,8 @@ test('with one address, the other node is unknown: no alarm, no drill that needs
   expect((await say('impact pve1')).title).toContain('quorum is unknown')
   expect(await textOf('drill run pve1')).toContain('quorum without pve1 is unknown')
   expect((await say('drill run pve2 accept:chatops')).error).toBeUndefined()
-  expect(await textOf('node update pve1 local:yes')).toContain(unknown)
+  expect((await say('node update pve1 local:yes')).error?.code).toBe('resets-other-node')
+  expect(await textOf('node update pve1 local:yes reboot:false')).toContain(unknown)
 })
 
 test('one configured address is enough once the cluster has named the other', async () => {
@@ -184,10 +185,12 @@ describe('the replica of a guest', () => {
   test.each([{ error: 'out of space' }, { isDisabled: true }, { stalledAt: 1000 }])(
     'is outdated with %o',
     async (change) => {
-      expect(await textOf('drill run pve1')).not.toContain('can lose much more')
+      expect((await say('drill run pve1')).error).toBeUndefined()
       changeJob(change)
       expect(await textOf('impact pve1')).toContain('late, failing or disabled')
-      expect(await textOf('drill run pve1')).toContain('can lose much more: web\n')
+      // A job that is only late runs when the drill requests it.
+      const expected = 'stalledAt' in change ? 'so no writes are lost' : 'vm replicate 100'
+      expect(await textOf('drill run pve1')).toContain(expected)
     },
   )
 
@@ -197,9 +200,10 @@ describe('the replica of a guest', () => {
     expect((await say('drill run pve1')).error?.says).toContain('web (vm:100)')
   })
 
-  test('that is being written is a warning of the drill', async () => {
+  test('that is being written does not prevent a drill, whose job waits for it', async () => {
     changeJob({ pid: 4711 })
-    expect(await textOf('drill run pve1')).toContain('the previous replica: web\n')
+    expect((await say('drill run pve1')).error).toBeUndefined()
+    expect(await textOf('node shutdown pve2')).toContain('replication 100-0 (pve1)')
   })
 })
 

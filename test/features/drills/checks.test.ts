@@ -101,7 +101,7 @@ describe('a drill is refused', () => {
       ({ site }) => Object.assign(site.config.corosync!.nodes[1]!, { votes: 2 }),
       'Without pve2 the cluster has no quorum',
     ],
-    ['a backup runs on another node', line, addTask('vzdump', 1), 'are running: vzdump 200 (pve1)'],
+    ['a snapshot is taken on the node', line, addTask('qmsnapshot', 2), 'are running: qmsnapshot 200 (pve2)'],
     ['a migration runs', line, addTask('qmigrate', 3), 'are running: qmigrate 200 (pve3)'],
     ['a backup of Quorum runs on the node', line, addJobWithTask(2), 'are running: vzdump 200 (pve2)'],
     ['a job changes one of its guests', line, addJob(['guest:102']), 'Another job of Quorum is running'],
@@ -194,7 +194,7 @@ const margin = 'one more failure would lose quorum'
 
 test.each<[string, string, Change, string[]]>([
   ['a healthy cluster', line, noChange, []],
-  ['a snapshot on the node', line, addTask('qmsnapshot', 2), []],
+  ['a backup on another node', line, addTask('vzdump', 1), []],
   ['a snapshot elsewhere during a storage cut', storageLine, addTask('qmsnapshot', 1), []],
   [
     'a backup that has ended',

@@ -5,6 +5,7 @@ import type { CephLoss } from '../../../src/cluster/ceph/loss.ts'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
 import { type Prediction, predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
+import { known, unobserved } from '../../../src/core/observed.ts'
 import {
   type CheckCode,
   checkNodeFault,
@@ -57,7 +58,8 @@ function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
     hasWakeAddress: true,
     cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
     hasServices: true,
-    tasks: [],
+    tasks: known([]),
+    replicated: [],
     jobs: [],
     accepted: [],
     own: { kind: 'not-found' as const, redisNodes: [] },
@@ -104,7 +106,13 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ['disarmed', { model: site({ disarmed: true }) }, ['armed']],
   ['an agent that has no lock', { lrm: 'wait_for_agent_lock' }, ['lrm']],
   ['an agent whose state was not read', { lrm: undefined }, ['lrm-unknown']],
-  ['a backup', { tasks: ['vzdump 100'] }, ['busy']],
+  ['a backup', { tasks: known(['vzdump 100']) }, ['busy']],
+  ['tasks that cannot be read', { tasks: unobserved('no-answer') }, ['tasks-read']],
+  [
+    'a failing replication',
+    { replicated: [{ sid: 'vm:100', name: 'web', isStarted: true, jobIds: ['100-0'], isBroken: true }] },
+    ['replica-stale'],
+  ],
   ['another job', { jobs: ['j-1'] }, ['jobs']],
   ['the bot lives there', { own: { kind: 'node', node: 'pve1', redisNodes: [] } }, ['lives']],
   ['no other node that answers us', { isOnlyWay: true }, ['only-way']],
@@ -154,7 +162,7 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ],
   ['four nodes', { model: site({ nodes: [...nodes, { ...nodes[0]!, name: 'pve4' }] }) }, ['margin']],
   ['a fresh replica', predicting({ replica: 'synced' }), ['margin', 'replica']],
-  ['an outdated replica', predicting({ replica: 'stale' }), ['margin', 'replica', 'replica-stale']],
+  ['an outdated replica', predicting({ replica: 'stale' }), ['margin', 'replica']],
   [
     'a place of the bot that is not found',
     { own: { kind: 'unknown', stated: '9', redisNodes: [] } },

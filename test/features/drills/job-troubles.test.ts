@@ -38,7 +38,10 @@ describe('the node is left alone', () => {
     const { error } = await drill.run('drill run pve1')
 
     expect(error).toMatchObject({ code: 'checks-failed', values: { checks: expect.stringContaining('no quorum') } })
-    expect(drill.list(/^(?:drill|POST)/)).toEqual(['drill.started pve1', 'drill.ended pve1'])
+    expect(drill.list(/^(?:drill|POST (?!.*schedule_now))/)).toEqual(['drill.started pve1', 'drill.ended pve1'])
+    // The guests that were stopped for their replication run again.
+    await drill.pass(60)
+    expect(drill.listRunning()).toMatchObject({ 100: 'pve1', 102: 'pve1' })
   })
 
   test('if another node has failed while the worker was down', async () => {
@@ -49,7 +52,7 @@ describe('the node is left alone', () => {
     drill.site.beforeStep.clear()
     await drill.site.powerOff(3)
 
-    expect((await drill.start())?.error?.code).toBe('checks-failed')
+    expect((await drill.start())?.error?.code).toBe('resets-other-node')
     expect(drill.list(faultRequest)).toEqual([])
   })
 

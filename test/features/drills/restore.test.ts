@@ -63,7 +63,13 @@ async function restoreAfter(
     return look
   }
   const observer = { takeSnapshot, clock: { now: () => 0 } }
-  const drill = { context, observer, baseline: { managed: [] }, guests: [] } as unknown as Drill
+  const drill = {
+    context,
+    observer,
+    guard: { release: async () => {} },
+    baseline: { managed: [] },
+    guests: [],
+  } as unknown as Drill
   return { restored: await restore(drill, injected, aborted), asked, poweredOnAt }
 }
 

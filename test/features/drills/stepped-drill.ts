@@ -286,6 +286,7 @@ export class SteppedDrill {
       drills: this.#createServices(),
       powerDevices: this.#createDevices(),
       runStep,
+      hasFinishedStep: (name: string, n: number) => toStepId(name, n) in this.steps,
       applyOnce: (name: string, effect: ChangeEffect, n?: number) => runStep(name, () => apply(effect), n),
       startTaskOnce: (name: string, task: TaskEffect, n?: number) => runStep(`task:${name}`, () => startTask(task), n),
       waitForTask: (_name: string, upid: string) => this.#waitForTask(upid),

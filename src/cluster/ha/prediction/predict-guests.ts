@@ -39,7 +39,8 @@ export function predictGuests(model: ClusterModel, loss: Loss): Prediction[] {
 /** Simulates three phases: the recovery of nodes that are already offline, the loss of this node, and its return. */
 function simulateLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFailure {
   const { node } = loss
-  const action = decideShutdownAction(model, loss)
+  const isInMaintenance = listMaintenanceNodes(model).includes(node)
+  const action = decideShutdownAction(loss.kind, { policy: model.policy, isInMaintenance })
   const online = openNodesOf(model)
     .map(({ name }) => name)
     .filter((name) => name !== node)
@@ -72,11 +73,12 @@ function simulateLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFa
  * Returns what HA does with the node's guests. A planned shutdown follows the cluster's shutdown policy, except that a
  * node in maintenance mode always has its guests migrated.
  */
-function decideShutdownAction(model: ClusterModel, { node, kind }: Loss): ShutdownAction {
+export function decideShutdownAction(
+  kind: LossKind,
+  { policy, isInMaintenance }: { policy: ClusterModel['policy']; isInMaintenance: boolean },
+): ShutdownAction {
   if (kind === 'power' || kind === 'network') return 'recover'
 
-  const { policy } = model
-  const isInMaintenance = listMaintenanceNodes(model).includes(node)
   if (kind === 'migrate' || policy === 'migrate' || isInMaintenance) return 'migrate'
   // `freeze` leaves the guests until the node is back. Proxmox's default, `conditional`, only does that for a reboot.
   if (policy === 'freeze') return 'freeze'

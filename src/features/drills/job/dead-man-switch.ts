@@ -9,6 +9,7 @@
  * The loop only exists in memory, so a job that resumes after a crash starts a new one.
  */
 import { readBootProgress } from '../../../cluster/nodes/boot.ts'
+import { buildRelease } from '../../../cluster/nodes/guard/replica-sync.ts'
 import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
 import type { Log } from '../../../core/log.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -37,11 +38,15 @@ export async function armDeadManSwitch(drill: Drill): Promise<void> {
   // The audit trail needs Redis too, so record the possible restore in advance, as a change that sends no request.
   const auditEntry = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
   await applyOnce('guard', auditEntry)
-  drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, createDirectRestore(drill))
+  const stoppedGuests = await drill.guard.listStoppedGuests()
+  drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, createDirectRestore(drill, stoppedGuests))
 }
 
-/** Returns a function that restores the node and starts its non-HA guests without using Redis. It is safe to repeat. */
-function createDirectRestore(drill: Drill): DirectRestore {
+/**
+ * Returns a function that restores the node without using Redis, and starts its non-HA guests and those that were
+ * stopped for their replication. It is safe to repeat.
+ */
+function createDirectRestore(drill: Drill, stoppedGuests: readonly { sid: string }[]): DirectRestore {
   const { context } = drill
   const { payload, proxmox } = context
   const { node } = payload
@@ -56,6 +61,11 @@ function createDirectRestore(drill: Drill): DirectRestore {
     // A node that has just rejoined the cluster may not be ready to start guests yet.
     const boot = await readBootProgress(proxmox, node)
     if (boot.verdict === 'booting') return 'unfinished'
+
+    for (const { sid } of stoppedGuests) {
+      const release = buildRelease(proxmox, sid)
+      if (!(await release.isDone())) await release.send()
+    }
 
     for (const { sid, vmid, kind } of guestsWithoutHa(drill)) {
       const guest = { node, kind, vmid }

@@ -14,7 +14,7 @@ import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph
 import { readVoters } from '../../../cluster/hosts/voters.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { isStorageActive } from '../../../cluster/storage/storage-probes.ts'
-import { UserError } from '../../../core/errors.ts'
+import { Cancelled, UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { checkQuorum } from '../check.ts'
 import { nameFaultTarget } from '../order.ts'
@@ -44,6 +44,31 @@ const redfishTimeoutSeconds = 60
  * others). Don't change them, because running jobs have stored results under them.
  */
 const iterations = { earlyStop: 2, sendFault: 2, readEnd: 3 }
+
+/**
+ * Lets the guard wait for running tasks and bring replicas up to date, unless an earlier attempt may have injected the
+ * fault. Returns the reason if the drill is stopped meanwhile.
+ *
+ * @throws UserError if the guard refuses
+ */
+export async function passGuard(drill: Drill): Promise<StopReason | undefined> {
+  const { context, guard } = drill
+  if (context.hasFinishedStep('inject', 1) || (await findUnrecordedFault(context)) !== undefined) return undefined
+
+  try {
+    if (!(await context.readStopRequest())) await guard.prepare()
+  } catch (error) {
+    if (error instanceof UserError) await announceEnd(drill)
+    if (!(error instanceof Cancelled)) throw error
+  }
+  const stopRequest = await context.readStopRequest()
+  return stopRequest && stopReasonFor(stopRequest)
+}
+
+async function announceEnd(drill: Drill): Promise<void> {
+  const { payload, job, drills } = drill.context
+  await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: await readTime(drill) })
+}
 
 /**
  * Returns the reason if the drill was stopped before the fault. The result is stored, so that after a crash a later
@@ -131,12 +156,11 @@ class FaultAttempt {
   }
 
   async send(): Promise<void> {
-    const { context } = this.#drill
-    const { payload, proxmox } = context
+    const { context, guard } = this.#drill
 
     this.#state = 'sent'
-    if (isCausedByProxmox(payload)) await proxmox.hostPower(payload.node, choosePowerCommand(payload))
-    else await cutOff(context)
+    if (isCausedByProxmox(context.payload)) await guard.takeDown()
+    else await cutOff(this.#drill)
   }
 }
 
@@ -154,21 +178,21 @@ const isCausedByProxmox = ({ kind }: DrillContext['payload']): boolean =>
  * Throws if Ceph can't safely lose the node. We check again because after a crash the first check may be out of date.
  */
 async function requireSafeCeph(drill: Drill): Promise<void> {
-  const { payload, job, proxmox, drills } = drill.context
+  const { payload, job, proxmox } = drill.context
   const { node } = payload
   const loss = await readCephLoss(proxmox, { node })
   // Announce the end of the drill first, because `requireSafeLoss` is about to throw.
-  if (!isSafeLoss(loss)) await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime(drill) })
+  if (!isSafeLoss(loss)) await announceEnd(drill)
   requireSafeLoss(loss, job.language)
 }
 
 async function requireQuorumWithoutNode(drill: Drill): Promise<void> {
-  const { payload, job, proxmox, drills, strings, userError } = drill.context
+  const { payload, proxmox, strings, userError } = drill.context
   const { node } = payload
   const failure = describeFailure(checkQuorum(node, await readVoters(proxmox, {})), payload, strings)
   if (!failure) return
 
-  await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime(drill) })
+  await announceEnd(drill)
   throw userError('checks-failed', failure)
 }
 
@@ -201,11 +225,12 @@ async function sendFault(context: DrillContext, attempt: FaultAttempt, from: num
   }
 }
 
-async function cutOff({ powerDevices, strings, userError, payload }: DrillContext): Promise<void> {
-  const { node, kind, storage } = payload
+async function cutOff({ context: { strings, userError, payload }, guard }: Drill): Promise<void> {
+  const { node } = payload
+  // Check first, so that a refusal isn't reported as a fault of the device.
+  await guard.requireClear()
   try {
-    if (kind === 'power') await powerDevices.switchPower(node, 'off')
-    else await powerDevices.switchNetwork(node, 'cut', storage)
+    await guard.takeDown()
   } catch (error) {
     throw userError('device-failed', { node }, { raw: describeDeviceError(error, strings) })
   }

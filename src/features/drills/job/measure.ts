@@ -64,6 +64,8 @@ export async function measure(drill: Drill, fault: InjectedFault): Promise<Measu
 
   // Store the loss of the node as a separate step, because after a crash the node may already be back.
   const untilLoss = await runStep(lossStep, () => waitForLoss(drill, fault))
+  // HA can only recover the guests that were stopped for their replication once it may start them again.
+  if (untilLoss.lostAt !== undefined) await drill.guard.release()
   const { stop, ...measurements } = await runStep(recoveryStep, async () =>
     untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss),
   )

@@ -17,6 +17,7 @@ import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { modelCluster } from '../../../cluster/ha/cluster-model.ts'
 import type { Impact } from '../../../cluster/ha/prediction/impact.ts'
 import { locateQuorumIn } from '../../../cluster/ha/prediction/own-loss.ts'
+import type { NodeGuard } from '../../../cluster/nodes/guard/node-guard.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -81,6 +82,7 @@ export const checkStep = defineStep('check').returning<Awaited<ReturnType<typeof
 /** The state that all phases of a running drill share. */
 export interface Drill extends Prepared {
   context: DrillContext
+  guard: NodeGuard
   observer: DrillObserver
   liveCard: LiveCard
   probes: DowntimeProbes
@@ -102,7 +104,7 @@ const expectedForMs = 3600_000
  *
  * @throws UserError `checks-failed`, `device-test-failed`
  */
-export async function prepareDrill(context: DrillContext): Promise<Drill> {
+export async function prepareDrill(context: DrillContext, guard: NodeGuard): Promise<Drill> {
   const { payload, job, runStep, drills } = context
   // After a crash, `runStep` returns the stored result without calling the function, so this stays true.
   let isCheckOld = true
@@ -126,6 +128,7 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
   return {
     ...prepared,
     context,
+    guard,
     observer,
     liveCard,
     nooutOwner,
@@ -139,10 +142,10 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
  * Plans the drill again from fresh data and throws if a check fails. Returns everything that the first phase stores.
  */
 async function readBaseline(context: DrillContext) {
-  const { payload, proxmox, powerDevices, strings, signal, work } = context
+  const { payload, proxmox, powerDevices, strings, signal } = context
   const { node } = payload
 
-  const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, { work, signal })
+  const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, signal)
   const own = await locateQuorumIn(clusterFacts.look, context.power, context.job.cluster)
   // Skip the checks for jobs and incidents, which ran when the drill was requested.
   const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: powerDevices.powerControl(node) }

@@ -47,11 +47,12 @@ const storageLimits = { retryMs: 10_000, askAfterSeconds: 3 * 60, incidentAfterS
 export const returnStep = defineStep('restore', 3).returning<Restored>()
 
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
-  const { context, observer } = drill
+  const { context, observer, guard } = drill
   const { runStep } = context
 
   // Store the result, so that after a crash we don't wait for a node to go down that is already back.
   const wentDown = await runStep('restore', async () => (await waitUntilDown(drill, fault, measurements)) === 'down')
+  await guard.release()
   if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
 
   // A rebooting node comes back on its own.

@@ -5,6 +5,7 @@
  */
 import { nooutTexts } from '../../../cluster/ceph/noout.ts'
 import { lossErrors } from '../../../cluster/ceph/texts.ts'
+import { nodeGuardTexts } from '../../../cluster/nodes/guard/texts.ts'
 import { defineTexts } from '../../../core/language.ts'
 
 export const drillJobTexts = defineTexts({
@@ -15,8 +16,10 @@ export const drillJobTexts = defineTexts({
       noout: nooutTexts.en.noout,
       expect: 'Record the prediction',
       announce: 'Announce the start',
+      replicate: nodeGuardTexts.en.steps.replicate,
       guard: 'Arm the dead-man switch',
       inject: 'Inject the fault',
+      release: nodeGuardTexts.en.steps.release,
       measure: 'Measure the downtime',
       restore: 'Restore the node',
       boot: 'Wait until the node has booted',
@@ -62,6 +65,7 @@ export const drillJobTexts = defineTexts({
     },
     errors: {
       ...lossErrors.en,
+      ...nodeGuardTexts.en.errors,
       'checks-failed': {
         says: 'Something has changed since the drill was planned. Nothing was done.\n{checks}',
         hint: 'drill plan {node}',
@@ -88,8 +92,10 @@ export const drillJobTexts = defineTexts({
       noout: nooutTexts.es.noout,
       expect: 'Registrar lo previsto',
       announce: 'Anunciar el inicio',
+      replicate: nodeGuardTexts.es.steps.replicate,
       guard: 'Activar el interruptor de emergencia',
       inject: 'Provocar la falla',
+      release: nodeGuardTexts.es.steps.release,
       measure: 'Medir la caída',
       restore: 'Restaurar el nodo',
       boot: 'Esperar a que el nodo termine de arrancar',
@@ -134,6 +140,7 @@ export const drillJobTexts = defineTexts({
     },
     errors: {
       ...lossErrors.es,
+      ...nodeGuardTexts.es.errors,
       'checks-failed': 'Algo cambió desde que se planeó el simulacro. No se hizo nada.\n{checks}',
       'device-test-failed': 'El simulacro no empezó. {check}',
       'device-failed': 'El dispositivo que debía cortar {node} devolvió un error. Revisa si el nodo sigue en línea.',

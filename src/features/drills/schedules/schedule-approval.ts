@@ -67,11 +67,10 @@ export function listSkipReasons(plan: DrillPlan, approved: ApprovedEffects, { ha
 }
 
 /**
- * Returns whether a run may go ahead despite a warning. An open incident can't be approved in advance, while three
+ * Returns whether a run may go ahead despite a warning. An open incident can't be approved in advance, while two
  * warnings need no approval:
  * - `master`: the HA manager moves between nodes on its own, which is harmless.
  * - `onboot`: the drill shuts down the guests that the boot has started.
- * - `replicating`: a replication often starts on the same full hour as the drill.
  */
 const isWarningAccepted = (code: CheckCode, approved: ApprovedEffects): boolean =>
-  ['master', 'onboot', 'replicating'].includes(code) || (code !== 'incidents' && approved.warnings.includes(code))
+  ['master', 'onboot'].includes(code) || (code !== 'incidents' && approved.warnings.includes(code))

@@ -38,7 +38,7 @@ const en = {
   noRemotePower:
     'No node can be powered on remotely: somebody must press a power button. Wake-on-LAN needs a node that runs.',
   offline: 'Offline, so Quorum cannot shut them down or see their guests: {nodes}.',
-  locked: 'The shutdown waits for the backup, migration or other lock of: {guests}.',
+  cutsOffTasks: 'On battery, the shutdown does not wait for these tasks, so they may be cut off: {tasks}.',
   continues: 'An earlier shutdown was not undone. `cluster start` will also start the guests that it stopped.',
   clickIgnore: 'Datacenter → HA: set the Request State of each started resource to "ignored"',
   clickHa: 'Datacenter → HA: disarm HA with the mode "ignore", if it is offered',
@@ -81,7 +81,7 @@ const es = defineTranslation(en, {
   noRemotePower:
     'Ningún nodo se puede encender a distancia: alguien tendrá que presionar un botón de encendido. Wake-on-LAN necesita un nodo encendido.',
   offline: 'Fuera de línea, así que Quorum no puede apagarlos ni ver sus guests: {nodes}.',
-  locked: 'El apagado espera el respaldo, la migración u otro bloqueo de: {guests}.',
+  cutsOffTasks: 'En batería, el apagado no espera a estas tareas, así que pueden interrumpirse: {tasks}.',
   continues: 'Un apagado anterior no se revirtió. `cluster start` también iniciará los guests que aquel detuvo.',
   clickIgnore: 'Datacenter → HA: pon en «ignored» el Request State de cada recurso iniciado',
   clickHa: 'Datacenter → HA: desarma HA con el modo «ignore», si se ofrece',

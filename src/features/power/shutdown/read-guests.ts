@@ -7,6 +7,8 @@
  */
 import { parseStartup } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { readBackupProgress } from '../../../cluster/guests/lock-task.ts'
+import { findBackupTask, isSwitchedOff } from '../../../core/evidence/guest-condition.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { groupBy } from '../../../core/values/group-by.ts'
@@ -87,6 +89,7 @@ export async function surveyGuests(
   ])
   const guests = resources.guests.filter(({ node, template }) => !template && nodes.includes(node))
   const observations = await readGuestObservations(proxmox, guests)
+  const statesBeforeBackup = await readStatesBeforeBackup(proxmox, guests, observations)
   const haRequests = new Map(haResources.map(({ sid, state }) => [sid, state]))
   const knownStartups = new Map(knownGuests.map(({ vmid, startup }) => [vmid, startup]))
 
@@ -96,7 +99,8 @@ export async function surveyGuests(
     const { state } = observations.get(guest.vmid)!
     // Fall back to the cluster-wide list if the guest's node didn't report it.
     const isSeen = state === 'running' || state === 'stopped'
-    if ((isSeen ? state : guest.status) === 'stopped') offVmids.push(guest.vmid)
+    const listedState = isSeen ? state : guest.status
+    if ((statesBeforeBackup.get(guest.vmid) ?? listedState) === 'stopped') offVmids.push(guest.vmid)
     else runningGuests.push(guest)
   }
 
@@ -125,6 +129,34 @@ export async function surveyGuests(
     return { ...runningGuest, startup: parseStartup(config.startup), startsOnBoot: config.onboot === '1' }
   })
   return { atSeconds, running, offVmids }
+}
+
+/**
+ * Returns, by VMID, whether each guest that is being backed up was running before. Its node's list doesn't show that:
+ * a backup starts a process to read the disks of a stopped VM, and may stop a running guest for a while.
+ */
+async function readStatesBeforeBackup(
+  proxmox: Proxmox,
+  guests: readonly Guest[],
+  observations: ReadonlyMap<number, GuestObservation>,
+): Promise<Map<number, 'running' | 'stopped'>> {
+  const options = { wait: 'routine' } as const
+  const states = new Map<number, 'running' | 'stopped'>()
+
+  const locked = guests.filter(({ vmid }) => observations.get(vmid)?.lock === 'backup')
+  await requestEach(locked, async (guest) => {
+    const tasks = await observe(proxmox.tasks(guest.node, { source: 'active', typefilter: 'vzdump' }, options))
+    const backup = tasks.isKnown ? findBackupTask(guest, tasks.value) : undefined
+    const progress = backup ? await readBackupProgress(proxmox, guest, backup, options) : 'unknown'
+    if (progress === 'was-off') return states.set(guest.vmid, 'stopped')
+    if (progress === 'interrupted' || progress === 'left-running') return states.set(guest.vmid, 'running')
+
+    // Without the backup's log, QEMU's own status still shows a process that only serves the backup.
+    const state = await observe(proxmox.guestState(guest, options))
+    const status = state.isKnown ? state.value.status : guest.status
+    return states.set(guest.vmid, isSwitchedOff({ status, lock: 'backup' }) ? 'stopped' : 'running')
+  })
+  return states
 }
 
 /**

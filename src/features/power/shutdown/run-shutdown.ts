@@ -1,11 +1,11 @@
 /**
  * Runs the `cluster shutdown` job, which is started by a user or automatically on battery (by the "UPS rule"). It:
  *
- * 1. records which guests are running
+ * 1. waits for running tasks, and records which guests are running
  * 2. takes the guests out of HA
  * 3. stops the guests
  * 4. sets Ceph's flags
- * 5. shuts down the nodes, and waits until they stop responding
+ * 5. waits for running tasks again, shuts down the nodes, and waits until they stop responding
  *
  * After a crash the job runs again from the top, and `runStep` returns the stored results of finished steps. That is
  * dangerous here, because Quorum may have gone down with the cluster and resume hours later, when users are back at
@@ -16,6 +16,8 @@
  */
 import { joinGuestNames } from '../../../cluster/guests/selection.ts'
 import type { OwnPlace } from '../../../cluster/hosts/own-place.ts'
+import { ClusterGuard } from '../../../cluster/nodes/guard/node-guard.ts'
+import type { Urgency } from '../../../cluster/nodes/guard/task-wait.ts'
 import { UserError } from '../../../core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -64,6 +66,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
   const { runStep, job, addCardFields, translate } = context
   // Record what is running, or load that record if the job is resuming.
   const { shutdown, beginning } = await begin(context)
+  const guard = new ClusterGuard(context)
   const { record } = shutdown
   if (shutdown.battery) {
     const time = formatDuration(findForceAfterSeconds(context.power, job.cluster))
@@ -86,7 +89,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
   )
   const guests = await runStep(
     'guests',
-    ifStillNeeded(() => stopGuests(shutdown, beginning, ha.route)),
+    ifStillNeeded(() => stopGuests(shutdown, beginning, { route: ha.route, guard })),
   )
   const prepareForNodeShutdown = async () => {
     if (ha.route === 'through-ha') await waitUntilHaRests(shutdown)
@@ -98,15 +101,17 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
   const plan = await runStep('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
 
   const isFirstJobOfRecord = record.id === job.id
-  // Computes the duration without the time spent waiting for a user. Only stores it if this job began the record.
+  // Computes the duration without the waits for a user or a task. Only stores it if this job began the record.
   const measure = async (endedAtMs = Date.now()) => {
-    const durationMs = Math.max(0, endedAtMs - beginning.beganAtMs - guests.waitedForPersonMs)
+    const waitedMs = guests.waitedForPersonMs + guard.waitedMs
+    const durationMs = Math.max(0, endedAtMs - beginning.beganAtMs - waitedMs)
     if (isFirstJobOfRecord) record.lastMeasured = { durationMs, guestCount: beginning.runningVmids.length, endedAtMs }
     await shutdown.save()
     return durationMs
   }
 
   if (record.phase === 'stopping') {
+    await guard.waitForTasks(nodeNames, () => shutdown.findUrgency())
     await requireSameBoot(context, beginning.nodes)
     await shutdown.requireStillNeeded()
     // Measure now if Quorum may go down with its node, since we then won't get to the end.
@@ -115,7 +120,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
 
   // Shut down the nodes, and record how each of them ended.
   await expectClusterToStayOff(context)
-  const nodeStopper = new NodeStopper(shutdown, beginning.nodes, plan)
+  const nodeStopper = new NodeStopper(shutdown, beginning.nodes, plan, guard)
   await nodeStopper.commandAll({ mayFence: ha.route !== 'direct' })
   const ends = await runStep('down', () => nodeStopper.readEnds(beginning.absentNodes ?? []))
 
@@ -124,6 +129,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
     ? undefined
     : await runStep('down', () => measure(nodeStopper.downSinceMs), durationIteration)
   const warnings = [...ha.warnings, ...guests.warnings, ...cephWarnings]
+  if (guard.warning !== undefined) warnings.push(guard.warning)
   const resettingNodes = nodeStopper.listResettingNodes(ends)
   return describeShutdown(context, record, { ends, resettingNodes, durationMs, warnings, leftVmids: guests.leftVmids })
 }
@@ -134,7 +140,8 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
  */
 async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob; beginning: Beginning }> {
   const { power, job, payload, runStep } = context
-  const [reading, storedRecord] = await Promise.all([readFirstUps(context), power.readShutdown(job.cluster)])
+  const [firstReading, storedRecord] = await Promise.all([readFirstUps(context), power.readShutdown(job.cluster)])
+  let reading = firstReading
   // `shown.job` is the latest job to have written the record, so a match means that this job is resuming.
   const isResumed = storedRecord?.shown.job === job.id
 
@@ -147,6 +154,10 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   const hasStartBegun = isResumed && (storedRecord.phase === 'starting' || storedRecord.phase === 'started')
   if (hasStartBegun || (isResumed && new ShutdownJob(context, storedRecord).isStale)) throw new EndedEarly('stale')
 
+  // Wait before recording what runs, because a restore or migration that ends meanwhile changes that.
+  const mayWait = !isResumed && !context.hasFinishedStep(rememberStep.name, 1) && !isPowerEnding(reading)
+  if (mayWait) reading = await waitBeforeBeginning(context, reading)
+
   const beginning = await runStep(rememberStep, () => remember(context, storedRecord, reading))
   // Read the record again, because `remember` may just have replaced it.
   const record = await power.readShutdown(job.cluster)
@@ -156,6 +167,27 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   const shutdown = new ShutdownJob(context, record)
   shutdown.noteUps(reading)
   return { shutdown, beginning }
+}
+
+/**
+ * Waits until no task would break on any node, or until the UPS is on battery. Nothing has changed yet, so this may
+ * take any time. Returns the latest UPS reading.
+ */
+async function waitBeforeBeginning(context: ShutdownContext, firstReading: UpsReading): Promise<UpsReading> {
+  const { proxmox, power, job, runStep } = context
+  let reading = firstReading
+  const findUrgency = async (): Promise<Urgency | undefined> => {
+    reading = await power.readUps(job.cluster)
+    return isPowerEnding(reading) ? 'onBattery' : undefined
+  }
+
+  const wait = async (): Promise<void> => {
+    const { members } = await proxmox.clusterStatus()
+    await new ClusterGuard(context).waitForTasks(listUpNodes(members), findUrgency)
+  }
+  // Each attempt stores its own result, so that a retry of the job waits again.
+  await runStep('tasks', wait, job.attempt)
+  return reading
 }
 
 /** Reads the UPS. Retries for an automatic shutdown, so that a single lost response doesn't cancel it. */
@@ -218,9 +250,14 @@ async function remember(
 }
 
 /** Stops all guests except Quorum's own, in up to `maxPasses` passes. Any that remain go down with their node. */
-async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: HaRoute): Promise<StoppedGuests> {
+async function stopGuests(
+  shutdown: ShutdownJob,
+  beginning: Beginning,
+  { route, guard }: { route: HaRoute; guard: ClusterGuard },
+): Promise<StoppedGuests> {
   const { context, record } = shutdown
   const place = context.power.findOwnPlace(context.job.cluster)
+  const nodeNames = beginning.nodes.map(({ name }) => name)
   const passResults: StoppedGuests[] = []
 
   let running = await recordRunningGuests(shutdown, beginning, place)
@@ -232,6 +269,8 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
     const stopPass = () => new GuestStopper(shutdown, due, { route, pass, nodes: beginning.nodes }).run()
     // Each pass stores its result under its own number. Number 1 is the overall result of the `guests` step.
     passResults.push(await context.runStep('guests', stopPass, pass + 1))
+    // A task that has begun meanwhile may leave a guest running, so let it end before looking for such guests.
+    if (!shutdown.battery) await guard.waitForTasks(nodeNames, () => shutdown.findUrgency())
     running = await recordRunningGuests(shutdown, beginning, place)
   }
 

@@ -9,6 +9,7 @@
  */
 
 import { z } from 'zod'
+import type { Urgency } from '../../../cluster/nodes/guard/task-wait.ts'
 import { Unavailable, UserError } from '../../../core/errors.ts'
 import { defineStep } from '../../../core/steps.ts'
 import { steadyNow } from '../../../core/time.ts'
@@ -116,6 +117,15 @@ export class ShutdownJob {
 
     const { power, job } = this.context
     if (steadyNow() >= this.#upsValidUntilMs) this.noteUps(await power.readUps(job.cluster))
+  }
+
+  /**
+   * Returns why the shutdown can't wait for a running task, if it can't. Call this on every poll of that wait.
+   * @throws EndedEarly if the shutdown is no longer needed
+   */
+  async findUrgency(): Promise<Urgency | undefined> {
+    await this.requireStillNeeded()
+    return this.battery ? 'onBattery' : undefined
   }
 
   /**

@@ -20,8 +20,10 @@ import {
   waitForPowerOff,
 } from '../../../cluster/hosts/node-probe.ts'
 import { sumVotes } from '../../../cluster/hosts/quorum.ts'
+import type { ClusterGuard } from '../../../cluster/nodes/guard/node-guard.ts'
+import type { Urgency } from '../../../cluster/nodes/guard/task-wait.ts'
 import { Cancelled, Unavailable } from '../../../core/errors.ts'
-import { isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { hasQuorum, isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import { isLastMinute } from './battery.ts'
@@ -107,13 +109,15 @@ export class NodeStopper {
   readonly #shutdown: ShutdownJob
   readonly #nodes: readonly SeenNode[]
   readonly #plan: NodePlan
+  readonly #guard: ClusterGuard
   readonly #deliveries = new Map<string, Delivery>()
   #exposedNodes: string[]
 
-  constructor(shutdown: ShutdownJob, nodes: readonly SeenNode[], plan: NodePlan) {
+  constructor(shutdown: ShutdownJob, nodes: readonly SeenNode[], plan: NodePlan, guard: ClusterGuard) {
     this.#shutdown = shutdown
     this.#nodes = nodes
     this.#plan = plan
+    this.#guard = guard
     this.#exposedNodes = plan.watchdogs?.exposedNodes ?? []
   }
 
@@ -129,6 +133,7 @@ export class NodeStopper {
 
     const { firstNodes = [], waves } = this.#plan
     if (firstNodes.length > 0) {
+      await this.#passGuard({ mayFence })
       await this.#commandWave(firstNodes, nowSeconds)
       this.#exposedNodes = await shutdown.context.runStep(
         'nodes',
@@ -138,10 +143,39 @@ export class NodeStopper {
     }
 
     for (const [index, wave] of waves.entries()) {
+      await this.#passGuard({ mayFence })
       await this.#commandWave(wave, nowSeconds)
       if (index === 0 && (await this.#shouldWaitFor(wave, { mayFence })))
         await this.#waitUntilGone(wave, firstWaveTimeoutMs)
     }
+  }
+
+  /** Waits for new tasks on the remaining nodes, if the job has waited or crashed since it last checked. */
+  async #passGuard({ mayFence }: { mayFence: boolean }): Promise<void> {
+    const shutdown = this.#shutdown
+    const { proxmox, job, hasFinishedStep } = shutdown.context
+    const isCommanded = (node: SeenNode): boolean =>
+      this.#deliveries.has(node.name) || hasFinishedStep('nodes', this.#findIteration(node) + 1)
+    const remaining = this.#nodes.filter((node) => !isCommanded(node))
+    const remainingNames = remaining.map(({ name }) => name)
+    // On battery there is no time for a second look, and the job wouldn't wait anyway.
+    if (this.#guard.hasChecked(remainingNames, shutdown.battery ? Number.POSITIVE_INFINITY : undefined)) return
+
+    // After a crash, a node without a stored result may already be going down.
+    const answers = await Promise.all(remaining.map((node) => (job.mayHaveActed ? this.#probe(node) : 'running')))
+    const nodes = remainingNames.filter((_, index) => answers[index] === 'running')
+    if (nodes.length === 0) return
+
+    const avoid = this.#nodes.map(({ name }) => name).filter((name) => !nodes.includes(name))
+    const findUrgency = async (): Promise<Urgency | undefined> => {
+      await shutdown.refresh()
+      if (shutdown.battery) return 'onBattery'
+      if (!mayFence || avoid.length === 0) return undefined
+
+      const status = await observe(proxmox.clusterStatus({ avoid, wait: 'probe' }))
+      return status.isKnown && hasQuorum(status.value) ? undefined : 'withoutQuorum'
+    }
+    await this.#guard.waitForTasks(nodes, findUrgency, { avoid })
   }
 
   async #commandWave(wave: readonly string[], nowSeconds: number): Promise<void> {
@@ -256,16 +290,20 @@ export class NodeStopper {
     return { onlyNode, wait: 'probe', isHurried: this.#shutdown.battery !== undefined }
   }
 
+  /** The first node uses 2 and 3, the second 4 and 5, and so on. Number 1 holds the plan. */
+  #findIteration(node: SeenNode): number {
+    return 2 * this.#nodes.indexOf(node) + 2
+  }
+
   /** Sends a node its command, once. The `nodes` step stores the command and its result under two numbers per node. */
   async #command(node: SeenNode): Promise<void> {
-    // The first node uses 2 and 3, the second 4 and 5, and so on. Number 1 holds the plan.
-    const iteration = 2 * this.#nodes.indexOf(node) + 2
+    const iteration = this.#findIteration(node)
     const delivery = await this.#shutdown.context.runStep('nodes', () => this.#deliver(node, iteration), iteration + 1)
     this.#deliveries.set(node.name, delivery)
   }
 
   async #deliver(node: SeenNode, iteration: number): Promise<Delivery> {
-    const { proxmox, applyOnce, job } = this.#shutdown.context
+    const { applyOnce, job } = this.#shutdown.context
     // Keep the timeout short. A node left without quorum may reset after a minute, so one slow request must not hold up
     // the others.
     const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, wait: 'routine' }
@@ -277,7 +315,7 @@ export class NodeStopper {
       // After a crash, only send the command if we are sure that the node has been running the whole time.
       isDone: async () => isAnswerLost || (job.mayHaveActed && (await this.#probe(node)) !== 'running'),
       send: () =>
-        proxmox.hostPower(node.name, 'shutdown', options).catch((error: unknown) => {
+        this.#guard.shutDown(node.name, options).catch((error: unknown) => {
           isAnswerLost = mayHaveArrived(error)
           throw error
         }),

@@ -2,11 +2,13 @@
  * The texts of the `cluster shutdown` job: the labels of its steps, its progress and result messages, the question
  * about guests that won't shut down, and its errors. The confirmation that precedes the job is in `plan-texts.ts`.
  */
+import { nodeGuardTexts } from '../../../cluster/nodes/guard/texts.ts'
 import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const en = {
   steps: {
+    tasks: nodeGuardTexts.en.steps.tasks,
     remember: 'Remember what runs',
     ha: 'Prepare HA',
     guests: 'Shut down the guests',
@@ -96,6 +98,7 @@ const en = {
     leftCommanded: 'The command went to {nodes}.',
   },
   errors: {
+    ...nodeGuardTexts.en.errors,
     'ha-frozen': {
       says: 'HA is disarmed with freeze. Its guests would not shut down, and would be killed with their nodes. Arm it first.',
       hint: 'ha arm',
@@ -125,6 +128,7 @@ const en = {
 
 const es = defineTranslation(en, {
   steps: {
+    tasks: nodeGuardTexts.es.steps.tasks,
     remember: 'Anotar qué está en ejecución',
     ha: 'Preparar HA',
     guests: 'Apagar los guests',
@@ -213,6 +217,7 @@ const es = defineTranslation(en, {
     leftCommanded: 'La orden se envió a {nodes}.',
   },
   errors: {
+    ...nodeGuardTexts.es.errors,
     'ha-frozen': 'HA está desarmada con freeze. Sus guests no se apagarían, y morirían con sus nodos. Ármala primero.',
     'ha-must-be-armed':
       'HA está desarmada, y su política de apagado es freeze o migrate. Los nodos esperarían a HA para siempre, o se reiniciarían solos. Ármala primero.',

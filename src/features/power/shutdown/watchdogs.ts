@@ -11,6 +11,7 @@
  */
 import { findArming } from '../../../cluster/ha/arming.ts'
 import { hasEachNodeMajority, type Voters } from '../../../cluster/hosts/quorum.ts'
+import { hasActiveService, listArmedNodes } from '../../../cluster/nodes/guard/resets.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 
 export interface Watchdogs {
@@ -28,8 +29,6 @@ interface HaFacts {
   slowNodes: readonly string[]
 }
 
-/** The HA states in which a service doesn't count as active. Any other state keeps the node's watchdog open. */
-const inactiveStates = ['stopped', 'freeze', 'error']
 const defaultMaxWorkers = 4
 /** An LRM starts its workers once a second during eight seconds of each round. */
 const startsPerWorkerAndRound = 8
@@ -38,7 +37,6 @@ export function judgeWatchdogs(nodes: readonly string[], facts: HaFacts): Watchd
   const { entries, maxWorkers = defaultMaxWorkers, slowNodes } = facts
   const listStates = (node: string): string[] =>
     entries.filter((entry) => entry.node === node).flatMap(({ crmState }) => crmState ?? [])
-  const hasActiveService = (node: string): boolean => listStates(node).some((state) => !inactiveStates.includes(state))
 
   if (findArming(entries).state === 'disarmed') {
     // Even when HA is disarmed, an LRM with quorum and an active service reopens its watchdog during the shutdown and
@@ -47,14 +45,13 @@ export function judgeWatchdogs(nodes: readonly string[], facts: HaFacts): Watchd
     const needsSecondRound = (node: string): boolean => listStates(node).length > maxWorkers * startsPerWorkerAndRound
     return {
       armedNodes: [],
-      exposedNodes: nodes.filter((node) => isQuorate && hasActiveService(node) && needsSecondRound(node)),
+      exposedNodes: nodes.filter((node) => isQuorate && hasActiveService(entries, node) && needsSecondRound(node)),
     }
   }
 
-  // Count LRMs that aren't idle too, because an LRM keeps its watchdog open for ten minutes after its last service.
-  const busyLrms = entries.filter(({ type, status }) => type === 'lrm' && !status?.includes('(idle'))
-  const armedNodes = nodes.filter((node) => hasActiveService(node) || busyLrms.some((lrm) => lrm.node === node))
-  return { armedNodes, exposedNodes: armedNodes.filter((node) => hasActiveService(node) || slowNodes.includes(node)) }
+  const armedNodes = listArmedNodes(entries, nodes)
+  const exposedNodes = armedNodes.filter((node) => hasActiveService(entries, node) || slowNodes.includes(node))
+  return { armedNodes, exposedNodes }
 }
 
 /** Returns whether the remaining nodes still have quorum. Assumes one vote per node if the votes aren't known. */
