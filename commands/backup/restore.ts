@@ -194,6 +194,7 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
     title: translate('copyTitle', { guest: plan.title, name }),
     running: translate('copyRunning', { guest: plan.title, name }),
     node: order.node,
+    defaults: plan.defaults,
     placement: { ...plan.nodeChoice, name, storages: targetStorages.map(toStorageLock) },
     fields: [...plan.fields, ...storageField(order, plan, strings), ...nicWarningFields],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, strings)],
@@ -229,6 +230,7 @@ async function planOverwrite(context: Context, plan: RestorePlan, method: Restor
     fields: [...plan.fields, ...storageField(payload, plan, strings)],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, strings), ...plan.warnings, ...method.warnings],
     risk: 'destroys',
+    defaults: plan.defaults,
     shell: restoreLine(payload, vmid, { force: true }),
   })
 }

@@ -110,7 +110,7 @@ export default defineCommand({
 
     const { labels } = strings
     const fields = [{ name: labels.storage, value: shared ? storage : translate('local', { storage }) }]
-    const plan: Omit<GuestPlan<'storage'>, 'shell'> = { values: { storage } }
+    const plan: Omit<GuestPlan<'storage'>, 'shell'> = { values: { storage }, defaults: { storage } }
     if (mode !== 'snapshot') {
       plan.risk = 'endangers'
       plan.warnings = [translate('interrupts', { mode })]

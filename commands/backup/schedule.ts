@@ -191,6 +191,7 @@ export default defineCommand({
     const plan: PlanDetails = {
       title: translate('title', { storage, at }),
       node,
+      defaults: { storage },
       // Planning this again would add a second backup job, so a failed job can't be retried.
       isCumulative: true,
       fields: [

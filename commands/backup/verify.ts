@@ -117,6 +117,7 @@ export default defineCommand({
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
       node: order.node,
+      defaults: plan.defaults,
       risk: args.anyway ? 'endangers' : undefined,
       fields: [...fields, ...storageField(order, plan, strings)],
       warnings: [...plan.warnings, ...warnings],

@@ -58,6 +58,7 @@ export default defineCommand({
     const plan: Parameters<typeof planAction>[0] = {
       title: translate('title', { title: incidentTitle(incident, renderContext) }),
       fields: [{ name: fields.state, value: describeState(incident, renderContext) }],
+      defaults: { incident: incident.id },
       explain: explainButton('resolve', renderContext),
       async act(once) {
         const action = { kind: 'resolve', by: caller.identity, once, text: args.why } as const

@@ -212,6 +212,7 @@ export default defineCommand({
     return planJob(nodeRescue.job({ node, target, guests }), {
       title: translate('title', { node, target }),
       node: target,
+      defaults: { target },
       fields: [
         ...guests.map((guest) => ({ name: guestTitle(guest), value: describeRescue(guest) })),
         ...describeHeldGuests(heldGuests, node, caller.language),

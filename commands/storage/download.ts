@@ -248,6 +248,7 @@ export default defineCommand({
     return planJob(storageDownload.job({ node, storage, content, name, checksum, compression, from }), {
       title: translate('title', { name, storage }),
       node,
+      defaults: { storage, node },
       fields,
       warnings,
       explain: {

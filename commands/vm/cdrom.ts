@@ -218,7 +218,6 @@ export default defineCommand({
         shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${newDisc},media=cdrom`, boot })}   # ${node}`],
         clicks,
       },
-      // If `state` changes, a confirmation is no longer valid. If `essentials` changes, a scheduled job doesn't run.
       state: getConfirmedState(facts),
       essentials: getPlanEssentials(facts, job),
     })

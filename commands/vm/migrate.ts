@@ -324,7 +324,7 @@ export default defineCommand({
         args: { guest: String(vmid), node },
         translate: createTranslate(strings),
       })
-      return haPlan.kind === 'run' ? { ...haPlan, placement } : haPlan
+      return haPlan.kind === 'run' ? { ...haPlan, defaults: { node }, placement } : haPlan
     }
 
     // Plan an ordinary migration. It needs a confirmation if it restarts the guest or has any warning.
@@ -352,7 +352,7 @@ export default defineCommand({
       risk: mode === 'restart' || warnings.length > 0 ? 'endangers' : undefined,
       shell: formatMigrationCommand(guest, migration),
     })
-    return plan.kind === 'run' ? { ...plan, chosenNode: node, placement } : plan
+    return plan.kind === 'run' ? { ...plan, defaults: { node }, placement } : plan
   },
 })
 

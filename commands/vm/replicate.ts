@@ -93,6 +93,7 @@ export default defineCommand({
     const job = guestReplicate.job({ ...toGuestId(facts.guest), replication: oldest.id, mayEnable: args.enable })
     return planGuestJob(context, facts, job, {
       values: { target: oldest.target },
+      defaults: { to: oldest.target },
       shell: shellPrefix + shellLine`pvesr schedule-now ${oldest.id}`,
     })
   },

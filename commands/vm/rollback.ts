@@ -133,6 +133,7 @@ export default defineCommand({
     })
     return planGuestJob(context, facts, snapshotRollback.job({ ...toGuestId(guest), snapshot, start }), {
       values: { snapshot },
+      defaults: { name: snapshot },
       fields: [
         { name: translate('lost'), value: lost },
         ...optionalField(translate('settings'), revertedKeys.sort().join(', ')),

@@ -19,7 +19,7 @@ import {
   type WrittenTexts,
 } from './language.ts'
 import type { Field, Message } from './message.ts'
-import type { DrillTargets, GuestPlacement, Order } from './order.ts'
+import type { ArgumentDefaults, DrillTargets, GuestPlacement, Order } from './order.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort, Strings } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
@@ -134,18 +134,18 @@ export interface RunPlan {
   /** The node that will do the work. We use its clock to timestamp the job. */
   node: string
   /**
-   * The `node` argument, if the plan chose it based on the current load. An offer keeps this choice until the user
-   * responds.
+   * The arguments that the plan may have chosen from the cluster's state, such as the newest snapshot. Once a card has
+   * shown them in a question or for a scheduled job, later plans get these values as if they had been typed.
    */
-  chosenNode?: string
+  defaults?: ArgumentDefaults | undefined
   placement?: GuestPlacement | undefined
-  /** The facts that the plan is based on. A confirmation or approval is only valid while they stay the same. */
+  /** The facts that the plan is based on. orders/plan-changes.ts says when a change in them asks users again. */
   state: unknown
   /** Earlier values of `state` that differed only in having more warnings. Agreeing to one also covers this plan. */
   riskierStates?: readonly unknown[]
   /**
-   * The payload and `state`, without the parts that change on their own over days. A scheduled job runs if these are
-   * still the same when it is due.
+   * The payload and `state`, without the parts that don't matter, such as a digest that each snapshot changes. If
+   * `state` has changed, these are compared in its place.
    */
   essentials?: unknown
   /**
@@ -189,6 +189,8 @@ export interface ActPlan {
   approval?: 'access' | undefined
   /** The facts that the plan is based on, if it needs confirmation or approval. See `RunPlan.state`. */
   state?: unknown
+  /** See `RunPlan.defaults`. */
+  defaults?: ArgumentDefaults | undefined
   /**
    * Shows the result only to the requester. If the action had to be confirmed, the public card still shows the result,
    * but without its image and buttons.

@@ -28,6 +28,8 @@ export interface Order {
   path: string
   /** The command's arguments as text, keyed by argument name. */
   values: Record<string, string>
+  /** The `defaults` of the plan that users were shown. Later plans get them as if they had been typed. */
+  defaults?: ArgumentDefaults | undefined
   /** The number of earlier jobs for this order. A retry is a new job, and so is a plan that was confirmed again. */
   run?: number
 
@@ -57,7 +59,7 @@ export interface Order {
   within?: PoolScope
   /** The guests that the order refers to. Set once the order starts waiting for a user or a worker. */
   seen?: SeenGuests
-  /** Where the latest plan places a guest. Like `seen`, this is set once the order starts waiting. */
+  /** Where the latest plan places a guest. Set once the order has become a job. */
   placement?: GuestPlacement | undefined
 
   requester: Identity
@@ -85,6 +87,27 @@ export interface Order {
   /** The language and time zone to use for the order's card. */
   language: Language
   tz: string
+}
+
+/** The values that a plan chose for omitted arguments, as a user would type them. */
+export type ArgumentDefaults = Readonly<Record<string, string | undefined>>
+
+/** The hashes of a plan's parts, by names such as `config.memory`. */
+export type PartHashes = Record<string, string>
+
+/** What a card showed of a plan, and what that plan was based on. See orders/plan-changes.ts. */
+export interface ShownPlan {
+  /** When the plan was shown, in milliseconds since the epoch. */
+  atMs: number
+  language: Language
+  hash: string
+  title: string
+  fields: Pick<Field, 'name' | 'value'>[]
+  warnings: string[]
+  /** The plan's approval classes. */
+  classes: string[]
+  work: PartHashes
+  facts: PartHashes
 }
 
 /** A button that runs a command, and the key of the card that shows it. */
@@ -150,11 +173,14 @@ export interface PendingOrder extends Approved {
    * snapshot, may be a precaution for this order.
    */
   questionAt?: number
+  /** What the question said about earlier work that didn't succeed. */
+  remark?: string
   /** Set once the plan is being executed. From then on, users can cancel the job but no longer the order. */
   hasBegun?: true
 
-  /** The hash of the plan that is shown on the card. Undefined for a form. */
+  /** Identifies the question on the card's buttons. It is derived from the plan's hash, and undefined for a form. */
   plan?: string
+  shown?: ShownPlan
   /**
    * Set if the requester has confirmed and there is nobody else who could approve. The requester may then confirm a
    * second time, starting at `from` (in milliseconds since the epoch). `event` identifies the first click, so that it
@@ -225,9 +251,10 @@ export interface OrderedJob extends Order, Approved {
 
   /** The hash of the plan that the job was ordered with. Undefined if the job wasn't planned by a command. */
   plan?: string
+  shown?: ShownPlan
   /**
-   * For a scheduled job, the hashes of its plan's `essentials`, if the plan has any. Records in version 3 of the
-   * storage format have a single hash for all of them.
+   * For a scheduled job without `shown`, the hashes of its plan's `essentials`. Records in version 3 of the storage
+   * format have a single hash for all of them.
    */
   essentials?: Record<string, string> | string | undefined
   /** Whether a user had to confirm the job. */

@@ -1,15 +1,12 @@
 /**
- * Checks whether a newly made plan is still the one that users agreed to.
+ * Computes the hashes by which a newly made plan is compared with the one that users agreed to. plan-changes.ts decides
+ * which differences they are asked about.
  *
- * A plan describes what a command would do, and it is rebuilt right before its job runs. After a confirmation, its
- * `planHash` must match the agreed hash, unless the only difference is that it has fewer warnings.
- *
- * A scheduled job may wait for days, so it is also accepted if its `essentials` match. These are the facts that the
- * command declares as decisive. For example, new tags on the guest don't stop a scheduled job, but a different memory
- * size does.
+ * `planHash` covers the whole plan. `hashWork` and `hashFacts` hash each part separately, such as `node` or
+ * `config.memory`, so that we can tell the user what changed without storing a guest's configuration.
  */
 import type { ChangePlan, RunPlan } from '../core/command.ts'
-import type { Order, OrderedJob } from '../core/order.ts'
+import type { Order, OrderedJob, PartHashes } from '../core/order.ts'
 import type { DispatchServices } from './events.ts'
 
 /**
@@ -40,55 +37,54 @@ export function isAgreedPlan(
   return [plan.state, ...riskierStates].some((state) => planHash(order, { ...plan, state }, services) === agreedHash)
 }
 
-/**
- * A guest's notes and tags, which we ignore when comparing essentials. A job that does depend on them has them in its
- * payload, which is compared.
- */
-const ignoredParts = ['config.description', 'config.tags']
+/** Hashes the parts of what the plan does: its worker and payload, or the arguments of an action. */
+export function hashWork(order: Order, plan: ChangePlan, services: DispatchServices): PartHashes {
+  if (plan.kind === 'act') return hashParts({ values: order.values }, services)
+
+  const { worker, payload } = plan.job
+  return hashParts({ worker: services.catalogue.workerName(worker), work: payload }, services)
+}
+
+/** Hashes the parts of what the plan is based on: its `essentials`, or else its `state`. */
+export function hashFacts(plan: ChangePlan, services: DispatchServices): PartHashes {
+  if (plan.kind === 'act' || plan.essentials === undefined) return hashParts({ state: plan.state }, services)
+
+  // `hashWork` covers the payload.
+  const { work: _work, ...facts } = plan.essentials as Record<string, unknown>
+  return hashParts(facts, services)
+}
 
 /**
- * Hashes the plan's essentials, so that a scheduled job can be compared days later, when more has changed than during a
- * confirmation. Returns `undefined` if the plan declares no essentials.
- *
- * Each part, such as `node` or `config.memory`, is hashed separately, so that we can tell the user what changed.
+ * The parts that we don't compare. A job that depends on a guest's notes or tags has them in its payload. The digest in
+ * a payload changes with each edit of a configuration, and the job takes the one of its latest plan.
  */
-export function hashEssentials(plan: RunPlan, services: DispatchServices): Record<string, string> | undefined {
-  if (plan.essentials === undefined) return undefined
+const ignoredParts = ['config.description', 'config.tags', 'work.digest']
 
-  const { worker, essentials, risk } = describeEssentials(plan, services)
-  const parts = Object.entries({ ...(essentials as object), worker, risk }).flatMap(flattenPart)
-  const compared = parts.filter(([name, value]) => value !== undefined && !ignoredParts.includes(name))
+function hashParts(parts: object, services: DispatchServices): PartHashes {
+  const flatParts = Object.entries(parts).flatMap(flattenPart)
+  const compared = flatParts.filter(([name, value]) => value !== undefined && !ignoredParts.includes(name))
   return Object.fromEntries(compared.map(([name, value]) => [name, services.hash(value)]))
 }
 
 /** Flattens one level of nesting, so that `config` becomes `config.memory`, `config.cores` and so on. */
 function flattenPart([name, value]: [string, unknown]): [string, unknown][] {
-  if (typeof value !== 'object' || value === null) return [[name, value]]
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return [[name, value]]
   return Object.entries(value).map(([key, inner]) => [`${name}.${key}`, inner])
 }
 
-const describeEssentials = ({ essentials, job, risk }: RunPlan, { catalogue }: DispatchServices) => ({
-  worker: catalogue.workerName(job.worker),
-  essentials,
-  risk: risk ?? null,
-})
-
-/** Returns whether the plan has the essentials that the job was scheduled with, or `false` if the job stored none. */
-export function hasSameEssentials(job: OrderedJob, plan: RunPlan, services: DispatchServices): boolean {
-  if (job.essentials === undefined) return false
-  // Jobs in an older storage format have a single hash for all essentials.
-  if (typeof job.essentials === 'string') return job.essentials === services.hash(describeEssentials(plan, services))
-  return listChangedEssentials(job, plan, services).length === 0
+/** Returns the names of the parts that differ, without their prefix: `memory` for `config.memory`. */
+export function listChangedParts(before: PartHashes, after: PartHashes): string[] {
+  const changed = Object.keys({ ...before, ...after }).filter((name) => before[name] !== after[name])
+  return changed.map((name) => name.replace(/^\w+\./, ''))
 }
 
-/**
- * Returns the names of the essentials that have changed, such as `memory`. The list is empty if the job has no per-part
- * hashes.
- */
-export function listChangedEssentials({ essentials }: OrderedJob, plan: RunPlan, services: DispatchServices): string[] {
-  if (typeof essentials !== 'object') return []
+/** Returns whether the plan has the essentials that a job of an earlier release was scheduled with. */
+export function hasSameEssentials(job: OrderedJob, plan: RunPlan, services: DispatchServices): boolean {
+  if (job.essentials === undefined || plan.essentials === undefined) return false
 
-  const current = hashEssentials(plan, services) ?? {}
-  const changed = Object.keys({ ...essentials, ...current }).filter((name) => essentials[name] !== current[name])
-  return [...new Set(changed.map((name) => name.replace(/^\w+\./, '')))]
+  const common = { worker: services.catalogue.workerName(plan.job.worker), risk: plan.risk ?? null }
+  // Jobs in version 3 of the storage format have a single hash for all essentials.
+  if (typeof job.essentials === 'string')
+    return job.essentials === services.hash({ worker: common.worker, essentials: plan.essentials, risk: common.risk })
+  return listChangedParts(job.essentials, hashParts({ ...plan.essentials, ...common }, services)).length === 0
 }

@@ -18,7 +18,7 @@ import { isDirectMessage } from '../core/direct-messages.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { Action, Message, Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
-import { type Order, type PendingOrder, settlePlacement } from '../core/order.ts'
+import type { Order, PendingOrder } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { planHash } from './agreed-plan.ts'
@@ -26,6 +26,7 @@ import { describeCountdown, startCountdown } from './countdown.ts'
 import type { DispatchServices } from './events.ts'
 import { type ApprovalCard, notifyApprovers } from './notify.ts'
 import { askOnCard, createPendingOrder, planFields, showChange } from './order-card.ts'
+import { formatPlanChanges, toShownPlan } from './plan-changes.ts'
 import { planOrder } from './planning.ts'
 import { describeRequest } from './request.ts'
 import { toRoleScope } from './rights.ts'
@@ -47,10 +48,10 @@ export interface LateQuestion {
 export interface ConfirmOptions {
   /** The form or question that this confirmation replaces. */
   after?: PendingOrder | undefined
-  /** Whether the plan has changed since users were last asked about it. */
-  isChanged?: boolean
+  /** How the plan has changed since users last saw it, from `listPlanChanges`. */
+  changes?: readonly string[]
   /** Something the user should know before answering. It is shown at the start of the card's text. */
-  remark?: string
+  remark?: string | undefined
   /** Replaces the default text and expiry time. */
   question?: LateQuestion
 }
@@ -60,15 +61,20 @@ export async function askToConfirm(
   order: Order,
   plan: ChangePlan,
   services: DispatchServices,
-  { after, isChanged = false, remark, question }: ConfirmOptions = {},
+  { after, changes = [], remark, question }: ConfirmOptions = {},
 ): Promise<void> {
   const strings = services.strings[order.language]
   const { actions, common } = strings
-  const hash = planHash(order, plan, services)
-  const pending = { ...createPendingOrder('confirm', order, services, after), plan: hash, questionAt: services.now() }
-  // Keep the guest on the node that the card shows, so that a later plan doesn't choose a different one.
-  if (plan.kind === 'run' && plan.placement)
-    pending.order = { ...pending.order, placement: settlePlacement(plan.placement) }
+  const isChanged = changes.length > 0
+  const shown = toShownPlan(order, plan, services)
+  const pending: PendingOrder = {
+    ...createPendingOrder('confirm', { ...order, defaults: plan.defaults }, services, after),
+    // A new warning leaves the plan's hash as it was, but a second click on the old button mustn't accept that warning.
+    plan: isChanged ? services.hash([shown.hash, changes]) : shown.hash,
+    shown,
+    questionAt: services.now(),
+  }
+  if (remark) pending.remark = remark
   if (question) pending.expiresAt = question.expiresAt
 
   const requesterName = describeRequest(order).by
@@ -78,9 +84,9 @@ export async function askToConfirm(
     ? describeCountdown(pending)
     : interpolate(common.confirmText, { asker: requesterName, minutes: minutesToDecide(services) })
   const sentences = [question?.text ?? defaultText]
-  if (isChanged) sentences.unshift(common.changedText)
+  if (isChanged) sentences.unshift(common.changedText, formatPlanChanges(changes, order))
   if (remark) sentences.unshift(remark)
-  const agree = confirmButton(order, plan, services)
+  const agree: Action = { ...confirmButton(order, plan, services), plan: pending.plan! }
   const cancel: Action = { id: 'cancel', label: actions.cancel }
   const message: Message = {
     title: plan.title,
@@ -203,6 +209,7 @@ export async function askToApproveOffer(order: Order, plan: ChangePlan, services
   const confirmed = {
     ...createPendingOrder('confirm', order, services),
     plan: planHash(order, plan, services),
+    shown: toShownPlan(order, plan, services),
     questionAt: services.now(),
     version: 0,
   }
@@ -240,7 +247,7 @@ export async function askForApproval(
     cards.push({ order: copy, title: translated.title })
   }
 
-  await notifyApprovers(cards, planHash(order, plan, services), services)
+  await notifyApprovers(cards, pending.plan!, services)
 }
 
 /** Builds a button that carries the plan's hash, so that a click on an outdated card can't agree to a newer plan. */
@@ -257,19 +264,22 @@ function agreeButton(id: 'confirm' | 'approve', label: string, { plan }: Pending
 function approvalQuestion(pending: PendingOrder, shownOrder: Order, plan: ChangePlan, services: DispatchServices) {
   const strings = services.strings[shownOrder.language]
   const { actions } = strings
+  const request = approvalText(pending, shownOrder, plan, services)
+  // Approvers must also know what the requester was told, such as that a backup was refused.
+  const text = pending.remark === undefined ? request : `${pending.remark}\n${request}`
 
   const question: Message & { actions: Action[] } = {
     title: plan.title,
     state: 'waiting',
-    text: approvalText(pending, shownOrder, plan, services),
+    text,
     fields: [...dueFields(shownOrder), ...planFields(plan, strings)],
     actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
   }
 
   const abridged = abridgePlan(plan)
   if (abridged) {
-    const text = `${abridged.text}\n\n${question.text}`.trim()
-    question.abridged = { text, fields: [...dueFields(shownOrder), ...abridged.fields] }
+    const shortText = `${abridged.text}\n\n${text}`.trim()
+    question.abridged = { text: shortText, fields: [...dueFields(shownOrder), ...abridged.fields] }
   }
   return question
 }

@@ -19,10 +19,11 @@ import {
 } from '../core/order.ts'
 import { hasRootOnlyCall, isForRoot } from '../core/permissions.ts'
 import { pinDay } from '../core/values/pin-day.ts'
-import { hashEssentials, planHash } from './agreed-plan.ts'
+import { planHash } from './agreed-plan.ts'
 import type { DispatchServices } from './events.ts'
 import { type Agreement, agreementField, planFields, showChange, showOnCard, toRequesterOnly } from './order-card.ts'
 import { readAuditedGuests, readPlannedGuests } from './order-guests.ts'
+import { toShownPlan } from './plan-changes.ts'
 import { auditOrder } from './planning.ts'
 import { describeQueuedJob, dueFields } from './schedule.ts'
 
@@ -138,6 +139,7 @@ async function prepareJob(
     worker: services.catalogue.workerName(plan.job.worker),
     payload: plan.job.payload,
     plan: planHash(order, plan, services),
+    shown: toShownPlan(order, plan, services),
     // A job that was confirmed or is cumulative (such as growing a disk) can't be retried. `usesHa` prevents the job
     // from running at the same time as a change to HA.
     isConfirmed: agreement !== undefined,
@@ -152,19 +154,19 @@ async function prepareJob(
     since: nodeNowSeconds - waitedSeconds,
     seen: { ...guests, atSeconds: nodeNowSeconds },
   }
-  // The job is replanned before it runs, and may then choose a different node. Pin the node if the user has agreed to
-  // it or the job is scheduled.
-  const isNodeAgreed = agreement !== undefined || order.dueAtMs !== undefined
-  if (plan.placement) job.placement = isNodeAgreed ? settlePlacement(plan.placement) : plan.placement
+  // The job is replanned before it runs, and may then choose other defaults, such as a different node. Keep them if the
+  // user has agreed to them or the job is scheduled.
+  const keepsDefaults = agreement !== undefined || order.dueAtMs !== undefined
+  if (keepsDefaults) job.defaults = plan.defaults
+  if (plan.placement) job.placement = keepsDefaults ? settlePlacement(plan.placement) : plan.placement
   if (plan.role !== undefined) job.role = plan.role
   if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
   if (order.dueAtMs === undefined) return job
 
   // For a scheduled job, move `since` to the due time so that the job can't mistake an earlier task for its own, and
-  // use a title that doesn't say it's running. Once the job is due, `essentials` is used to check that the new plan is
-  // still the one that the user ordered.
+  // use a title that doesn't say it's running.
   const since = nodeNowSeconds + (order.dueAtMs - services.now()) / 1000
-  return { ...job, title: plan.title, askedAt: order.dueAtMs, since, essentials: hashEssentials(plan, services) }
+  return { ...job, title: plan.title, askedAt: order.dueAtMs, since }
 }
 
 /**

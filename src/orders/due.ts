@@ -12,16 +12,16 @@
 import { orderCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import type { RunPlan } from '../core/command.ts'
-import { UserError } from '../core/errors.ts'
 import { interpolate } from '../core/language.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
-import { hasSameEssentials, isAgreedPlan, listChangedEssentials } from './agreed-plan.ts'
+import { hasSameEssentials } from './agreed-plan.ts'
 import { approvalsNeeded, askToConfirm, type LateQuestion, mayDecideAlone } from './approvals.ts'
 import type { DispatchServices } from './events.ts'
 import { notifyOfDueQuestion } from './notify.ts'
-import { planFields, showChange } from './order-card.ts'
-import { auditOrder, planOrder } from './planning.ts'
+import { showChange } from './order-card.ts'
+import { formatPlanChanges } from './plan-changes.ts'
+import { auditOrder } from './planning.ts'
 import { describeRequest } from './request.ts'
 import { formatDueTime, isLate, maxLateMinutes } from './schedule.ts'
 import { scheduleTexts } from './schedule-texts.ts'
@@ -38,44 +38,29 @@ export type RunHistory = 'complete' | 'lossy'
 
 type Obstacle = keyof typeof scheduleTexts.en.obstacles
 
+/** A job's new plan, and how it differs from the scheduled one (see `listPlanChanges`). */
+interface NewPlan {
+  plan: RunPlan
+  changes: readonly string[]
+  /** Names the precautions that didn't succeed while the job was waiting. */
+  remark: string | undefined
+}
+
 /** Returns the reason why users must decide again before the job runs, or `undefined` if it can go ahead. */
 export function findObstacle(
   job: DueJob,
-  plan: RunPlan,
+  { plan, changes, remark }: NewPlan,
   history: RunHistory,
   services: DispatchServices,
 ): Obstacle | undefined {
   if (isLate(job, services.now())) return history === 'lossy' ? 'late-after-loss' : 'late'
 
-  if (!hasSameEssentials(job, plan, services) && !isAgreedPlan(plan, job.plan, job, services)) return 'changed'
+  if (changes.length > 0 && !hasSameEssentials(job, plan, services)) return 'changed'
+  if (remark !== undefined) return 'precaution'
 
   const lacksApprovals = approvalsNeeded(job, plan, services) > job.approvedBy.length
   const isDecidedAlone = job.isConfirmed && mayDecideAlone(job, services)
   return lacksApprovals && !isDecidedAlone ? 'approvals' : undefined
-}
-
-/**
- * Replans a job that creates a guest, using the node that was shown on its card. By default a new guest goes to the
- * node with the most free memory, which changes over time.
- *
- * Returns `undefined` if the job doesn't create a guest, if the user chose the node, or if planning for that node now
- * results in a user error or a new warning.
- */
-export async function planOnAgreedNode(job: DueJob, services: DispatchServices): Promise<RunPlan | undefined> {
-  const { args } = services.catalogue.commandAt(job.path)
-  // We recognize a worker that creates a guest by its `hasActed` hook. `node-power` has one too, but its commands
-  // always name the node.
-  const createsGuest = services.catalogue.worker(job.worker)?.hasActed !== undefined
-  if (!createsGuest || !('node' in args.shape) || job.values.node !== undefined) return undefined
-
-  const plan = await planOrder({ ...job, values: { ...job.values, node: job.node } }, services).catch((error) => {
-    if (error instanceof UserError) return undefined
-    throw error
-  })
-  if (plan?.kind !== 'run') return undefined
-
-  const hasNewWarning = plan.warnings.some((warning) => !job.shows.some(({ value }) => value === warning))
-  return hasNewWarning ? undefined : plan
 }
 
 /**
@@ -96,7 +81,7 @@ export const hasAsked = async (job: DueJob, services: DispatchServices): Promise
  */
 export async function askWhenDue(
   job: DueJob,
-  { order, plan, obstacle }: { order: Order; plan: RunPlan; obstacle: Obstacle },
+  { order, plan, changes, remark, obstacle }: NewPlan & { order: Order; obstacle: Obstacle },
   services: DispatchServices,
 ): Promise<void> {
   const texts = scheduleTexts[job.language]
@@ -106,11 +91,10 @@ export async function askWhenDue(
     time: formatDueTime(job.dueAtMs, job),
     minutes: maxLateMinutes,
   })
-  const changes = obstacle === 'changed' ? listChanges(job, plan, services) : []
-  if (changes.length > 0) reason += ` ${interpolate(texts.changes, { changes: changes.join(', ') })}`
+  if (changes.length > 0) reason += `\n${formatPlanChanges(changes, job)}`
 
   await auditOrder('asked', questionOrder, services, { changePlan: plan })
-  await askToConfirm(questionOrder, plan, services, { question: describeLateQuestion(reason, job, services) })
+  await askToConfirm(questionOrder, plan, services, { remark, question: describeLateQuestion(reason, job, services) })
   await pointToQuestion(job, services)
 }
 
@@ -124,19 +108,6 @@ export function describeLateQuestion(reason: string, order: Order, { now }: Disp
     until: timestampMarkup(expiresAt, order),
   })
   return { text: `${reason}\n${confirmPrompt}`, expiresAt }
-}
-
-/**
- * Returns the names of what changed since the job was scheduled: the plan's essentials if any differ, or else the
- * fields on its card.
- */
-function listChanges(job: DueJob, plan: RunPlan, services: DispatchServices): string[] {
-  const essentials = listChangedEssentials(job, plan, services)
-  if (essentials.length > 0) return essentials
-
-  const fields = planFields(plan, services.strings[job.language])
-  const changed = fields.filter(({ name, value }) => !job.shows.some((old) => old.name === name && old.value === value))
-  return [...new Set(changed.map(({ name }) => name))]
 }
 
 /** Closes the job's card and notifies the requester of the new question. */

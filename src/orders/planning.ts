@@ -147,7 +147,7 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
 
   const context: Parameters<Command['plan']>[0] = {
     // `pinDay` ensures that "yesterday" still means the same day if the order is planned again after midnight.
-    args: convertArguments(pinDay(order), command),
+    args: convertArguments(withDefaults(pinDay(order)), command),
     // This is undefined for commands that don't involve a cluster. The cast is safe because they don't use it.
     proxmox: visibleCluster as ProxmoxPort,
     cluster,
@@ -166,6 +166,15 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
   // `laterLines` is set if the user pasted several commands at once. Those are treated as done if the cluster is
   // already in the requested state.
   return order.laterLines ? planLineOfBlock(order, command, context) : command.plan(context)
+}
+
+/** Returns the order with the defaults that users were shown in place of the arguments that they omitted. */
+function withDefaults(order: Order): Order {
+  const values = { ...order.values }
+  for (const [name, value] of Object.entries(order.defaults ?? {})) {
+    if (value !== undefined) values[name] ??= value
+  }
+  return { ...order, values }
 }
 
 /**

@@ -16,23 +16,15 @@ import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import { type Field, forPrograms } from '../core/message.ts'
 import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
-import { isAgreedPlan } from './agreed-plan.ts'
-import { askToConfirm } from './approvals.ts'
+import { askToConfirm, type ConfirmOptions } from './approvals.ts'
 import { carryOutPlan, listRootShellLines, readPlanClock } from './carry-out.ts'
-import {
-  askWhenDue,
-  type DueJob,
-  findObstacle,
-  hasAsked,
-  hasDueTime,
-  planOnAgreedNode,
-  pointToQuestion,
-  type RunHistory,
-} from './due.ts'
+import { askWhenDue, type DueJob, findObstacle, hasAsked, hasDueTime, pointToQuestion, type RunHistory } from './due.ts'
 import type { DispatchServices } from './events.ts'
+import { describeSetbacks, listMissedPrecautions } from './missed-precautions.ts'
 import { notifyOfChangedPlan } from './notify.ts'
 import { planFields } from './order-card.ts'
 import { guestsOfJob, pinGuest } from './order-guests.ts'
+import { listPlanChanges } from './plan-changes.ts'
 import { planOrder } from './planning.ts'
 import { dueFields } from './schedule.ts'
 
@@ -79,10 +71,12 @@ export async function replan(
   const plan = await planOrder(pinGuest(job, seen, services), services)
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
 
+  const changes = listPlanChanges(job, plan, job, services)
+  const remark = await describeMissedPrecautions(job, services)
   const nextOrder = toNextOrder(job)
   const replaceWithQuestion = async (): Promise<Replanned> => {
     await requireStillRunning()
-    await askAgain(nextOrder, plan, services)
+    await askAgain(nextOrder, plan, { changes, remark }, services)
     await notifyOfChangedPlan(nextOrder, plan.title, services.outbox)
     return { kind: 'replaced' }
   }
@@ -91,24 +85,20 @@ export async function replan(
   if (plan.kind === 'act') return replaceWithQuestion()
 
   if (hasDueTime(job)) {
-    const obstacle = findObstacle(job, plan, history, services)
+    const obstacle = findObstacle(job, { plan, changes, remark }, history, services)
     if (!obstacle) return { kind: 'go', job: await applyPlanToDueJob(job, plan, services) }
 
-    // The plan may only have changed because it picked another node for a new guest, so try the original node.
-    const onAgreedNode = obstacle === 'changed' ? await planOnAgreedNode(job, services) : undefined
-    if (onAgreedNode && !findObstacle(job, onAgreedNode, history, services)) {
-      return { kind: 'go', job: await applyPlanToDueJob(job, onAgreedNode, services) }
-    }
-
     await requireStillRunning()
-    await askWhenDue(job, { order: nextOrder, plan, obstacle }, services)
+    await askWhenDue(job, { order: nextOrder, plan, changes, remark, obstacle }, services)
     return { kind: 'replaced' }
   }
 
-  // The job isn't scheduled, so a changed plan only needs asking again if it is risky or Quorum proposed it.
-  const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
-  const needsConfirmation = approvalClasses(entry.command, plan).length > 0 || job.isProposed === true
-  if (hasChanged && needsConfirmation) return replaceWithQuestion()
+  // The job isn't scheduled, so a changed plan only needs asking again if it is risky, users have confirmed it or Quorum
+  // proposed it.
+  const isRisky = approvalClasses(entry.command, plan).length > 0
+  const needsConfirmation = isRisky || job.isConfirmed === true || job.isProposed === true
+  if (changes.length > 0 && needsConfirmation) return replaceWithQuestion()
+  if (remark !== undefined) return replaceWithQuestion()
 
   if (!hasSameLocks(job, plan, services)) {
     await requireStillRunning()
@@ -117,6 +107,19 @@ export async function replan(
   }
 
   return { kind: 'go', job: applyPlan(job, plan, services) }
+}
+
+/**
+ * Returns a remark on the precautions that were refused or have failed since users confirmed the job, or `undefined` if
+ * there are none.
+ */
+async function describeMissedPrecautions(job: OrderedJob, services: DispatchServices): Promise<string | undefined> {
+  if (!job.isConfirmed || job.shown === undefined) return undefined
+
+  const precautions = await listMissedPrecautions(job, job.shown.atMs, services)
+  // A stop command cancels a backup that is in its way, so a cancellation is no reason to ask.
+  const missed = precautions.filter(({ state, isSettled }) => !isSettled && state !== 'cancelled')
+  return describeSetbacks(missed, job)
 }
 
 /** Returns the job's fields for the new plan, keeping the card field that says who confirmed or approved. */
@@ -154,14 +157,19 @@ async function applyPlanToDueJob(job: DueJob, plan: RunPlan, services: DispatchS
  * Asks the requester to confirm the changed plan. The bot removes the job's original question only after queuing the
  * job, so that removal can race with this function.
  */
-async function askAgain(order: Order, plan: ChangePlan, services: DispatchServices): Promise<void> {
+async function askAgain(
+  order: Order,
+  plan: ChangePlan,
+  reasons: ConfirmOptions,
+  services: DispatchServices,
+): Promise<void> {
   const originalQuestion = await services.pendingOrders.find(order.card)
-  await askToConfirm(order, plan, services, { after: originalQuestion, isChanged: true })
+  await askToConfirm(order, plan, services, { ...reasons, after: originalQuestion })
   if (originalQuestion === undefined) return
 
   // If the original question was removed in the meantime, saving its replacement has failed. Ask again from scratch.
   const stored = await services.pendingOrders.find(order.card)
-  if (stored === undefined) await askToConfirm(order, plan, services, { isChanged: true })
+  if (stored === undefined) await askToConfirm(order, plan, services, reasons)
 }
 
 /**
@@ -189,6 +197,7 @@ const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
 function toNextOrder({ id: _id, worker: _worker, payload: _payload, plan: _plan, ...job }: OrderedJob): Order {
   const {
     dueAtMs: _dueAtMs,
+    shown: _shown,
     essentials: _essentials,
     role: _role,
     title: _title,

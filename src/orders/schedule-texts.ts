@@ -17,9 +17,9 @@ const en = {
     late: 'This was scheduled for {time}, but could not start within {minutes} minutes of that.',
     'late-after-loss':
       'This was scheduled for {time}, more than {minutes} minutes ago. Redis was restarted or restored since, so check with `task list` that it has not run already.',
+    precaution: 'This was scheduled for {time}, but did not start.',
     approvals: 'This was scheduled for {time}, but did not start: it needs more approvals by now.',
   },
-  changes: 'Changed: {changes}.',
   confirmNow: '{asker} can confirm until {until} to run it at once.',
   checkedNow: 'Nothing was scheduled: a command with `at:` must also be possible now.',
 } as const
@@ -40,9 +40,9 @@ const es = defineTranslation(en, {
     late: 'Estaba programado para el {time}, pero no pudo empezar en los {minutes} minutos siguientes.',
     'late-after-loss':
       'Estaba programado para el {time}, hace más de {minutes} minutos. Desde entonces Redis se reinició o se restauró, así que comprueba con `task list` que no se haya ejecutado ya.',
+    precaution: 'Estaba programado para el {time}, pero no empezó.',
     approvals: 'Estaba programado para el {time}, pero no empezó: ahora necesita más aprobaciones.',
   },
-  changes: 'Cambió: {changes}.',
   confirmNow: '{asker} puede confirmar hasta el {until} para ejecutarlo de inmediato.',
   checkedNow: 'No se programó nada: un comando con `at:` también debe ser posible ahora.',
 })

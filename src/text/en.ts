@@ -197,7 +197,7 @@ export const en = {
     droppedText: 'Cancelled by {who}. Nothing was done.',
     expiredText: 'Nobody decided in time. Nothing was done. If it is still needed, type the command again.',
     askedAgainText: 'Nothing was done. The requester is asked to confirm this again.',
-    changedText: 'The cluster has changed, so there is a new plan. Check it and decide again.',
+    changedText: 'The plan has changed. Check it and decide again.',
     warning: 'Warning',
     // The output of `--explain`.
     wouldRun: 'Plan only: {title}',

@@ -189,7 +189,7 @@ export const es = defineTranslation(en, {
     droppedText: 'Lo canceló {who}. No se hizo nada.',
     expiredText: 'Nadie decidió a tiempo. No se hizo nada. Si todavía hace falta, escribe el comando otra vez.',
     askedAgainText: 'No se hizo nada. Quien lo pidió debe confirmarlo otra vez.',
-    changedText: 'El clúster cambió, así que hay un plan nuevo. Revísalo y decide otra vez.',
+    changedText: 'El plan cambió. Revísalo y decide otra vez.',
     warning: 'Advertencia',
     wouldRun: 'Solo el plan: {title}',
     explainText: 'Esto es lo que haría el comando. No se hizo nada.',

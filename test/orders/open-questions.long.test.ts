@@ -32,8 +32,6 @@ test('precautions and emergencies go before the questions above them', async ({ 
   const snapshot = await type('vm snapshot app before-rollback')
   await press('admin', rollback, 'confirm')
   expect((await when(snapshot, hasEnded)).state).toBe('ok')
-  await when(rollback, ({ text }) => text?.includes('there is a new plan') === true)
-  await press('admin', rollback, 'confirm')
   await press('operator', rollback, 'approve')
   await when(rollback, hasEnded)
 

@@ -43,12 +43,12 @@ describe('a command', () => {
 
   test('is planned on the node that its question showed, when the user confirms', async () => {
     const { say, click, services, changePlans } = changedToy(testRedis)
-    changePlans('toy risk', { placement })
+    changePlans('toy risk', { defaults: { node: 'pve2' } })
     const plan = vi.spyOn(services.catalogue.commandAt('toy risk'), 'plan')
 
     await click('web:ana', await say('web:ana', 'toy risk 100'), 'confirm')
 
-    expect(plan.mock.calls.map(([{ plannedNodes }]) => plannedNodes)).toEqual([undefined, ['pve2']])
+    expect(plan.mock.calls.map(([{ args }]) => args.node)).toEqual([undefined, 'pve2'])
   })
 
   test("sees only its own cluster's hosts", async () => {
@@ -192,7 +192,7 @@ describe('a job', () => {
     const dueAtMs = time.ms + 120 * minuteMs
     const times = { dueAtMs, askedAt: dueAtMs, since: cluster.now + 7200 }
     expect(record).toMatchObject({ ...times, title: 'changes 100', placement: { nodes: ['pve2'] } })
-    expect(record?.essentials).toHaveProperty('memory')
+    expect(record?.shown?.facts).toHaveProperty('memory')
   })
 
   test("without a node is timed by Quorum's clock", async () => {

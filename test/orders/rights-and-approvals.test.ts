@@ -190,7 +190,9 @@ describe('a confirmation', () => {
   })
 
   test.each<[string, boolean, (plan: Partial<RunPlan>, toy: Toy) => unknown]>([
-    ['another risk', false, (plan) => Object.assign(plan, { risk: 'endangers' })],
+    ['a higher risk', false, (plan) => Object.assign(plan, { risk: 'destroys' })],
+    ['a new warning', false, (plan) => Object.assign(plan, { warnings: ['careful', 'more careful'] })],
+    ['no warning any more', true, (plan) => Object.assign(plan, { warnings: [], state: 'calmer' })],
     [
       'another payload',
       false,

@@ -102,6 +102,7 @@ export default defineCommand({
     const { warnings = [], risk } = await readFailoverRisk(context, facts, { key, value })
     return planConfigChanges(context, facts, guestConfig, {
       changes: [{ key, value, isNewDevice: true, label: key, before: '-', after }],
+      defaults: { storage: storage.storage },
       warnings,
       risk,
     })

@@ -81,6 +81,7 @@ export default defineCommand({
     const { warnings = [], risk } = await readFailoverRisk(context, facts, { key, value })
     return planConfigChanges(context, facts, guestConfig, {
       values: { disk: disk.key },
+      defaults: { disk: disk.key },
       changes: [
         { key, value, isNewDevice: true, label: key, before: '-', after },
         ...bootChanges(facts, key, translate('boot')),

@@ -150,6 +150,7 @@ export default defineCommand({
       diskMove.job({ ...toGuestId(guest), disk, storage, format, digest: config.digest }),
       {
         values: { disk, storage },
+        defaults: { disk },
         fields: [
           { name: labels.storage, value: `${oldStorage} → ${storage}` },
           { name: labels.size, value: formatSize(bytes) },

@@ -110,6 +110,7 @@ export default defineCommand({
 
     return planGuestJob(context, facts, diskResize.job({ ...toGuestId(guest), disk, bytes, digest: config.digest }), {
       values: { disk },
+      defaults: { disk },
       isCumulative: args.size.isRelative,
       fields: [{ name: disk, value: `${formatSize(oldBytes)} → ${formatSize(bytes)}` }],
       shell: `${tool} resize ${guest.vmid} ${disk} ${bytes / MiB}M`,

@@ -53,6 +53,7 @@ export default defineCommand({
     const nic = findNic(facts, args.nic)
     return planConfigChanges(context, facts, guestConfig, {
       values: { nic },
+      defaults: { nic },
       changes: [{ key: nic, label: nic, before: describeNic(facts.config[nic], strings), after: '-' }],
       warnings: nicsOf(facts.config).length === 1 ? [translate('last')] : [],
     })

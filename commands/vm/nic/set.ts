@@ -83,6 +83,7 @@ export default defineCommand({
     const changes = nicChanges(facts, nic, settings, strings)
     const plan = await planConfigChanges(context, facts, guestConfig, {
       values: { nic },
+      defaults: { nic },
       changes,
       warnings: mayLoseConnection ? [translate('interrupts')] : [],
       risk: mayLoseConnection ? 'endangers' : undefined,

@@ -15,7 +15,7 @@ import { UserError } from '../../core/errors.ts'
 import { findNode, markOfflineStorages, readResources } from '../../core/guests/find.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
-import type { GuestPlacement } from '../../core/order.ts'
+import type { ArgumentDefaults, GuestPlacement } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg, MiB } from '../../core/values/args.ts'
 import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
@@ -76,6 +76,7 @@ export interface RestorePlan extends ChosenBackup {
   /** Returns a name for the restored copy. For example, the suffix `restored` turns `web1` into `web1-restored`. */
   nameWith(suffix: string): string
   fields: Field[]
+  defaults: ArgumentDefaults
 }
 
 /**
@@ -100,6 +101,11 @@ export async function planRestore(context: Context, day: ChosenDay | undefined):
   const nodeChoice = chooseRestoreNode(context, chosen, { ...resources, storages }, { closed, work })
   const node = nodeChoice.nodes[0]!
 
+  const placement = placeDisks({ kind, node, storages, given: args.storage, archived, current })
+  // A guest that is overwritten has no choice of node, and `storage` can't name a storage for each disk.
+  const storage = isOnOneStorage(placement) ? placement.storage : undefined
+  const location = args.overwrite ? {} : { node, storage }
+
   const name = original?.name ?? archived[nameKey(kind)] ?? ''
   return {
     ...chosen,
@@ -107,7 +113,8 @@ export async function planRestore(context: Context, day: ChosenDay | undefined):
     resources,
     node,
     nodeChoice,
-    placement: placeDisks({ kind, node, storages, given: args.storage, archived, current }),
+    placement,
+    defaults: { backup: backup.volid, ...location },
     rootOnlyKeys: findRootOnlyKeys(kind, Object.keys(archived).length > 0 ? archived : current),
     title: guestTitle({ kind, vmid, name }),
     nameWith: (suffix) => `${(name || `guest-${vmid}`).replaceAll(' ', '-').slice(0, maxBaseNameLength)}-${suffix}`,

@@ -54,7 +54,7 @@ export async function readUnlockedGuest(
 
 export type PlanTextKey = 'title' | 'running' | 'click'
 
-export interface GuestPlan<Name extends string = never> extends Pick<RunPlan, 'isCumulative'> {
+export interface GuestPlan<Name extends string = never> extends Pick<RunPlan, 'isCumulative' | 'defaults'> {
   /** Placeholder values for the command's `title`, `running` and `click` texts, in addition to `{guest}`. */
   values?: Readonly<Record<Name, string | number>>
   fields?: Field[]
@@ -81,7 +81,7 @@ export function planGuestJob<Name extends string = never>(
   { translate, strings }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>>,
   facts: GuestFacts,
   job: JobRequest,
-  { values, fields = [], warnings = [], shell, risk, isCumulative }: GuestPlan<Name>,
+  { values, fields = [], warnings = [], shell, risk, isCumulative, defaults }: GuestPlan<Name>,
 ): Plan {
   const { vmid, name, node } = facts.guest
   const placeholders = mergeValues<'guest', Name>({ guest: guestTitle(facts.guest) }, values)
@@ -94,10 +94,10 @@ export function planGuestJob<Name extends string = never>(
     fields,
     warnings,
     explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, translate('click', placeholders)] },
-    // If `state` changes, the user must confirm again. If `essentials` changes, a scheduled job doesn't run.
     state: getConfirmedState(facts),
     essentials: getPlanEssentials(facts, job),
     isCumulative,
+    defaults,
   }
   if (risk) plan.risk = risk
   return planJob(job, plan)

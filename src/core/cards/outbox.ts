@@ -7,7 +7,7 @@
  */
 import type { Language } from '../language.ts'
 import type { Message, Target } from '../message.ts'
-import type { GuestPlacement, Order, PressedButton } from '../order.ts'
+import type { ArgumentDefaults, Order, PressedButton, ShownPlan } from '../order.ts'
 import type { Identity } from '../roles.ts'
 
 /** One message in a chat, which is edited whenever its state changes. */
@@ -58,10 +58,9 @@ export interface OfferTerms {
   expiresAtMs: number
   /** The scheduled time of the change. Evaluating "in 2 hours" again would give a different time. */
   dueAtMs: number | undefined
-  /** The node that the plan chose. If nodes have nearly equal load, a new plan could choose a different one. */
-  node: string | undefined
-  /** Pins a default node, such as the node of a clone's source, regardless of what other jobs place there. */
-  placement?: GuestPlacement | undefined
+  /** The arguments that the plan chose. A new plan could choose others, such as a node that has less load by then. */
+  defaults?: ArgumentDefaults | undefined
+  shown?: ShownPlan
   /** The commands to offer next, once this one is accepted. */
   next?: string[]
 }

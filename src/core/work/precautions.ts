@@ -21,6 +21,13 @@ const otherDestroyingCommands = ['backup restore', 'storage delete']
 export const isPrecaution = (entry: CommandEntry | undefined): boolean =>
   entry !== undefined && precautionCommands.includes(entry.file)
 
+/**
+ * Returns whether a precaution that has succeeded makes up for one that was missed. A snapshot is lost together with its
+ * guest's disks, so it doesn't replace a backup or a clone.
+ */
+export const canReplacePrecaution = (succeeded: CommandEntry, missed: CommandEntry): boolean =>
+  succeeded.file !== 'vm snapshot' || missed.file === 'vm snapshot'
+
 /** Returns whether the command can destroy data. We assume that an unknown command can. */
 export const mayDestroyData = (entry: CommandEntry | undefined): boolean =>
   entry === undefined || entry.command.risk === 'destroys' || otherDestroyingCommands.includes(entry.file)

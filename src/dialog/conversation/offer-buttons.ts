@@ -143,14 +143,12 @@ async function accept(
   if (opensForm(id)) return showForm(order, services)
   if (plan === undefined || !card.offer) return executeOrder(order, services)
 
-  const { expiresAtMs, dueAtMs, node, placement } = card.offer
+  const { expiresAtMs, dueAtMs, defaults, shown } = card.offer
   // Use the scheduled time that the offer showed, unless it has already passed.
   if (dueAtMs !== undefined && dueAtMs <= order.askedAt) throw new UserError('expired', { line })
   if (dueAtMs !== undefined) order.dueAtMs = dueAtMs
-  // An expired offer no longer counts as a confirmation. Otherwise, keep the node that its plan chose.
+  // An expired offer no longer counts as a confirmation. Otherwise, keep the defaults that its plan chose.
   if (expiresAtMs < services.now()) return executeOrder(order, services)
 
-  if (node !== undefined) order.values = { node, ...order.values }
-  if (placement) order.placement = placement
-  await executeOrder(order, services, plan)
+  await executeOrder({ ...order, defaults }, services, { plan, shown })
 }

@@ -18,10 +18,11 @@ import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
-import { type Order, settlePlacement } from '../../core/order.ts'
+import type { Order } from '../../core/order.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder, followPlan } from '../../orders/flow/execute.ts'
 import { withForm } from '../../orders/form.ts'
+import { toShownPlan } from '../../orders/plan-changes.ts'
 import { planOrder, withProgress } from '../../orders/planning.ts'
 import { locateOrder } from '../../orders/rights.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
@@ -274,12 +275,11 @@ function buildOfferTerms(first: Offer, { services }: InexactLine): OfferTerms | 
   if (first.kind !== 'planned') return undefined
 
   const { order, plan } = first
-  const node = plan.kind === 'run' ? plan.chosenNode : undefined
   return {
     expiresAtMs: services.now() + services.decisionTimeoutMs,
     dueAtMs: order.dueAtMs,
-    node,
-    placement: plan.kind === 'run' ? settlePlacement(plan.placement) : undefined,
+    defaults: plan.defaults,
+    shown: toShownPlan(order, plan, services),
     next: first.candidate.next,
   }
 }

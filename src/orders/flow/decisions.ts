@@ -19,7 +19,6 @@ import type { Strings } from '../../core/ports.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { argumentFaults } from '../../syntax/parse.ts'
-import { isAgreedPlan } from '../agreed-plan.ts'
 import {
   announceTypedName,
   approvalsNeeded,
@@ -37,6 +36,7 @@ import { fillForm } from '../form.ts'
 import { showFormRefusal, showNameFault } from '../form-refusals.ts'
 import { type Agreement, shortTitle, showChange } from '../order-card.ts'
 import { checkWaitingOrder } from '../order-guests.ts'
+import { listPlanChanges } from '../plan-changes.ts'
 import { auditOrder, planOrder } from '../planning.ts'
 import { describeRequest, formatFormLine } from '../request.ts'
 import { locateOrder, requireRequesterRole } from '../rights.ts'
@@ -212,16 +212,17 @@ async function applyAgreement(
     return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
   }
 
-  const isChanged = !isAgreedPlan(plan, pending.plan, order, services)
+  const changes = listPlanChanges(pending, plan, order, services)
+  const isChanged = changes.length > 0
   if (isChanged || concerns.remark || concerns.question) {
     const describeNewQuestion = (strings: Strings): Message => ({
       title: titleForReaders(plan, order, strings, services),
       state: 'warning',
-      text: isChanged ? strings.common.changedText : strings.common.askedAgainText,
+      text: strings.common.askedAgainText,
     })
     // Copies of an unchanged plan keep their keys, so leave them at the `waiting` stage, from which they can ask again.
     await closeCopies(pending, services, describeNewQuestion, isChanged ? CardStage.decided : CardStage.waiting)
-    return askToConfirm(order, plan, services, { ...concerns, after: pending, isChanged })
+    return askToConfirm(order, plan, services, { ...concerns, after: pending, changes })
   }
 
   // The plan is still the agreed one, so the click counts.

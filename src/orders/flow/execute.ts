@@ -20,7 +20,6 @@ import { lineOfAction, type Message } from '../../core/message.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import { roleToRequest } from '../../core/roles.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
-import { isAgreedPlan } from '../agreed-plan.ts'
 import { approvalsNeeded, askToApproveOffer, askToConfirm, needsTypedName } from '../approvals.ts'
 import { carryOutPlan, withClaim } from '../carry-out.ts'
 import type { Click, DispatchServices } from '../events.ts'
@@ -28,6 +27,7 @@ import { showForm } from '../form.ts'
 import { withLead } from '../lead.ts'
 import { explainedCard, isInDirectMessage, showOnCard, toRequesterOnly } from '../order-card.ts'
 import { bindToSeenGuests, readPlannedGuests } from '../order-guests.ts'
+import { type AgreedPlan, listPlanChanges } from '../plan-changes.ts'
 import { auditOrder, planForReaders, withProgress } from '../planning.ts'
 import { readingOnce } from '../read-once.ts'
 import { readOrder } from '../read-order.ts'
@@ -44,24 +44,21 @@ import { withPageButton } from './page-for-role.ts'
 interface Planned<P extends Plan = Plan> {
   order: Order
   plan: P
-  /** The hash of the plan that the requester has already seen and confirmed by accepting an offer, if any. */
-  agreedPlan?: string | undefined
+  /** The plan that the requester has already seen and confirmed by accepting an offer, if any. */
+  agreedPlan?: AgreedPlan | undefined
 }
 
-/**
- * The status of the requester's confirmation. `stale` means that they confirmed a plan, but the cluster has since
- * changed in a way that changes the plan.
- */
-type Confirmation = 'not-needed' | 'missing' | 'stale' | 'given'
+/** The status of the requester's confirmation. It is also `missing` if the plan has changed since they gave it. */
+type Confirmation = 'not-needed' | 'missing' | 'given'
 
 const noDependencies: Dependencies = { blockers: [], overtaken: [], earlier: [] }
 
 /**
  * Plans an order and acts on the plan, unless the order first has to wait for a form or for other work.
- * @param agreedPlan the hash of a plan that the requester has already confirmed
+ * @param agreedPlan a plan that the requester has already confirmed
  * @throws UserError if the order is rejected
  */
-export async function executeOrder(order: Order, services: DispatchServices, agreedPlan?: string): Promise<void> {
+export async function executeOrder(order: Order, services: DispatchServices, agreedPlan?: AgreedPlan): Promise<void> {
   const planned = await planOrWait(order, services)
   if (planned !== 'waits') await followPlan({ ...planned, agreedPlan }, services)
 }
@@ -146,7 +143,7 @@ function chooseStage({ state }: Message, before: PendingOrder | undefined): numb
 
 /** Records the request in the audit trail, then either makes the change or asks for a confirmation or approval. */
 async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchServices, before?: PendingOrder) {
-  const { order, plan } = planned
+  const { order, plan, agreedPlan } = planned
   // Reject the order if its guest was deleted during the wait and the VMID now belongs to a different guest.
   if (before && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
 
@@ -157,19 +154,22 @@ async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchSer
   // in the incident's thread.
   if (services.catalogue.commandAt(order.path).risk !== 'reads') await services.alerts?.traceChange(order)
 
-  // If the order waited for other work, collect any reasons to reconsider it, such as a long delay or a failed job.
-  const reasonsToReconsider = before?.kind === 'wait' ? await findSecondThoughts(before, services) : {}
-  // After a long wait, ask for a confirmation even if the change is harmless, because the user no longer expects it.
-  const confirmation = reasonsToReconsider.question ? 'missing' : getConfirmationStatus(planned, services)
-  if (confirmation === 'not-needed') return carryOutPlan(order, plan, services)
+  const changes = agreedPlan ? listPlanChanges(agreedPlan, plan, order, services) : []
+  const confirmation = getConfirmationStatus(planned, changes, services)
+  const hasWaited = before?.kind === 'wait'
+  if (confirmation === 'not-needed' && !hasWaited) return carryOutPlan(order, plan, services)
 
-  if (confirmation === 'given') {
+  // Collect any reasons to reconsider the change, such as a long delay or a backup that was refused.
+  const reasonsToReconsider = await findSecondThoughts(hasWaited ? before : { order }, services)
+  // After a long wait, ask for a confirmation even if the change is harmless, because the user no longer expects it.
+  if (confirmation === 'not-needed' && !reasonsToReconsider.question) return carryOutPlan(order, plan, services)
+
+  if (confirmation === 'given' && !reasonsToReconsider.question && !reasonsToReconsider.remark) {
     await auditOrder('confirmed', order, services, { action: 'confirm', changePlan: plan, approvals: [] })
     if (approvalsNeeded(order, plan, services) === 0) return carryOutPlan(order, plan, services, { approvedBy: [] })
     await askToApproveOffer(await withSeenGuests(order, plan, services), plan, services)
   } else {
-    const isChanged = confirmation === 'stale'
-    const options = { ...reasonsToReconsider, after: before, isChanged }
+    const options = { ...reasonsToReconsider, after: before, changes }
     await askToConfirm(await withSeenGuests(order, plan, services), plan, services, options)
   }
 
@@ -181,6 +181,7 @@ async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchSer
 /** Determines whether the change needs the requester's confirmation and, if so, whether they have already given it. */
 function getConfirmationStatus(
   { order, plan, agreedPlan }: Planned<ChangePlan>,
+  changes: readonly string[],
   services: DispatchServices,
 ): Confirmation {
   const isRisky = approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0
@@ -189,7 +190,7 @@ function getConfirmationStatus(
   if (agreedPlan === undefined) return isNeeded ? 'missing' : 'not-needed'
 
   // If the plan differs from the one that the user accepted, ask again. For a job, do so even if it's harmless.
-  if (!isAgreedPlan(plan, agreedPlan, order, services)) return isNeeded || plan.kind === 'run' ? 'stale' : 'not-needed'
+  if (changes.length > 0) return isNeeded || plan.kind === 'run' ? 'missing' : 'not-needed'
   if (!isNeeded) return 'not-needed'
 
   // A requester who has no possible approver may have to type the target's name instead. A click can't replace that.

@@ -1,5 +1,5 @@
 /**
- * Finds reasons for a user to reconsider a delayed change before it runs, which the plan itself doesn't show. Either
+ * Finds reasons for a user to reconsider a change before it runs, which the plan itself doesn't show. Either
  * the change has waited for a long time, or earlier work didn't succeed. That work may have been a precaution, such as
  * a snapshot that the user is relying on.
  */
@@ -10,28 +10,15 @@ import { getQueueTime } from '../../core/work/queue-place.ts'
 import type { ConfirmOptions } from '../approvals.ts'
 import { describeLateQuestion } from '../due.ts'
 import type { DispatchServices } from '../events.ts'
+import { describeSetbacks, listMissedPrecautions } from '../missed-precautions.ts'
 import { maxLateMinutes } from '../schedule.ts'
 import { type EarlierWork, hasSubjects, selectRelated } from './dependencies.ts'
 import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { isStopCommand } from './wait-card.ts'
 
 const texts = defineTexts({
-  en: {
-    late: 'This has waited for more than {minutes} minutes.',
-    failed: '`{line}` has failed.',
-    refused: '`{line}` was refused.',
-    cancelled: '`{line}` was cancelled.',
-    open: '`{line}` has not run yet.',
-    decide: 'Decide whether to go on without it.',
-  },
-  es: {
-    late: 'Esto esperó más de {minutes} minutos.',
-    failed: '`{line}` falló.',
-    refused: '`{line}` fue rechazado.',
-    cancelled: '`{line}` se canceló.',
-    open: '`{line}` todavía no se ejecutó.',
-    decide: 'Decide si quieres seguir sin eso.',
-  },
+  en: { late: 'This has waited for more than {minutes} minutes.' },
+  es: { late: 'Esto esperó más de {minutes} minutos.' },
 })
 
 /**
@@ -40,8 +27,11 @@ const texts = defineTexts({
  */
 export type SecondThoughts = Pick<ConfirmOptions, 'remark' | 'question'>
 
-/** The most commands that the remark lists. */
-const maxListedCommands = 3
+/** How long before an order a missed precaution still concerns it. */
+const precautionLeadMs = 5 * 60_000
+
+/** What an order has been waiting for, and when it last asked. An order that has just arrived has neither. */
+type DelayedOrder = Pick<PendingOrder, 'order' | 'waitsFor' | 'questionAt'>
 
 /**
  * Returns warnings about what happened while the order was waiting for other work or for a user's answer.
@@ -49,11 +39,11 @@ const maxListedCommands = 3
  *   approved it.
  */
 export async function findSecondThoughts(
-  pending: PendingOrder,
+  pending: DelayedOrder,
   services: DispatchServices,
   overtaken: readonly EarlierWork[] = [],
 ): Promise<SecondThoughts> {
-  const { order, waitsFor = [] } = pending
+  const { order, waitsFor = [], questionAt } = pending
   const localized = texts[order.language]
   const warnings: SecondThoughts = {}
 
@@ -67,12 +57,19 @@ export async function findSecondThoughts(
   const cards = new Set([...waitsFor, ...(await listJobsSinceQuestion(pending, services))])
   const outcomes = await readOutcomes([...cards], services)
   const adjustedOutcomes = await Promise.all(outcomes.map((outcome) => adjustForOrderGuests(outcome, order, services)))
-  const setbacks = adjustedOutcomes.filter((outcome) => isSetback(outcome, order, services))
+  const precautions = await listMissedPrecautions(order, questionAt ?? order.askedAt - precautionLeadMs, services)
+  const setbacks = [
+    // `precautions` knows whether a later try has succeeded, so it decides about the lines that it has.
+    ...adjustedOutcomes.filter(({ line }) => !precautions.some((precaution) => precaution.line === line)),
+    ...precautions.filter(({ isSettled }) => !isSettled),
+  ].filter((outcome) => isSetback(outcome, order, services))
   const missed = [...setbacks, ...(await listOpenPrecautions(pending, overtaken, services))]
-  const sentences = missed.flatMap(({ state, line }) =>
-    state === 'done' ? [] : interpolate(localized[state], { line }),
+
+  const remark = describeSetbacks(
+    missed.flatMap(({ state, line }) => (state === 'done' ? [] : { state, line })),
+    order,
   )
-  if (sentences.length > 0) warnings.remark = [...sentences.slice(-maxListedCommands), localized.decide].join(' ')
+  if (remark !== undefined) warnings.remark = remark
   return warnings
 }
 
@@ -99,7 +96,11 @@ async function adjustForOrderGuests(
  * about a refusal or cancellation only if the work was a precaution, since cancelling is deliberate. A stop command
  * ignores cancellations, because its own card offers to cancel the earlier work and continue.
  */
-function isSetback({ state, path }: OrderOutcome, order: Order, services: DispatchServices): boolean {
+function isSetback(
+  { state, path }: Pick<OrderOutcome, 'state' | 'path'>,
+  order: Order,
+  services: DispatchServices,
+): boolean {
   if (state === 'failed') return true
 
   const wasPrecaution = path !== undefined && isPrecaution(services.catalogue.get(path))
@@ -112,7 +113,7 @@ function isSetback({ state, path }: OrderOutcome, order: Order, services: Dispat
  * state other than `ok`.
  */
 async function listJobsSinceQuestion(
-  { order, questionAt }: PendingOrder,
+  { order, questionAt }: DelayedOrder,
   services: DispatchServices,
 ): Promise<string[]> {
   if (questionAt === undefined || !hasSubjects(order, services)) return []
@@ -129,7 +130,7 @@ async function listJobsSinceQuestion(
  * haven't run yet because they need an answer themselves. Skips those that are waiting for this order.
  */
 async function listOpenPrecautions(
-  { order, questionAt = 0 }: PendingOrder,
+  { order, questionAt = 0 }: DelayedOrder,
   overtaken: readonly EarlierWork[],
   services: DispatchServices,
 ): Promise<OrderOutcome[]> {

@@ -49,7 +49,7 @@ interface PlannedClone {
   /** The payload for the job that makes the clone. */
   order: ClonePayload
   /** The parts of the plan that are the same for every command that clones. */
-  plan: Pick<RunPlan, 'node' | 'placement' | 'fields' | 'warnings' | 'risk'>
+  plan: Pick<RunPlan, 'node' | 'defaults' | 'placement' | 'fields' | 'warnings' | 'risk'>
   /** The equivalent `qm clone` or `pct clone` command. */
   shellLine: string
 }
@@ -95,6 +95,7 @@ export async function planClone(
   const plan: PlannedClone['plan'] = {
     // The clone task runs on the source's node, even if the clone ends up on another.
     node: guest.node,
+    defaults: { node },
     placement: { ...placement, name, storages: storages.map(toStorageLock) },
     fields: [
       ...optionalField('VMID', vmid?.toString()),

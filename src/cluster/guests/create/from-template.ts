@@ -162,7 +162,6 @@ export async function planFromTemplate(
       shell: [clone.shellLine, ...listShellLinesAfterClone(order, template)],
       clicks: [translate('clickTemplate', values)],
     },
-    chosenNode: node,
   })
 }
 

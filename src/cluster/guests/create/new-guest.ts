@@ -85,7 +85,7 @@ export interface PlannedGuest extends GuestLayout {
   /** All storages in the cluster, so that callers can search them for other files, such as the Windows drivers. */
   storages: StorageOnNode[]
   /** The parts of the plan that are common to all kinds of new guest. */
-  plan: Pick<RunPlan, 'chosenNode' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
+  plan: Pick<RunPlan, 'defaults' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
 }
 
 type Context = WithStrings<'title' | 'running', 'name' | 'node', NewGuestArgs>
@@ -135,8 +135,7 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
     title: translate('title', { name, node }),
     running: translate('running', { name, node }),
     node,
-    // An offer sticks to this node until the user answers, even if another node has more free memory by then.
-    chosenNode: node,
+    defaults: { node, storage: storage.storage },
     // Lets later plans count the guest before it exists, and makes its job take turns with others on the same storage.
     placement: { ...chosen.placement, name, storages: [toStorageLock(storage)] },
     fields: describeLayout(layout, args, strings),
