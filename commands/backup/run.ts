@@ -116,6 +116,7 @@ export default defineCommand({
       plan.warnings = [translate('interrupts', { mode })]
     } else if (selected.guests.some(({ kind }) => kind === 'lxc')) {
       plan.warnings = [translate('containerPauses')]
+      plan.transientWarnings = plan.warnings
     }
 
     const options = { storage, mode }

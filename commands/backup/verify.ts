@@ -105,7 +105,8 @@ export default defineCommand({
     // Raw `lxc.*` lines alone don't need root. Restoring with the API token drops them, so the copy is safe to start.
     const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
     const { order, warnings } = usesRoot ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
-    if (usesRoot) warnings.push(interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
+    const notStarted = interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') })
+    if (usesRoot) warnings.push(notStarted)
     if (args.anyway) warnings.push(translate('spaceIgnored'))
 
     const payload = createTestPayload(plan, order, { timeoutSeconds: args.timeout, isSpaceIgnored: args.anyway })
@@ -121,6 +122,7 @@ export default defineCommand({
       risk: args.anyway ? 'endangers' : undefined,
       fields: [...fields, ...storageField(order, plan, strings)],
       warnings: [...plan.warnings, ...warnings],
+      transientWarnings: [notStarted],
       explain: {
         shell: [restoreLine(payload, undefined, { unique: true }), ...shellCommands],
         clicks: [translate('click')],

@@ -138,6 +138,8 @@ export default defineCommand({
     const job = clusterStart.job({ orderedBy: 'person' })
     // With `noNode`, the job is timestamped with Quorum's clock, because every node may be off.
     const plan = { title: translate('title', { cluster }), running: translate('running', { cluster }), node: noNode }
+    // A scheduled job names the limit from the start. It would otherwise ask about this new warning when it is due.
+    const limit = translate('limit', { minutes: waitForOthersMinutes })
 
     const record = await services.power.readShutdown(cluster)
     // There is nothing to undo if no shutdown is recorded, or if the cluster has already been started since.
@@ -145,12 +147,12 @@ export default defineCommand({
       if (!isForLater) return answerWithoutRecord(context)
 
       const explain = { shell: ['pvecm status'], clicks: [translate('clickPower'), translate('clickGuests')] }
-      return planJob(job, { ...plan, fields: [], warnings: [translate('later')], explain })
+      return planJob(job, { ...plan, fields: [], warnings: [translate('later'), limit], explain })
     }
 
     await refuseAmbiguousDevices(record, context)
 
-    const warnings = [translate('limit', { minutes: waitForOthersMinutes })]
+    const warnings = [limit]
     const ups = await services.power.readUps(cluster)
     if (ups.state === 'read' && ups.source === 'battery') warnings.push(describeUpsSource(ups, context.caller.language))
 
@@ -158,6 +160,7 @@ export default defineCommand({
       ...plan,
       fields: describeRecord(record, context),
       warnings,
+      transientWarnings: [limit],
       explain: explainRecord(record, context),
     })
   },

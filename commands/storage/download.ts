@@ -251,6 +251,8 @@ export default defineCommand({
       defaults: { storage, node },
       fields,
       warnings,
+      // The worker reports that the file is unverified.
+      transientWarnings: [translate('noSum')],
       explain: {
         shell: [
           parsedUrl

@@ -188,6 +188,7 @@ export default defineCommand({
     const warnings: string[] = []
     if (isRunning && isEject) warnings.push(translate('inUse'))
     if (isRunning && !existingDrive) warnings.push(translate('afterStart'))
+    const transientWarnings = [...warnings]
     const isoWarnings = iso ? await warnOfUnreachableIso(context, facts, iso) : []
     warnings.push(...isoWarnings)
     const preventsFailover = state.haManaged && isoWarnings.length > 0
@@ -213,6 +214,7 @@ export default defineCommand({
         ...optionalField(translate('bootOrder'), boot && parseConfig({ boot }).bootOrder.join(', ')),
       ],
       warnings,
+      transientWarnings,
       risk: preventsFailover ? 'endangers' : undefined,
       explain: {
         shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${newDisc},media=cdrom`, boot })}   # ${node}`],

@@ -339,19 +339,29 @@ async function planEmptyVm(context: Context, planned: PlannedGuest): Promise<Pla
   const shell = [`${createLine(args.vmid, spec)}   # ${node}`]
   if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
 
+  const driverWarnings = wantsDrivers(spec.preset) && !drivers ? [warnOfMissingDrivers(context, planned)] : []
   return planJob(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
     ...plan,
     fields,
-    warnings: [...plan.warnings, ...collectWarnings(context, planned, spec, drivers)],
+    warnings: [...plan.warnings, ...collectWarnings(context, planned, spec, drivers), ...driverWarnings],
+    // The worker repeats this warning with the new VMID.
+    transientWarnings: driverWarnings,
     explain: { shell, clicks: listWizardClicks(context, node, spec) },
   })
+}
+
+function warnOfMissingDrivers({ args, translate }: Context, { node, storages }: PlannedGuest): string {
+  const isoStorages = storages.filter((entry) => entry.node === node && entry.content.includes('iso'))
+  const suggested = isoStorages.find(({ shared }) => shared) ?? isoStorages[0]
+  const storageArg = suggested ? ` storage:${suggested.storage}` : ''
+  return translate('noDrivers', { node, name: args.name, url: driversUrl, place: storageArg })
 }
 
 /** Returns warnings about the VM's installation media and about Windows requirements that it doesn't meet. */
 function collectWarnings(
   { translate, strings }: Context,
-  { node, storages, iso }: PlannedGuest,
-  { name, preset, storage, storageType, version, cores, memoryMiB, diskGiB }: VmSpec,
+  { node, iso }: PlannedGuest,
+  { preset, storage, storageType, version, cores, memoryMiB, diskGiB }: VmSpec,
   drivers: Iso | undefined,
 ): string[] {
   const warnings = warnOfWindowsImage({ iso: iso?.volid, preset }, strings)
@@ -364,13 +374,6 @@ function collectWarnings(
   // While an ISO image from local storage is inserted, the VM can't be migrated or recovered on another node.
   if (iso && !iso.shared) warnings.push(translate('isoLocal', { storage: iso.storage, node }))
   if (drivers && !drivers.shared) warnings.push(translate('driversLocal', { storage: drivers.storage, node }))
-
-  if (wantsDrivers(preset) && !drivers) {
-    const isoStorages = storages.filter((entry) => entry.node === node && entry.content.includes('iso'))
-    const suggested = isoStorages.find(({ shared }) => shared) ?? isoStorages[0]
-    const storageArg = suggested ? ` storage:${suggested.storage}` : ''
-    warnings.push(translate('noDrivers', { node, name, url: driversUrl, place: storageArg }))
-  }
 
   const minimum = presetDefaults['windows-11']
   const isBelowMinimum = cores < minimum.cores || memoryMiB < minimum.memoryMiB || diskGiB < minimum.diskGiB

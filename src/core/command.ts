@@ -129,7 +129,10 @@ export interface RunPlan {
   running?: string
   /** The values that the plan will use, including defaults. */
   fields: Field[]
+  /** If nobody is asked about the plan, these stay on the finished card. They don't change the job's state. */
   warnings: string[]
+  /** The `warnings` that the finished card drops, because they are false by then or the worker reports the same. */
+  transientWarnings?: readonly string[] | undefined
   explain: Explanation
   /** The node that will do the work. We use its clock to timestamp the job. */
   node: string

@@ -274,6 +274,8 @@ export interface OrderedJob extends Order, Approved {
   title: string
   /** The fields of the job's card. */
   shows: Field[]
+  /** The warnings of the plan that stay on the card once the job has succeeded. */
+  lastingWarnings?: string[]
   /** For a job that logs in as root, the equivalent shell commands to show if the login isn't possible. */
   shellLines?: string[] | undefined
   /** The node that runs the job. */

@@ -21,7 +21,16 @@ import { hasRootOnlyCall, isForRoot } from '../core/permissions.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { planHash } from './agreed-plan.ts'
 import type { DispatchServices } from './events.ts'
-import { type Agreement, agreementField, planFields, showChange, showOnCard, toRequesterOnly } from './order-card.ts'
+import {
+  type Agreement,
+  agreementField,
+  listLastingWarnings,
+  planFields,
+  showChange,
+  showOnCard,
+  toRequesterOnly,
+  withWarnings,
+} from './order-card.ts'
 import { readAuditedGuests, readPlannedGuests } from './order-guests.ts'
 import { toShownPlan } from './plan-changes.ts'
 import { auditOrder } from './planning.ts'
@@ -43,8 +52,11 @@ export async function carryOutPlan(
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
     // `observeChange` is only set in a student's lab, where it records the change for the course.
     await services.observeChange?.(order, plan)
-    // Make the change, and add a button for the next setup step to its card where that applies.
-    const message = { ...(await services.nextSteps.addToResult(await plan.act(order.card), order, services)) }
+    let result = await plan.act(order.card)
+    // Without a question, the result is the only card that can show the plan's warnings.
+    if (!agreement) result = withWarnings(result, plan.warnings, services.strings[order.language])
+    // Add a button for the next setup step where that applies.
+    const message = { ...(await services.nextSteps.addToResult(result, order, services)) }
     // Hide the button that triggered the change. For jobs, this happens when the job is queued.
     if (order.pressed && hasMadeChange(order, message, services)) await services.outbox.hideButton?.(order.pressed)
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
@@ -149,6 +161,7 @@ async function prepareJob(
     approvedBy: agreement?.approvedBy ?? [],
     title: plan.running ?? plan.title,
     shows: fields,
+    lastingWarnings: listLastingWarnings(plan, { isConfirmed: agreement !== undefined }),
     shellLines: listRootShellLines(plan),
     node: plan.node,
     since: nodeNowSeconds - waitedSeconds,

@@ -7,12 +7,12 @@
  * its update was dropped.
  */
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
-import type { ChangePlan } from '../core/command.ts'
+import type { ChangePlan, RunPlan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
-import type { Approved, Order, PendingOrder } from '../core/order.ts'
+import type { Approved, Order, OrderedJob, PendingOrder } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
 import { unwrapLine } from '../syntax/pasted.ts'
@@ -73,13 +73,34 @@ export const shortTitle = (text: string): string => {
 }
 
 /** Prepares a typed line for display as inline code, which mustn't contain backticks. */
-export const quoteLine = (line: string): string => shortTitle(unwrapLine(line)).replaceAll('`', "'")
+export const toInlineLine = (line: string): string => shortTitle(unwrapLine(line)).replaceAll('`', "'")
 
 /** Returns the plan's fields, followed by one field per warning. */
 export const planFields = ({ fields, warnings }: ChangePlan, { common }: Strings): Field[] => [
   ...fields,
   ...warnings.map((value): Field => ({ name: common.warning, value, tone: 'warning' })),
 ]
+
+/**
+ * Returns the warnings that a job's finished card keeps. If users were asked about the plan, they have read them all.
+ * Otherwise the job may be over before anyone looks at its card.
+ */
+export function listLastingWarnings(
+  { warnings, transientWarnings = [] }: RunPlan,
+  { isConfirmed }: Pick<OrderedJob, 'isConfirmed'>,
+): string[] {
+  return isConfirmed ? [] : warnings.filter((warning) => !transientWarnings.includes(warning))
+}
+
+/** Returns a result with a field for each of these warnings that it doesn't already have. */
+export function withWarnings(result: Message, warnings: readonly string[], { common }: Strings): Message {
+  const { text = '', fields = [] } = result
+  const shownTexts = [text, ...fields.map(({ value }) => value)]
+  const missing = warnings.filter((warning) => !shownTexts.some((shown) => shown.includes(warning)))
+  if (missing.length === 0) return result
+
+  return { ...result, fields: [...fields, ...missing.map((value) => ({ name: common.warning, value }))] }
+}
 
 /** Builds the card for `--explain`, which shows the plan and how to do the same in a shell or the Proxmox web UI. */
 export function explainedCard(order: Order, plan: ChangePlan, strings: Strings): Message {

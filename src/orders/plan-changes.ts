@@ -21,6 +21,8 @@ const texts = defineTexts({
   en: {
     title: 'Before: {title}',
     field: '{name}: was {before}, now {after}',
+    added: '{name}: now also {after}',
+    removed: '{name}: no longer {before}',
     newWarning: 'New warning: {warning}',
     risk: 'The change is riskier than it was.',
     parts: 'Changed: {parts}.',
@@ -31,6 +33,8 @@ const texts = defineTexts({
   es: {
     title: 'Antes: {title}',
     field: '{name}: antes {before}, ahora {after}',
+    added: '{name}: ahora también {after}',
+    removed: '{name}: ya no {before}',
     newWarning: 'Advertencia nueva: {warning}',
     risk: 'El cambio es más riesgoso que antes.',
     parts: 'Cambió: {parts}.',
@@ -115,15 +119,17 @@ function dependsOnHiddenFacts(order: Order | OrderedJob, plan: ChangePlan, { cla
 }
 
 function listFieldChanges(before: ShownPlan, after: ShownPlan): string[] {
+  const localized = texts[after.language]
   const [oldValues, newValues] = [indexValues(before), indexValues(after)]
   const names = new Set([...oldValues.keys(), ...newValues.keys()])
 
   return [...names].flatMap((name) => {
-    const [oldValue = '-', newValue = '-'] = [oldValues.get(name), newValues.get(name)]
-    if (withoutAges(oldValue) === withoutAges(newValue)) return []
-
+    const [oldValue = '', newValue = ''] = [oldValues.get(name), newValues.get(name)]
     const values = { name, before: describeOnlyIn(oldValue, newValue), after: describeOnlyIn(newValue, oldValue) }
-    return interpolate(texts[after.language].field, values)
+    if (values.before === '' && values.after === '') return []
+    if (values.after === '') return interpolate(localized.removed, values)
+    if (oldValue === '') return interpolate(localized.field, { ...values, before: '-' })
+    return interpolate(values.before === '' ? localized.added : localized.field, values)
   })
 }
 
@@ -138,7 +144,7 @@ function indexValues({ fields }: ShownPlan): Map<string, string> {
 function describeOnlyIn(value: string, other: string): string {
   const otherLines = new Set(other.split('\n').map(withoutAges))
   const ownLines = value.split('\n').filter((line) => !otherLines.has(withoutAges(line)))
-  return shorten(ownLines.join('; ')) || '-'
+  return shorten(ownLines.join('; '))
 }
 
 /** Matches the result of `formatDuration`, such as `2 min 4 s`. */

@@ -22,14 +22,17 @@ import { askWhenDue, type DueJob, findObstacle, hasAsked, hasDueTime, pointToQue
 import type { DispatchServices } from './events.ts'
 import { describeSetbacks, listMissedPrecautions } from './missed-precautions.ts'
 import { notifyOfChangedPlan } from './notify.ts'
-import { planFields } from './order-card.ts'
+import { listLastingWarnings, planFields } from './order-card.ts'
 import { guestsOfJob, pinGuest } from './order-guests.ts'
 import { listPlanChanges } from './plan-changes.ts'
 import { planOrder } from './planning.ts'
 import { dueFields } from './schedule.ts'
 
 /** The job fields that a new plan overwrites. `node` and `since` are only recalculated for scheduled jobs. */
-export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows' | 'shellLines' | 'placement'> &
+export type PlannedJob = Pick<
+  OrderedJob,
+  'payload' | 'title' | 'shows' | 'lastingWarnings' | 'shellLines' | 'placement'
+> &
   Partial<Pick<OrderedJob, 'node' | 'since'>>
 
 /**
@@ -93,8 +96,8 @@ export async function replan(
     return { kind: 'replaced' }
   }
 
-  // The job isn't scheduled, so a changed plan only needs asking again if it is risky, users have confirmed it or Quorum
-  // proposed it.
+  // The job isn't scheduled, so a changed plan only needs asking again if it is risky, users have confirmed it or
+  // Quorum proposed it.
   const isRisky = approvalClasses(entry.command, plan).length > 0
   const needsConfirmation = isRisky || job.isConfirmed === true || job.isProposed === true
   if (changes.length > 0 && needsConfirmation) return replaceWithQuestion()
@@ -136,6 +139,7 @@ function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): 
     payload: plan.job.payload,
     title: plan.running ?? plan.title,
     shows: fields.map((field) => (isSeenWarning(field) ? forPrograms(field) : field)),
+    lastingWarnings: listLastingWarnings(plan, job),
     shellLines: listRootShellLines(plan),
     placement: settlePlacement(plan.placement),
   }
@@ -202,6 +206,7 @@ function toNextOrder({ id: _id, worker: _worker, payload: _payload, plan: _plan,
     role: _role,
     title: _title,
     shows: _shows,
+    lastingWarnings: _lastingWarnings,
     shellLines: _shellLines,
     node: _node,
     since: _since,

@@ -54,7 +54,8 @@ export async function readUnlockedGuest(
 
 export type PlanTextKey = 'title' | 'running' | 'click'
 
-export interface GuestPlan<Name extends string = never> extends Pick<RunPlan, 'isCumulative' | 'defaults'> {
+export interface GuestPlan<Name extends string = never>
+  extends Pick<RunPlan, 'isCumulative' | 'defaults' | 'transientWarnings'> {
   /** Placeholder values for the command's `title`, `running` and `click` texts, in addition to `{guest}`. */
   values?: Readonly<Record<Name, string | number>>
   fields?: Field[]
@@ -81,7 +82,7 @@ export function planGuestJob<Name extends string = never>(
   { translate, strings }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>>,
   facts: GuestFacts,
   job: JobRequest,
-  { values, fields = [], warnings = [], shell, risk, isCumulative, defaults }: GuestPlan<Name>,
+  { values, fields = [], warnings = [], transientWarnings, shell, risk, isCumulative, defaults }: GuestPlan<Name>,
 ): Plan {
   const { vmid, name, node } = facts.guest
   const placeholders = mergeValues<'guest', Name>({ guest: guestTitle(facts.guest) }, values)
@@ -93,6 +94,7 @@ export function planGuestJob<Name extends string = never>(
     node,
     fields,
     warnings,
+    transientWarnings,
     explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, translate('click', placeholders)] },
     state: getConfirmedState(facts),
     essentials: getPlanEssentials(facts, job),

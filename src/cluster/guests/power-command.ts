@@ -244,9 +244,10 @@ function planForGuest(
   if (seconds !== undefined && !hasAgent(facts)) warnings.push(translate('noAgent'))
   // `text.en` only tells us whether this command has the optional text. `translate` picks the user's language.
   if (text.en.warning) warnings.push(translate('warning', { vmid }))
+  const haWarnings: string[] = []
   const isStartPostponed = action === 'start' && guest.haState === 'freeze'
-  if (isStartPostponed) warnings.push(translate('startPostponed', { name }))
-  else if (text.en.underHa && state.haManaged) warnings.push(translate('underHa', { name, vmid }))
+  if (isStartPostponed) haWarnings.push(translate('startPostponed', { name }))
+  else if (text.en.underHa && state.haManaged) haWarnings.push(translate('underHa', { name, vmid }))
 
   const job = worker.job({ vmid, kind, name, action, timeoutSeconds: seconds, force: force || undefined })
   return planJob(job, {
@@ -254,7 +255,8 @@ function planForGuest(
     running: translate('running', { guest: guestTitle(guest) }),
     node,
     fields,
-    warnings,
+    warnings: [...warnings, ...haWarnings],
+    transientWarnings: haWarnings,
     explain: {
       shell: [buildShellLine(action, facts, { seconds, force })],
       clicks: [interpolate(guests.clickSelect, { vmid, name, node }), translate('click')],

@@ -185,6 +185,7 @@ export function planBulkJob<Name extends string = never>(
       ...fields,
     ],
     warnings,
+    transientWarnings: plan.transientWarnings,
     defaults: plan.defaults,
     explain: {
       shell: guests.slice(0, maxNamedGuests).map((guest) => `${plan.shell(guest)}   # ${guest.node}`),

@@ -22,13 +22,13 @@ import { describeRisk, readGuestStorageRisks } from './storage-risks.ts'
 const texts = defineTexts({
   en: {
     replica: 'If its node fails, it starts from a replica ({nodes}) and loses what was written since the last sync.',
-    starts: 'It is stopped: HA starts it.',
+    starts: 'HA starts it and keeps it running.',
     tooFewNodes:
       'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
   },
   es: {
     replica: 'Si falla su nodo, inicia desde una réplica ({nodes}) y pierde lo escrito desde la última sincronización.',
-    starts: 'No está en ejecución: HA hace el inicio.',
+    starts: 'HA hace el inicio y mantiene el guest en ejecución.',
     tooFewNodes:
       'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
   },

@@ -26,7 +26,7 @@ import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-mo
 import { refuseLossOfMeaning } from './rule-meaning.ts'
 import { stageChanges } from './stage-changes.ts'
 
-type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
+type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'transientWarnings' | 'explain' | 'state' | 'risk'>
 
 /**
  * Builds the part of the plan that is common to all commands that change the HA configuration. If HA would stop or
@@ -41,13 +41,16 @@ export function planChanges(
 ): SharedPlan {
   refuseLossOfMeaning(changes)
   const downtimeWarnings = stopWarnings(snapshot, changes, strings)
+  const dueMoves = announceMoves(snapshot, changes, strings)
   // `--explain` shows the writes as they are actually sent, and some changes take two.
   const writes = withoutUnchanged(stageChanges(changes))
 
   const plan: SharedPlan = {
     node: pickClockNode(snapshot),
     fields: describeChanges(changes, strings, nameGuestsOf(snapshot)),
-    warnings: [...downtimeWarnings, ...announceMoves(snapshot, changes, strings), ...warnings],
+    warnings: [...downtimeWarnings, ...dueMoves, ...warnings],
+    // The job waits for these migrations, and reports them.
+    transientWarnings: dueMoves,
     explain: { shell: writes.map(shellCommand), clicks: listClicks(writes, strings) },
     state: getConfirmedHaState(snapshot),
   }

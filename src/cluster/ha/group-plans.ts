@@ -263,8 +263,12 @@ function planSavingDraft(facts: GroupFacts, group: NodeGroup): Plan {
     async act() {
       await services.drafts.keep(cluster, toDraft(group))
 
-      const fields = [...planFields, ...warnings.map((value) => ({ name: strings.common.warning, value }))]
-      return { state: 'ok', title: interpolate(texts.saved, values), text: interpolate(texts.isDraft, values), fields }
+      return {
+        state: 'ok',
+        title: interpolate(texts.saved, values),
+        text: interpolate(texts.isDraft, values),
+        fields: planFields,
+      }
     },
   })
 }

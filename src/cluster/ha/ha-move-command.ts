@@ -143,6 +143,8 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       if (sid.startsWith('ct:')) warnings.push(translate('ct', { node }))
       else if (vmWarning) warnings.push(interpolate(vmWarning, { node }))
       if (moveBack) warnings.push(warnOfMoveBack(moveBack, caller.language))
+      // The job reports the move itself, and waits for a move back unless the guest first has to be started.
+      const transientWarnings = moveBack?.when === 'once-started' ? warnings.slice(0, -1) : [...warnings]
       for (const obstacle of moveBackObstacles) warnings.push(translate('moveBackHindered', obstacle))
       for (const { name: rule, unknownKeys } of unknownRules)
         warnings.push(translate('unknownRule', { rule, keys: unknownKeys.join(', '), node }))
@@ -155,6 +157,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
         node: sourceNode,
         fields,
         warnings,
+        transientWarnings,
         explain: { shell: [`ha-manager ${how} ${sid} ${node}`], clicks: [click] },
       }
       // Require a confirmation if the move causes downtime or may do so, or if the move back could fail.

@@ -22,8 +22,8 @@ export const isPrecaution = (entry: CommandEntry | undefined): boolean =>
   entry !== undefined && precautionCommands.includes(entry.file)
 
 /**
- * Returns whether a precaution that has succeeded makes up for one that was missed. A snapshot is lost together with its
- * guest's disks, so it doesn't replace a backup or a clone.
+ * Returns whether a precaution that has succeeded makes up for one that was missed. A snapshot is lost together with
+ * its guest's disks, so it doesn't replace a backup or a clone.
  */
 export const canReplacePrecaution = (succeeded: CommandEntry, missed: CommandEntry): boolean =>
   succeeded.file !== 'vm snapshot' || missed.file === 'vm snapshot'

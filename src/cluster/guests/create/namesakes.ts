@@ -35,7 +35,7 @@ export function warnOfNamesakes<T extends NamingPlan>(
 
   return {
     ...plan,
-    // Add a field as well as the warning, because the job's result message keeps the fields but drops the warnings.
+    // Add a field as well as the warning, because the result of a confirmed job keeps only the fields.
     fields: [...plan.fields, { name: newGuest.sameName, value: `VMID ${vmids}` }],
     warnings: [interpolate(common.nameInUse, { name, vmids }), ...plan.warnings],
     // This risk level is what makes the user confirm.
