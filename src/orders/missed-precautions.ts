@@ -5,6 +5,7 @@
  * A refused command leaves no job behind, so we read the audit trail, which records both refusals and the ends of jobs.
  */
 import type { AuditRecord } from '../core/audit.ts'
+import { quoteLine } from '../core/cards/rest-of-block.ts'
 import { UserError } from '../core/errors.ts'
 import { type Resources, readResources } from '../core/guests/find.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
@@ -14,7 +15,6 @@ import { resolveSubjects } from '../core/work/resolve-subjects.ts'
 import { listLineSubjects, type Subjects } from '../core/work/subjects.ts'
 import { assignArguments } from '../syntax/parse.ts'
 import type { DispatchServices } from './events.ts'
-import { toInlineLine } from './order-card.ts'
 import { getPlanReader } from './read-once.ts'
 import { readLine } from './read-order.ts'
 
@@ -133,7 +133,7 @@ async function readJobAttempt(
   const card = await outbox.find(job.card)
   return {
     state: result === 'cancelled' ? 'cancelled' : 'failed',
-    line: toInlineLine(card?.message.request?.line ?? job.title),
+    line: quoteLine(card?.message.request?.line ?? job.title),
     path: job.path,
     saved: vmids.filter((vmid) => !missed.includes(vmid)),
     missed,
@@ -153,7 +153,7 @@ function readRefusedAttempt(
   const vmids = listVmids(listLineSubjects(catalogue.commandAt(path), typed?.values ?? {}), resources)
   // If the requester has mistyped an argument or the guest's name, assume that they meant the order's guests.
   const isUnclearOwnLine = vmids.length === 0 && who !== undefined && access.samePerson(who.identity, order.requester)
-  return { state: 'refused', line: toInlineLine(line), path, saved: [], missed: isUnclearOwnLine ? orderVmids : vmids }
+  return { state: 'refused', line: quoteLine(line), path, saved: [], missed: isUnclearOwnLine ? orderVmids : vmids }
 }
 
 /** Returns the arguments of a line, or `undefined` if they can't be parsed. */

@@ -15,7 +15,6 @@ import type { Field, Message } from '../core/message.ts'
 import type { Approved, Order, OrderedJob, PendingOrder } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
-import { unwrapLine } from '../syntax/pasted.ts'
 import type { DispatchServices } from './events.ts'
 import { describeRequest } from './request.ts'
 import { dueFields } from './schedule.ts'
@@ -71,9 +70,6 @@ export const shortTitle = (text: string): string => {
   const line = text.replace(/\s+/g, ' ').trim()
   return line.length > maxTitleLength ? `${line.slice(0, maxTitleLength - 1)}…` : line
 }
-
-/** Prepares a typed line for display as inline code, which mustn't contain backticks. */
-export const toInlineLine = (line: string): string => shortTitle(unwrapLine(line)).replaceAll('`', "'")
 
 /** Returns the plan's fields, followed by one field per warning. */
 export const planFields = ({ fields, warnings }: ChangePlan, { common }: Strings): Field[] => [

@@ -159,11 +159,11 @@ describe('a plan that runs at once', () => {
     expect(listWarnings(result)).toEqual(listWarnings(planned))
   })
 
-  test('does not keep a warning that its result repeats', async () => {
-    const { id } = await type(`${create('win1')} preset:windows-10`)
+  test('does not keep a warning that is false once the job is done', async () => {
+    await run('ha add db1 state:stopped')
+    const planned = await type('vm start db1')
+    expect(listWarnings(planned)).toEqual([expect.stringContaining('within 20 seconds')])
 
-    const aboutDrivers = listWarnings(await finish(id)).filter((warning) => warning.includes('virtio-win'))
-
-    expect(aboutDrivers).toHaveLength(1)
+    expect(listWarnings(await finish(planned.id))).toEqual([])
   })
 })

@@ -12,7 +12,7 @@ import type { OwnJob } from '../../core/work/own-work.ts'
 import { awaitsAnswer } from '../../core/work/queue-place.ts'
 import type { JobView } from '../../core/worker.ts'
 import type { DispatchServices } from '../events.ts'
-import { toInlineLine } from '../order-card.ts'
+import { shortTitle } from '../order-card.ts'
 import { tryReadLine } from '../read-order.ts'
 
 export interface OrderOutcome {
@@ -83,7 +83,8 @@ async function readOutcomeOnce(card: string, services: DispatchServices): Promis
     return isRefusal ? 'refused' : 'done'
   }
 
-  const line = toInlineLine(message?.request?.line ?? message?.title ?? '…')
+  // Replace backticks, because the line is shown as inline code.
+  const line = shortTitle(message?.request?.line ?? message?.title ?? '…').replaceAll('`', "'")
   const isStoppable = job?.state !== 'running' || !catalogue.worker(job.worker)?.unstoppable
   const requester = pending?.order.requester ?? job?.requester ?? ''
   return {

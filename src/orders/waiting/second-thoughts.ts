@@ -3,6 +3,7 @@
  * the change has waited for a long time, or earlier work didn't succeed. That work may have been a precaution, such as
  * a snapshot that the user is relying on.
  */
+import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import { isPrecaution } from '../../core/work/precautions.ts'
@@ -60,7 +61,7 @@ export async function findSecondThoughts(
   const precautions = await listMissedPrecautions(order, questionAt ?? order.askedAt - precautionLeadMs, services)
   const setbacks = [
     // `precautions` knows whether a later try has succeeded, so it decides about the lines that it has.
-    ...adjustedOutcomes.filter(({ line }) => !precautions.some((precaution) => precaution.line === line)),
+    ...adjustedOutcomes.filter(({ line }) => !precautions.some((precaution) => precaution.line === quoteLine(line))),
     ...precautions.filter(({ isSettled }) => !isSettled),
   ].filter((outcome) => isSetback(outcome, order, services))
   const missed = [...setbacks, ...(await listOpenPrecautions(pending, overtaken, services))]
