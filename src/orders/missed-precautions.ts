@@ -16,7 +16,7 @@ import { listLineSubjects, type Subjects } from '../core/work/subjects.ts'
 import { assignArguments } from '../syntax/parse.ts'
 import type { DispatchServices } from './events.ts'
 import { getPlanReader } from './read-once.ts'
-import { readLine } from './read-order.ts'
+import { readLine, tryReadLine } from './read-order.ts'
 
 const texts = defineTexts({
   en: {
@@ -51,6 +51,16 @@ export function describeSetbacks(setbacks: readonly Setback[], { language }: Ord
   const localized = texts[language]
   const sentences = new Set(setbacks.map(({ state, line }) => interpolate(localized[state], { line })))
   return [...[...sentences].slice(-maxListedCommands), localized.decide].join(' ')
+}
+
+/**
+ * Returns whether the requester has recently typed a precaution in the order's channel. This is much faster than
+ * `listMissedPrecautions`, which the first answer to a command can therefore usually skip.
+ */
+export async function hasTriedPrecaution({ requester, target }: Order, services: DispatchServices): Promise<boolean> {
+  const turns = await services.conversations.list({ identity: requester, target })
+  const lines = new Set(turns.flatMap(({ line }) => line ?? []))
+  return [...lines].some((line) => isPrecaution(tryReadLine(line, services.catalogue)?.entry))
 }
 
 interface MissedPrecaution extends Setback {

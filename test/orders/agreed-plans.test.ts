@@ -127,7 +127,7 @@ describe('a precaution that was refused', () => {
   })
 
   test('is named by the first question, until another precaution has succeeded', async () => {
-    await type(refusedBackup('web2'))
+    await type(refusedBackup('web2'), 'admin')
     const isNamed = async (line: string) => (await type(line, 'admin')).text!.includes('was refused')
 
     expect(await isNamed('vm delete web2')).toBe(true)

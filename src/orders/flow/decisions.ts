@@ -218,7 +218,7 @@ async function applyAgreement(
     const describeNewQuestion = (strings: Strings): Message => ({
       title: titleForReaders(plan, order, strings, services),
       state: 'warning',
-      text: strings.common.askedAgainText,
+      text: isChanged ? strings.common.changedText : strings.common.askedAgainText,
     })
     // Copies of an unchanged plan keep their keys, so leave them at the `waiting` stage, from which they can ask again.
     await closeCopies(pending, services, describeNewQuestion, isChanged ? CardStage.decided : CardStage.waiting)

@@ -25,6 +25,7 @@ import { carryOutPlan, withClaim } from '../carry-out.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { showForm } from '../form.ts'
 import { withLead } from '../lead.ts'
+import { hasTriedPrecaution } from '../missed-precautions.ts'
 import { explainedCard, isInDirectMessage, showOnCard, toRequesterOnly } from '../order-card.ts'
 import { bindToSeenGuests, readPlannedGuests } from '../order-guests.ts'
 import { type AgreedPlan, listPlanChanges } from '../plan-changes.ts'
@@ -37,7 +38,7 @@ import { type Dependencies, findDependencies } from '../waiting/dependencies.ts'
 import { dropLine } from '../waiting/drop-line.ts'
 import { findNeededWork, refuseMistypedName } from '../waiting/needed-work.ts'
 import { readOutcomes } from '../waiting/order-outcome.ts'
-import { findSecondThoughts } from '../waiting/second-thoughts.ts'
+import { findSecondThoughts, type SecondThoughts } from '../waiting/second-thoughts.ts'
 import { deferOrder } from '../waiting/wait.ts'
 import { withPageButton } from './page-for-role.ts'
 
@@ -160,7 +161,10 @@ async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchSer
   if (confirmation === 'not-needed' && !hasWaited) return carryOutPlan(order, plan, services)
 
   // Collect any reasons to reconsider the change, such as a long delay or a backup that was refused.
-  const reasonsToReconsider = await findSecondThoughts(hasWaited ? before : { order }, services)
+  let reasonsToReconsider: SecondThoughts = {}
+  if (hasWaited) reasonsToReconsider = await findSecondThoughts(before, services)
+  else if (await hasTriedPrecaution(order, services))
+    reasonsToReconsider = await findSecondThoughts({ order }, services)
   // After a long wait, ask for a confirmation even if the change is harmless, because the user no longer expects it.
   if (confirmation === 'not-needed' && !reasonsToReconsider.question) return carryOutPlan(order, plan, services)
 
