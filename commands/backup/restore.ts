@@ -24,15 +24,13 @@ import {
 } from '../../src/cluster/backups/restore-plan.ts'
 import { isOnOneStorage } from '../../src/cluster/backups/restore-storage.ts'
 import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
-import type { VolumeDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
 import { refuseTakenVmid } from '../../src/cluster/guests/create/create-guest.ts'
 import { warnOfNamesakes } from '../../src/cluster/guests/create/namesakes.ts'
 import { warnOfUnfitCards } from '../../src/cluster/guests/create/node-networks.ts'
 import { toStorageLock } from '../../src/cluster/guests/create/placement.ts'
-import { ownerInName } from '../../src/cluster/guests/disks/disk-facts.ts'
-import { checkOtherUsers } from '../../src/cluster/guests/disks/shared-disks.ts'
+import { listReplacedVolumes, withEraseGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import { type GuestFacts, guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
@@ -223,30 +221,15 @@ async function planOverwrite(context: Context, plan: RestorePlan, method: Restor
   const warnings = [translate('lost', { time: timestampMarkup(plan.backup.madeAt * 1000, caller) })]
   const hasMountPoints = parseConfig(facts.config).disks.some(({ key }) => key.startsWith('mp'))
   if (hasMountPoints) warnings.push(translate('mounts'))
-  // `checkOtherUsers` throws if another guest uses one of the disks that will be deleted.
-  warnings.push(...(await checkOtherUsers(context, facts, listReplacedDisks(plan, facts))))
 
-  return planGuestJob(context, facts, backupOverwrite.job(payload), {
+  const overwrite = planGuestJob(context, facts, backupOverwrite.job(payload), {
     fields: [...plan.fields, ...storageField(payload, plan, strings)],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, strings), ...plan.warnings, ...method.warnings],
     risk: 'destroys',
     defaults: plan.defaults,
     shell: restoreLine(payload, vmid, { force: true }),
   })
-}
-
-/**
- * Returns the disks that the restore will delete. Proxmox only deletes volumes that the guest owns: all of them for a
- * container, but for a VM only the disks that are in the backup.
- */
-function listReplacedDisks({ archived }: RestorePlan, { guest, config }: GuestFacts): VolumeDrive[] {
-  const { disks, unusedDisks } = parseConfig(config)
-  // A volume's name usually includes its owner, as in `vm-100-disk-0`. If it doesn't, assume that it is this guest's.
-  const ownDisks = [...disks, ...unusedDisks].filter(({ volid }) => (ownerInName(volid) ?? guest.vmid) === guest.vmid)
-  if (guest.kind === 'lxc') return ownDisks
-
-  const restoredDisks = parseConfig(archived).disks.filter(({ isBackedUp }) => isBackedUp)
-  return ownDisks.filter(({ key }) => restoredDisks.some((restored) => restored.key === key))
+  return withEraseGuard(context, facts, listReplacedVolumes(facts.guest, facts.config, plan.archived), overwrite)
 }
 
 /** Throws unless the backup belongs to this guest and would be restored with the same VMID, name and node. */

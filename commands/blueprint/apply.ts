@@ -12,6 +12,7 @@ import { getConfirmedHaState, refuseWithoutQuorum } from '../../src/cluster/gues
 import type { HaChange } from '../../src/cluster/ha/changes.ts'
 import { stopWarnings } from '../../src/cluster/ha/config-plan.ts'
 import { warnOfMigrations } from '../../src/cluster/ha/failover/check-change.ts'
+import { withHaStartGuard } from '../../src/cluster/ha/guard-starts.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import type { Field } from '../../src/core/message.ts'
@@ -121,7 +122,7 @@ export default defineCommand({
     if (jobs.some((job) => needsAdmin(job, services))) details.role = 'admin'
     if (wipedLuns.length > 0) details.risk = 'destroys'
 
-    return planJob(blueprintApply.job({ name: file, parts }), details)
+    return withHaStartGuard(context, listHaChanges(jobs), planJob(blueprintApply.job({ name: file, parts }), details))
   },
 })
 

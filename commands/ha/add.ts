@@ -24,6 +24,7 @@ import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
 import { type Join, planJoins } from '../../src/cluster/ha/group-joins.ts'
 import { draftsAfter, listGroups, type NodeGroup, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { withHaStartGuard } from '../../src/cluster/ha/guard-starts.ts'
 import { failbackErrors, refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
@@ -235,7 +236,7 @@ export default defineCommand({
       state,
     })
     // Add warnings about the migrations that the changes will trigger, and about guests that couldn't fail over.
-    return withFailoverCheck(context, jobPlan, { anyway: args.anyway })
+    return withHaStartGuard(context, changes, await withFailoverCheck(context, jobPlan, { anyway: args.anyway }))
   },
 })
 

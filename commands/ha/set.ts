@@ -22,6 +22,7 @@ import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src
 import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { withHaStartGuard } from '../../src/cluster/ha/guard-starts.ts'
 import { failbackErrors, refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleLeavingGroup } from '../../src/cluster/ha/settle-request.ts'
@@ -183,7 +184,7 @@ export default defineCommand({
       ...plan,
     })
     // Add warnings about the migrations that the changes will trigger, and about guests that couldn't fail over.
-    return withFailoverCheck(context, jobPlan)
+    return withHaStartGuard(context, changes, await withFailoverCheck(context, jobPlan))
   },
 })
 

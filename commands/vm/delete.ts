@@ -12,7 +12,7 @@ import type { Drive, VolumeDrive } from '../../src/cluster/guests/config/drives.
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { readOwnership } from '../../src/cluster/guests/disks/disk-facts.ts'
 import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
-import { checkOtherUsers } from '../../src/cluster/guests/disks/shared-disks.ts'
+import { listOwnVolumes, listVolumes, withEraseGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import {
   type GuestFacts,
   getConfirmedState,
@@ -112,26 +112,26 @@ export default defineCommand({
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, signal, userError } = context
     const { labels } = strings
+    // Start the request that the guard needs below, so that it runs while we look up the guest.
+    proxmox.memo?.readAhead(proxmox.permissions({ signal }))
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, state, config, tool, called } = facts
     const { name, vmid, node, kind } = guest
 
     if (state.haManaged) throw userError('under-ha', { name, vmid, state: guest.haState ?? state.status })
     if (state.status !== 'stopped') throw userError('is-running', { name, called })
-    const { isProtected, disks, unusedDisks, hostPaths } = parseConfig(config)
+    const { isProtected, hostPaths } = parseConfig(config)
     if (isProtected) throw userError('is-protected', { name, vmid, tool })
     refuseLocked(facts)
     const unreadStorages = guest.template ? await refuseIfLinkedClones(services.volumes(cluster), facts, signal) : []
 
     // Sort the volumes into `own` (deleted), `foreign` (kept) and `unknown`.
-    const volumes = [...disks, ...unusedDisks]
+    const volumes = listVolumes(config)
     const ownerships = await requestEach(volumes, (volume) => readOwnership(context, guest, volume))
     const selectVolumes = (ownership: (typeof ownerships)[number]): VolumeDrive[] =>
       volumes.filter((_, i) => ownerships[i] === ownership)
-    // Throw if another guest uses a volume that may be deleted.
-    const userWarnings = await checkOtherUsers(context, facts, [...selectVolumes('own'), ...selectVolumes('unknown')])
 
-    return planJob(guestDelete.job({ vmid, kind, name, digest: config.digest }), {
+    const plan = planJob(guestDelete.job({ vmid, kind, name, digest: config.digest }), {
       title: translate('title', { guest: guestTitle(guest) }),
       running: translate('running', { guest: guestTitle(guest) }),
       node,
@@ -144,7 +144,6 @@ export default defineCommand({
       warnings: [
         translate('forGood'),
         translate('settings'),
-        ...userWarnings,
         ...unreadStorages.map((storage) => translate('clonesUnknown', { storage })),
       ],
       explain: {
@@ -160,6 +159,7 @@ export default defineCommand({
       // to keep the guest.
       essentials: { ...getConfirmedState(facts), digest: null, settings: { ...config, digest: null }, vmid },
     })
+    return withEraseGuard(context, facts, listOwnVolumes(guest, config), plan)
   },
 })
 

@@ -9,6 +9,7 @@
  * other guest. In this file, a "closed" node is one that shouldn't receive guests because it is drained, in maintenance
  * mode or not ready for HA.
  */
+
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
@@ -20,6 +21,7 @@ import {
 } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { placeGuest, readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
 import { withoutZfsCaches } from '../../src/cluster/guests/free-memory.ts'
+import { listMigratedVolumes, withEraseGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
@@ -338,7 +340,7 @@ export default defineCommand({
     )
     warnings.push(...warnOfClosedNode(node, closed, strings))
 
-    const plan = await planGuestJob(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
+    const migrationPlan = planGuestJob(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
       values: { node },
       fields: [
         { name: strings.labels.node, value: `${guest.node} → ${node}` },
@@ -352,6 +354,7 @@ export default defineCommand({
       risk: mode === 'restart' || warnings.length > 0 ? 'endangers' : undefined,
       shell: formatMigrationCommand(guest, migration),
     })
+    const plan = await withEraseGuard(context, facts, listMigratedVolumes(facts, facts.config), migrationPlan)
     return plan.kind === 'run' ? { ...plan, defaults: { node }, placement } : plan
   },
 })

@@ -6,8 +6,12 @@
  * includes the memory, the VM resumes automatically. Otherwise the guest ends up stopped, and on Proxmox VE 8 or later
  * we by default start it again if it was running.
  */
+
 import { z } from 'zod'
 import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { withEraseGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
+import { listNewAddresses, withStartGuard } from '../../src/cluster/guests/guards/start-guard.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findSnapshot, findSnapshotOfDay } from '../../src/cluster/guests/snapshots/snapshots.ts'
@@ -131,7 +135,7 @@ export default defineCommand({
       time: timestampMarkup(takenAt * 1000, caller),
       age: formatDuration(nowSeconds - takenAt),
     })
-    return planGuestJob(context, facts, snapshotRollback.job({ ...toGuestId(guest), snapshot, start }), {
+    const rollback = planGuestJob(context, facts, snapshotRollback.job({ ...toGuestId(guest), snapshot, start }), {
       values: { snapshot },
       defaults: { name: snapshot },
       fields: [
@@ -141,5 +145,11 @@ export default defineCommand({
       warnings: [translate(hasMemory ? 'resumes' : stateAfterwards)],
       shell: `${tool} rollback ${guest.vmid} ${snapshot}${start ? ' --start 1' : ''}`,
     })
+
+    const plan = await withEraseGuard(context, facts, parseConfig(snapshotConfig).disks, rollback)
+    if (!start && !hasMemory) return plan
+    // The guest comes up with the snapshot's addresses. Those that it is running on now are no new conflict.
+    const addresses = listNewAddresses(state.status === 'stopped' ? {} : config, snapshotConfig)
+    return withStartGuard(context, facts, [{ guest, addresses }], plan)
   },
 })

@@ -5,7 +5,9 @@
  * A template can be cloned but not started, and Proxmox can't convert it back. It also can't have snapshots or be under
  * HA, so we reject a guest in either case.
  */
+
 import { z } from 'zod'
+import { listOwnVolumes, withEraseGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import { guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
@@ -71,9 +73,10 @@ export default defineCommand({
     if (state.haManaged) throw userError('template-under-ha', { vmid })
     if ((await proxmox.snapshots(guest, { signal })).length > 0) throw new UserError('has-snapshots', { vmid })
 
-    return planGuestJob(context, facts, guestTemplate.job(toGuestId(guest)), {
+    const plan = planGuestJob(context, facts, guestTemplate.job(toGuestId(guest)), {
       warnings: [translate('final')],
       shell: `${tool} template ${vmid}`,
     })
+    return withEraseGuard(context, facts, listOwnVolumes(guest, facts.config), plan)
   },
 })

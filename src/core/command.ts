@@ -155,6 +155,8 @@ export interface RunPlan {
    * The risk of this particular plan. It can add confirmations and approvals to the command's, but never removes any.
    */
   risk?: Risk | undefined
+  /** The keys of the dangers that the guards have found and the plan names. Its job stops at any other danger. */
+  dangers?: readonly string[] | undefined
   /** An approval class that this plan needs, even though its command doesn't always need it. */
   approval?: 'access' | undefined
   /** A role that the requester needs for this plan, beyond the command's usual role. */

@@ -261,6 +261,8 @@ export interface OrderedJob extends Order, Approved {
   isConfirmed?: boolean
   /** Copied from `RunPlan.isCumulative`. */
   isCumulative?: boolean | undefined
+  /** Copied from `RunPlan.dangers` of the plan that was confirmed. */
+  dangers?: readonly string[] | undefined
   /** Copied from `RunPlan.usesHa`. */
   usesHa?: boolean | undefined
   /** Copied from `RunPlan.drilled`. Only set for a drill. */

@@ -344,6 +344,11 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
    * it, so it polls `readStopRequest` to end early. It still fails if it keeps crashing.
    */
   restores?: true
+  /**
+   * Set if the job only starts guests that were running until Quorum stopped them. That restores the earlier state, so
+   * the guard doesn't compare their addresses.
+   */
+  startsOnlyWhatRan?: true
   /** Returns the names of the resources that the job needs exclusive access to, such as `guest:100` or `cluster`. */
   locks(payload: z.output<S>): string[]
   /**

@@ -19,7 +19,8 @@ export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: Di
   // payload.
   if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
   const { worker, payload } = plan.job
-  return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state: plan.state, ...risk })
+  const state = plan.dangers === undefined ? plan.state : { state: plan.state, dangers: plan.dangers }
+  return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state, ...risk })
 }
 
 /**

@@ -158,6 +158,7 @@ async function prepareJob(
     isCumulative: plan.isCumulative,
     usesHa: plan.usesHa,
     drilled: plan.drilled,
+    dangers: plan.dangers,
     approvedBy: agreement?.approvedBy ?? [],
     title: plan.running ?? plan.title,
     shows: fields,

@@ -8,7 +8,9 @@
  * - With `meanwhile`, the command is confirmed and approved, then the cluster changes, and the worker's own code must
  *   reject it. The real engine would first plan again, so this represents a change after that last plan.
  */
+
 import { expect, onTestFinished } from 'vitest'
+import { guardClients } from '../../src/cluster/guests/guards/guarded-client.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { Secret } from '../../src/core/secret.ts'
 import type { JobRequest, Outcome, RunContext, WorkerStrings } from '../../src/core/worker.ts'
@@ -188,7 +190,6 @@ export async function runJob(
   const { proxmox, drills, powerDevices, drains, power, restoreTests } = harness
   const context: Partial<RunContext<unknown, WorkerStrings>> = {
     job: { ...job, attempt: 1, ordered: { node: job.node, at: job.since }, mayHaveActed: false },
-    proxmox,
     strings: strings.en,
     signal: new AbortController().signal,
     inStorageTurn: (_turn, work) => work(),
@@ -235,8 +236,11 @@ export async function runJob(
     work: harness.services.work,
     readStopRequest: async () => undefined,
   }
-  const run = ({ worker, payload }: JobRequest): Promise<Outcome> =>
-    worker.run({ ...context, drills, powerDevices, drains, power, restoreTests, payload } as never)
+  function run({ worker, payload }: JobRequest): Promise<Outcome> {
+    const guardedJob = { record: job, worker, signal: context.signal! }
+    const clients = guardClients({ proxmox, root: undefined }, guardedJob, harness.services.configStore)
+    return worker.run({ ...context, ...clients, drills, powerDevices, drains, power, restoreTests, payload } as never)
+  }
 
   if (atStep === undefined) await changeOnce()
   try {

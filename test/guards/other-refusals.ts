@@ -26,6 +26,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
   'test/cluster/ha/group-words.test.ts': ['ha-no-failback'],
   'test/cluster/ha/upgrade.test.ts': ['ha-groups-not-migrated'],
   'test/core/evidence/hidden-lists.test.ts': ['list-hidden'],
+  'test/guards/start-guard.test.ts': ['not-agreed'],
   'test/commands/read-backs.test.ts': ['update-votes-unread'],
   'test/commands/storage.test.ts': ['is-base', 'lun-changed', 'lun-not-proved', 'storage-other', 'vg-elsewhere'],
   'test/commands/storage-download.test.ts': ['file-there', 'too-big'],

@@ -2,6 +2,7 @@
  * A worker for the proof suite that runs inside the test's process but can be "killed" like a real one. Every important
  * write to Redis goes through the `storing` hook, so a scenario can kill the worker just before or after it.
  */
+
 import { randomUUID } from 'node:crypto'
 import { openAuditedJobEnds } from '../../src/app/audit.ts'
 import { openWriters } from '../../src/app/clusters.ts'
@@ -15,7 +16,9 @@ import { openAccess } from '../../src/app/worker/access.ts'
 import { waitForClosing } from '../../src/app/worker/closing.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
 import { openRoot } from '../../src/app/worker/root.ts'
+import { openConfigStore } from '../../src/cluster/guests/config/config-store.ts'
 import { ExpiryStore } from '../../src/cluster/guests/expiry/expiry-store.ts'
+import { guardClients } from '../../src/cluster/guests/guards/guarded-client.ts'
 import type { Config, Environment } from '../../src/config.ts'
 import type { Card } from '../../src/core/cards/outbox.ts'
 import type { Membership } from '../../src/core/roles.ts'
@@ -105,6 +108,7 @@ export async function startWorkerProcess(options: {
     jobs: jobService,
     ports: {
       ...runtime,
+      guard: (clients, job) => guardClients(clients, job, openConfigStore({ ...runtime, redis: queueRedis })),
       audit: audit.log.append,
       tempo: options.tempo,
       secrets: openSecrets(runtime, queueRedis),

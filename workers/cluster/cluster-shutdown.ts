@@ -28,6 +28,7 @@ export default defineWorker({
   interruptible: true,
   pointOfNoReturn: 'nodes',
   // On battery power, there is no time to wait for other jobs to release their locks.
+  startsOnlyWhatRan: true,
   locks: ({ orderedBy }) => (orderedBy === 'ups' ? ['power'] : ['ceph', 'cluster', 'ha', 'power']),
   text: shutdownTexts,
   run: runShutdown,

@@ -40,6 +40,7 @@ export default defineWorker({
   // A cancel ends the job's waits, until it has sent its first request in the step that restores HA.
   interruptible: true,
   pointOfNoReturn: 'ha',
+  startsOnlyWhatRan: true,
   locks: () => ['power'],
   // Interrupting a guest's start task would kill the guest.
   unstoppable: true,

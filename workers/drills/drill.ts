@@ -48,6 +48,7 @@ export default defineWorker({
   restores: true,
   // Block jobs that change HA or the cluster's membership. This includes other drills, since taking down a second node
   // could make the cluster lose quorum.
+  startsOnlyWhatRan: true,
   locks: () => ['ha', 'cluster'],
   text: drillJobTexts,
 

@@ -46,6 +46,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
   // A cancel ends the job's waits (`interruptible`), but never stops a running Proxmox task (`unstoppable`).
   unstoppable: true,
   interruptible: true,
+  startsOnlyWhatRan: true,
   locks: ({ nodes }) => ['ceph', 'cluster', 'ha', ...nodes.flatMap((node) => [`node:${node}`, `apt:${node}`])],
   sharesLocksWith: listWorkersForAbsentNode,
   text: updateTexts,

@@ -1,13 +1,12 @@
 /**
- * The worker for `storage delete`. It deletes one volume, such as a disk, backup or ISO image, after checking again
- * that no guest uses it.
+ * The worker for `storage delete`. It deletes one volume, such as a disk, backup or ISO image. The guard in front of
+ * the request checks again that no guest uses it.
  *
  * After a crash, the job finds its `imgdel` task again. That task only identifies the guest and the storage
  * (`100@local`), so to avoid mixing up two tasks, we only allow one deletion per storage at a time.
  */
 import { z } from 'zod'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
-import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -20,6 +19,7 @@ export default defineWorker({
     volid: z.string(),
     /** The guest that owns the disk or backup, if any. */
     vmid: z.number().optional(),
+    /** Only read as part of the plan's hash. Without it, a deletion that is already waiting would ask again. */
     isDisk: z.boolean(),
     /** Whether to remove the volume's protection flag first. */
     unprotect: z.boolean().optional(),
@@ -29,7 +29,6 @@ export default defineWorker({
   text: {
     en: {
       steps: {
-        users: 'Check that no guest uses it',
         unprotect: 'Remove its protection',
         delete: 'Delete',
         check: 'Verify the result',
@@ -45,7 +44,6 @@ export default defineWorker({
     },
     es: {
       steps: {
-        users: 'Revisar que ningún guest lo use',
         unprotect: 'Quitar su protección',
         delete: 'Borrar',
         check: 'Verificar el resultado',
@@ -58,9 +56,7 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, runStep, applyOnce, startTaskOnce, waitForTask, userError }) {
-    const { node, storage, volid, vmid, isDisk } = payload
-    // Pass the owner only for a disk. An existing guest's disks must not be deleted, but its backups may be.
-    await runStep('users', () => refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }))
+    const { node, storage, volid, vmid } = payload
 
     if (payload.unprotect) {
       await applyOnce('unprotect', {

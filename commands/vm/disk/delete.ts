@@ -11,7 +11,7 @@ import { z } from 'zod'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findUnusedDisk } from '../../../src/cluster/guests/disks/disks.ts'
-import { checkOtherUsers } from '../../../src/cluster/guests/disks/shared-disks.ts'
+import { withEraseGuard } from '../../../src/cluster/guests/guards/erase-guard.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -87,14 +87,13 @@ export default defineCommand({
     if (isProtected) throw new UserError('guest-protected', { vmid })
     await refuseDiskInSnapshot(context, guest, disk)
 
-    const warnings = [translate('forGood'), ...(await checkOtherUsers(context, facts, [disk]))]
-
     const job = diskDelete.job({ ...toGuestId(guest), disk: key, volid, digest: config.digest })
-    return planGuestJob(context, facts, job, {
+    const plan = planGuestJob(context, facts, job, {
       values: { disk: key },
       fields: [{ name: key, value: volid }],
-      warnings,
+      warnings: [translate('forGood')],
       shell: `${tool} set ${vmid} --delete ${key}`,
     })
+    return withEraseGuard(context, facts, [disk], plan)
   },
 })

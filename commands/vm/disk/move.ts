@@ -13,7 +13,7 @@ import { isOn, printOptions } from '../../../src/cluster/guests/config/grammar.t
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findVolumeDrive, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
-import { checkOtherUsers } from '../../../src/cluster/guests/disks/shared-disks.ts'
+import { withEraseGuard } from '../../../src/cluster/guests/guards/erase-guard.ts'
 import { type GuestFacts, refuseRunning } from '../../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
@@ -134,7 +134,6 @@ export default defineCommand({
 
     await refuseDiskInSnapshot(context, guest, drive)
     await refuseForeignDisk(context, facts, drive)
-    const userWarnings = await checkOtherUsers(context, facts, [drive])
     const mustBeStopped = kind === 'lxc' || drive.kind === 'tpm' || isCloudInit
     if (mustBeStopped) refuseRunning(facts)
 
@@ -144,7 +143,7 @@ export default defineCommand({
 
     const changesFormat = format !== undefined && format !== oldFormat
     const shellCommand = kind === 'qemu' ? 'qm disk move' : 'pct move-volume'
-    return planGuestJob(
+    const plan = planGuestJob(
       context,
       facts,
       diskMove.job({ ...toGuestId(guest), disk, storage, format, digest: config.digest }),
@@ -157,10 +156,11 @@ export default defineCommand({
           ...optionalField(translate('format'), changesFormat && `${oldFormat} → ${format}`),
         ],
         shell: `${shellCommand} ${vmid} ${disk} ${storage} ${shellOptions({ delete: true, format })}`,
-        warnings: [...warnings, ...userWarnings],
-        risk: userWarnings.length > 0 ? 'endangers' : risk,
+        warnings,
+        risk,
       },
     )
+    return withEraseGuard(context, facts, [drive], plan)
   },
 })
 

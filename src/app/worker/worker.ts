@@ -9,6 +9,7 @@
  * inside the bot's process. `startWorker` adds what only a standalone process does, such as the Redis alarm and on-call
  * notifications.
  */
+import { guardClients } from '../../cluster/guests/guards/guarded-client.ts'
 import { RemoteGroupMembership } from '../../cluster/nodes/membership/membership-facts.ts'
 import { answerVolumeLists } from '../../cluster/storage/volume-lists.ts'
 import type { Config, Environment } from '../../config.ts'
@@ -189,6 +190,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       // there is exactly one cluster.
       root: rootAccessTo?.(nameOnlyCluster(config)),
       access,
+      guard: (clients, job) => guardClients(clients, job, services.configStore),
       services: jobServices,
       forCluster: (cluster) => ({ root: rootAccessTo?.(cluster), services: jobServicesIn(cluster) }),
       offerNextStep: (card, record) => services.nextSteps.addToResult(card, record, services),

@@ -1,58 +1,62 @@
 /**
- * Checks whether the static IP addresses that a guest is about to get are already used by a node, another guest or a
- * guest that a job is still creating. Commands that create guests or edit network cards call this while planning.
+ * Checks the static IP addresses that a guest is about to get. Commands that create guests or edit network cards call
+ * this while planning.
  *
- * Proxmox accepts any address and keeps no list of them, so each guest costs extra requests. We therefore read at most
- * 20 guests, and tell the user how many we didn't compare.
+ * The guard for starting a guest (guards/start-guard.ts) compares them with the fixed addresses of all other guests.
+ * Because the user has just typed these addresses, we also look for them on the nodes, in what guest agents report, and
+ * in guests that a job is still creating.
  *
  * The user must confirm if the address is a node's, or if two guests would use it at the same time on the same bridge
  * and VLAN. Other matches are only listed, because they may be intentional, as with a replacement VM or an isolated
- * lab. We add the findings as fields instead of warnings, since the message with the job's result omits the plan's
- * warnings.
+ * lab.
  */
+
 import type { CommonPlanContext, Plan, RunPlan } from '../../core/command.ts'
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
+import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import { observe } from '../../core/observed.ts'
-import type { Guest, GuestConfig, Node } from '../../proxmox/port.ts'
+import { requestEach } from '../../core/parallel.ts'
+import { steadyNow } from '../../core/time.ts'
+import type { GuestConfig, Node } from '../../proxmox/port.ts'
 import { isInNetwork } from '../hosts/ipv4.ts'
+import { efforts, type GuestWithConfig } from './config/config-cache.ts'
 import { parseOptions } from './config/grammar.ts'
-import { type FixedAddress, parseFixedAddresses, parseNics } from './config/nics.ts'
+import { type FixedAddress, type Nic, parseFixedAddresses, parseNics } from './config/nics.ts'
 import type { ConfigChange } from './config-change.ts'
-import { type GuestFacts, guestTitle, hasAgent } from './guest.ts'
+import { type Danger, type GuardContext, mayName, nameForUser, toGuardContext, withDangers } from './guards/dangers.ts'
+import { getAddressKey, listNewAddresses, readAddressUsers, toBareAddress } from './guards/start-guard.ts'
+import { guardTexts } from './guards/texts.ts'
+import { type GuestFacts, hasAgent } from './guest.ts'
 import { type Connection, defaultBridge } from './network.ts'
 
 const texts = defineTexts({
   en: {
     inUse: 'Address in use',
     owner: '{address} is also the address of {owner}.',
-    otherGuest: 'another guest',
     gateway: 'Gateway',
     ownGateway: 'its gateway',
     outside: '{gateway} is outside {cidr}, so the guest may reach no other network.',
     dropped: 'None: {gateway} is outside {cidr}, and is not kept. gateway: sets one.',
     notCompared: 'Addresses not compared',
     nodes: 'the interfaces of {nodes}',
-    guests: '{count} of {total} guests',
+    guests: 'addresses that {count} of {total} guests get from DHCP or set themselves',
     devices: 'devices outside the cluster',
   },
   es: {
     inUse: 'Dirección en uso',
     owner: '{address} también es la dirección de {owner}.',
-    otherGuest: 'otro guest',
     gateway: 'Puerta de enlace',
     ownGateway: 'su puerta de enlace',
     outside: '{gateway} está fuera de {cidr}, así que el guest quizá no llegue a otras redes.',
     dropped: 'Ninguna: {gateway} está fuera de {cidr} y no se conserva. gateway: asigna una.',
     notCompared: 'Direcciones sin comparar',
     nodes: 'las interfaces de {nodes}',
-    guests: '{count} de {total} guests',
+    guests: 'las direcciones que {count} de {total} guests reciben por DHCP o configuran por su cuenta',
     devices: 'equipos fuera del clúster',
   },
 })
-
-const maxGuestsToRead = 20
 
 /** A node, a guest or a guest that is still being created, with the addresses that we know it uses. */
 interface AddressOwner {
@@ -73,9 +77,7 @@ interface AddressChange {
   vmid?: number
 }
 
-type CheckedPlan = Pick<RunPlan, 'fields' | 'risk'> & Partial<Pick<RunPlan, 'state'>>
-
-const withoutPrefix = (cidr: string): string => cidr.split('/')[0]!.toLowerCase()
+type CheckedPlan = Pick<RunPlan, 'fields' | 'risk' | 'dangers'> & { warnings?: string[] }
 
 /**
  * Returns the plan with the findings added, and with a higher risk if there is a conflict, so that the user must
@@ -89,13 +91,13 @@ export async function checkAddresses<T extends CheckedPlan>(
   if (change.addresses.length === 0) return plan
 
   const text = texts[context.caller.language]
-  const { owners, notCompared } = await readOwners(context, change.vmid)
+  const { owners, notCompared, unreadDangers } = await readOwners(context, change)
 
   // List every owner of the same IP address, and decide whether any of them is a real conflict.
   const matches: string[] = []
-  let hasConflict = false
+  const dangers: Danger[] = change.isRunningAfter ? [...unreadDangers] : []
   for (const { cidr, bridge, vlan, gateway = '' } of change.addresses) {
-    const address = withoutPrefix(cidr)
+    const address = toBareAddress(cidr)
     // Treat the gateway as another owner, to catch a guest that is given its own gateway's address.
     const gatewayOwner: AddressOwner = {
       name: text.ownGateway,
@@ -105,13 +107,15 @@ export async function checkAddresses<T extends CheckedPlan>(
     }
 
     for (const { name, kind, addresses } of [...owners, gatewayOwner]) {
-      const matchingAddresses = addresses.filter((other) => withoutPrefix(other.cidr) === address)
+      const matchingAddresses = addresses.filter((other) => toBareAddress(other.cidr) === address)
       if (matchingAddresses.length === 0) continue
 
       const sharesNetwork = matchingAddresses.some(
         (other) => !other.bridge || (other.bridge === bridge && other.vlan === vlan),
       )
-      hasConflict ||= kind === 'node' || (kind === 'running' && change.isRunningAfter && sharesNetwork)
+      const isConflict = kind === 'node' || (kind === 'running' && change.isRunningAfter && sharesNetwork)
+      // The danger needs no text of its own, because the field below names it.
+      if (isConflict) dangers.push({ key: getAddressKey(cidr) })
       matches.push(interpolate(text.owner, { address, owner: name }))
     }
   }
@@ -122,9 +126,7 @@ export async function checkAddresses<T extends CheckedPlan>(
   if (gateways.length > 0) fields.push({ name: text.gateway, value: gateways.join('\n'), tone: 'warning' })
   fields.push({ name: text.notCompared, value: notCompared.join('; ') })
 
-  if (!hasConflict) return { ...plan, fields }
-  // Add the conflict to `state`, since a confirmation is only valid while the plan's state stays the same.
-  return { ...plan, fields, risk: 'endangers', state: { state: plan.state ?? null, hasConflict } }
+  return withDangers({ ...plan, fields }, dangers, context.caller.language)
 }
 
 /** Runs `checkAddresses` on the addresses that these configuration changes add or move to another network. */
@@ -138,7 +140,11 @@ export async function checkChangedAddresses(
 
   const after = { ...config, ...Object.fromEntries(changes.map(({ key, value = '' }) => [key, value])) }
   const existingAddresses = parseFixedAddresses(config).map((address) => JSON.stringify(address))
-  const addresses = parseFixedAddresses(after).filter((address) => !existingAddresses.includes(JSON.stringify(address)))
+  // Also check an unchanged address if its card is being connected.
+  const connectedAddresses = listNewAddresses(config, after).map((address) => JSON.stringify(address))
+  const isNew = (address: string): boolean =>
+    !existingAddresses.includes(address) || connectedAddresses.includes(address)
+  const addresses = parseFixedAddresses(after).filter((address) => isNew(JSON.stringify(address)))
   const isRunningAfter = state.status !== 'stopped'
   return checkAddresses(context, plan, { addresses, isRunningAfter, before: config, vmid: guest.vmid })
 }
@@ -156,34 +162,42 @@ function describeGateways({ caller }: CommonPlanContext, { addresses, before = {
   })
 }
 
-/** Collects the addresses in use, along with descriptions of what couldn't be checked. */
-async function readOwners(
-  context: CommonPlanContext,
-  ownVmid: number | undefined,
-): Promise<{ owners: AddressOwner[]; notCompared: string[] }> {
-  const text = texts[context.caller.language]
-  const resources = await readResources(context.proxmox, context.signal)
-  const otherGuests = resources.guests.filter(({ vmid, template }) => !template && vmid !== ownVmid)
-  const online = new Set(resources.nodes.filter(isUp).map(({ name }) => name))
-  // Prefer running guests, newest (highest VMID) first, because a repeated command is the likeliest cause of a
-  // duplicate.
-  const sample = otherGuests
-    .filter(({ node }) => online.has(node))
-    .sort((a, b) => Number(a.status === 'stopped') - Number(b.status === 'stopped') || b.vmid - a.vmid)
-    .slice(0, maxGuestsToRead)
+interface Owners {
+  owners: AddressOwner[]
+  /** Descriptions of the addresses that we can't know. */
+  notCompared: string[]
+  /** The dangers of the guests whose configuration couldn't be read. */
+  unreadDangers: Danger[]
+}
 
-  const [nodes, guests, jobs] = await Promise.all([
+/** Collects the addresses in use, along with descriptions of what couldn't be checked. */
+async function readOwners(context: CommonPlanContext, { addresses, vmid }: AddressChange): Promise<Owners> {
+  const text = texts[context.caller.language]
+  const guardContext = toGuardContext(context)
+  const resources = await readResources(context.proxmox, context.signal)
+
+  const [nodes, { users, configs, dangers }, jobs] = await Promise.all([
     readNodeOwners(context, resources.nodes),
-    Promise.all(sample.map((guest) => readGuestOwner(context, guest))),
-    readJobOwners(context),
+    readAddressUsers(guardContext, resources, addresses, vmid === undefined ? [] : [vmid]),
+    readJobOwners(context, guardContext),
   ])
+  const guests = users.map(
+    ({ guest, address, isActive }): AddressOwner => ({
+      name: nameForUser(guardContext, guest),
+      kind: isActive ? 'running' : 'stopped',
+      addresses: [address],
+      isComplete: true,
+    }),
+  )
+  const reported = await readReportedOwners(guardContext, configs, resources.nodes)
 
   const notCompared: string[] = []
   const unreadNodes = nodes.filter(({ isComplete }) => !isComplete).map(({ name }) => name)
-  const count = otherGuests.length - guests.filter(({ isComplete }) => isComplete).length
+  const count = reported.filter(({ isComplete }) => !isComplete).length
   if (unreadNodes.length > 0) notCompared.push(interpolate(text.nodes, { nodes: unreadNodes.join(', ') }))
-  if (count > 0) notCompared.push(interpolate(text.guests, { count, total: otherGuests.length }))
-  return { owners: [...nodes, ...guests, ...jobs], notCompared: [...notCompared, text.devices] }
+  if (count > 0) notCompared.push(interpolate(text.guests, { count, total: configs.length }))
+  notCompared.push(text.devices)
+  return { owners: [...nodes, ...guests, ...reported, ...jobs], notCompared, unreadDangers: dangers }
 }
 
 /** Reads the nodes' addresses. Also uses the cluster status, which has one address even for an offline node. */
@@ -205,33 +219,43 @@ async function readNodeOwners({ proxmox, signal }: CommonPlanContext, nodes: rea
   })
 }
 
-async function readGuestOwner(context: CommonPlanContext, guest: Guest): Promise<AddressOwner> {
+/**
+ * Asks the guest agents for the addresses of the cards that have no static one, since only the guest knows an address
+ * that came from DHCP or was set inside it. A guest without an agent, or one that there was no time for, is incomplete.
+ */
+function readReportedOwners(
+  context: GuardContext,
+  configs: readonly GuestWithConfig[],
+  nodes: readonly Node[],
+): Promise<AddressOwner[]> {
   const { proxmox, signal } = context
-  const name = nameForCaller(context, guestTitle(guest), guest.pool)
-  const kind = guest.status === 'stopped' ? 'stopped' : 'running'
-  const config = await observe(proxmox.guestConfig(guest, { signal, wait: 'urgent' }))
-  if (!config.isKnown) return { name, kind, addresses: [], isComplete: false }
+  const onlineNodes = listUpNodes(nodes)
+  const beganAtMs = steadyNow()
+  const guests = configs.filter(({ config }) => listNicsWithoutAddress(config).length > 0)
 
-  const fixed = parseFixedAddresses(config.value)
-  const nicsWithoutFixedAddress = parseNics(config.value).filter(
-    ({ key }) => !fixed.some((address) => address.key === key),
-  )
-  const owner: AddressOwner = { name, kind, addresses: fixed, isComplete: nicsWithoutFixedAddress.length === 0 }
-  if (owner.isComplete || kind === 'stopped' || !hasAgent({ guest, config: config.value })) return owner
+  return requestEach(guests, async ({ guest, config }): Promise<AddressOwner> => {
+    const owner: AddressOwner = { name: nameForUser(context, guest), kind: 'running', addresses: [], isComplete: false }
+    const canAnswer = !isSwitchedOff(guest) && onlineNodes.includes(guest.node) && hasAgent({ guest, config })
+    const isLate = steadyNow() - beganAtMs >= efforts.plan.missingMs / 2
+    if (!canAnswer || isLate) return owner
 
-  // Ask the guest agent, since only the guest knows an address that came from DHCP or was set inside it.
-  const reported = await observe(proxmox.guestAddresses(guest, { signal, wait: 'urgent' }))
-  if (!reported.isKnown) return owner
+    const reported = await observe(proxmox.guestAddresses(guest, { signal, wait: 'urgent' }))
+    if (!reported.isKnown) return owner
 
-  // We don't know which card has which address, so pair each address with every card that has no static one.
-  const reportedAddresses = reported.value.flatMap((cidr) =>
-    nicsWithoutFixedAddress.map(({ bridge, vlan }) => ({ cidr, bridge, vlan })),
-  )
-  return { ...owner, addresses: [...fixed, ...reportedAddresses], isComplete: true }
+    // We don't know which card has which address, so pair each address with every card that has no static one.
+    const nics = listNicsWithoutAddress(config)
+    const addresses = reported.value.flatMap((cidr) => nics.map(({ bridge, vlan }) => ({ cidr, bridge, vlan })))
+    return { ...owner, addresses, isComplete: true }
+  })
+}
+
+function listNicsWithoutAddress(config: GuestConfig): Nic[] {
+  const fixedKeys = parseFixedAddresses(config).map(({ key }) => key)
+  return parseNics(config).filter(({ key }) => !fixedKeys.includes(key))
 }
 
 /** Returns the addresses of the guests that earlier jobs are still creating. */
-async function readJobOwners(context: CommonPlanContext): Promise<AddressOwner[]> {
+async function readJobOwners(context: CommonPlanContext, guardContext: GuardContext): Promise<AddressOwner[]> {
   const jobs = await context.services.work.listCurrent(context.cluster)
   // A job has a `placement` if it puts a guest on a node. `values` holds the arguments of its command, as strings.
   return jobs.flatMap(({ placement, endedAt, payload, values: { ip, bridge, vlan, pool } }): AddressOwner[] => {
@@ -240,10 +264,7 @@ async function readJobOwners(context: CommonPlanContext): Promise<AddressOwner[]
     const kind = (payload as { start?: boolean }).start ? 'running' : 'stopped'
     // A VLAN without a bridge is taken to be on the default bridge. With neither, the network is unknown.
     const addresses = [{ cidr: ip, bridge: bridge ?? (vlan && defaultBridge), vlan: Number(vlan) || undefined }]
-    return [{ name: nameForCaller(context, placement.name, pool), kind, addresses, isComplete: true }]
+    const name = mayName(guardContext, pool) ? placement.name : guardTexts[guardContext.language].otherGuest
+    return [{ name, kind, addresses, isComplete: true }]
   })
 }
-
-/** Returns the guest's name, or "another guest" if the user's role is limited to pools that the guest isn't in. */
-const nameForCaller = ({ caller }: CommonPlanContext, name: string, pool = ''): string =>
-  caller.pools === undefined || caller.pools.includes(pool) ? name : texts[caller.language].otherGuest

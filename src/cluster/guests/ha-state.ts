@@ -105,6 +105,9 @@ export const kindOfSid = (sid: string): 'qemu' | 'lxc' => (sid.startsWith('ct:')
 
 export const vmidOfSid = (sid: string): number => Number(sid.slice(sid.indexOf(':') + 1))
 
+/** Returns whether this requested state makes HA keep the guest running. */
+export const isStartedState = (state: string | undefined): boolean => state === 'started' || state === 'enabled'
+
 export interface FoundHaGuest {
   sid: string
   name: string

@@ -23,6 +23,7 @@ import {
   type Risk,
 } from '../../core/command.ts'
 import { isWorking } from '../../core/evidence/guest-condition.ts'
+import { readResources } from '../../core/guests/find.ts'
 import { interpolate, type Language, type Translate, type WrittenTexts } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
@@ -31,6 +32,7 @@ import { formatDuration } from '../../core/time.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
 import { describeStatus } from './describe-guest.ts'
+import { listConnectedAddresses, withStartGuard, withStartGuardFor } from './guards/start-guard.ts'
 import {
   type GuestFacts,
   getConfirmedState,
@@ -169,7 +171,10 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
         const { labels } = context.strings
         plan.fields = plan.fields.filter(({ name }) => name !== labels.status)
       }
-      return plan
+      if (action !== 'start') return plan
+
+      const start = { guest: facts.guest, addresses: listConnectedAddresses(facts.config) }
+      return withStartGuard(context, facts, [start], plan)
     },
   })
   if (!vmOnlyActions.includes(action)) definedCommand.also = ['ct']
@@ -208,7 +213,10 @@ async function planForSelection(context: PowerContext, { action, bulk, text }: P
   })
   // `usesHa` keeps the job from running at the same time as a change to HA.
   if (plan.kind === 'run') plan.usesHa = selected.guests.some(({ haState }) => haState !== undefined)
-  return plan
+  if (action !== 'start') return plan
+
+  // `selected` only lists the guests that match the filters, and the guard has to see all of them.
+  return withStartGuardFor(context, await readResources(context.proxmox, context.signal), selected.guests, plan)
 }
 
 function planForGuest(

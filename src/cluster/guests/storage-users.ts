@@ -248,6 +248,9 @@ export async function refuseUsedVolume(
   { volid, vmid }: { volid: string; vmid?: number | undefined },
   signal?: AbortSignal,
 ): Promise<void> {
+  // Backups and container templates can't be in a drive.
+  if (/:(?:backup|vztmpl)\//.test(volid)) return
+
   const options = signal === undefined ? {} : { signal }
   const [{ guests, configs, unread }, sections] = await Promise.all([
     readAllConfigs(proxmox, signal),
@@ -272,9 +275,7 @@ export async function refuseUsedVolume(
   const [firstUser] = users
   if (firstUser) throw new UserError('volume-used', { volid, guests: describeUsers(users), ...firstUser })
 
-  // Check 4. Backups and container templates can't be in a drive, so unread guests don't matter for them.
-  if (/:(?:backup|vztmpl)\//.test(volid)) return
-
+  // Check 4.
   const storageNames = volids.map(storageOfVolume)
   const sharedSections = sections.filter(({ storage, shared }) => shared && storageNames.includes(storage))
   const canReachVolume = ({ node }: Guest): boolean => sharedSections.some((section) => isAllowedOn(section, node))

@@ -5,7 +5,6 @@
 import { defineTranslation } from '../../core/language.ts'
 
 export const guestsEn = {
-  unreadDiskUsers: 'Guests that cannot be read: {count}. One of them may use {disks} too.',
   clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
   clickEach: 'Select each guest in the tree on the left',
   alreadySet: '{guest} has these settings already',
@@ -105,7 +104,6 @@ export const guestsEn = {
 } as const
 
 export const guestsEs = defineTranslation(guestsEn, {
-  unreadDiskUsers: 'Guests que no se pueden leer: {count}. Alguno también podría usar {disks}.',
   clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
   clickEach: 'Selecciona cada guest en el árbol de la izquierda',
   alreadySet: '{guest} ya tiene esa configuración',
@@ -222,7 +220,14 @@ export const guestErrorsEn = {
     says: 'The guest is protected: its disks cannot be removed or overwritten.',
     hint: 'vm set {vmid} protection:false',
   },
-  'disk-used-elsewhere': { says: 'Guest {other} uses {volid} as {disk}.', hint: 'vm show {other}' },
+  'disk-used-elsewhere': {
+    says: 'Guest {other} uses {volid} as {disk}, and this would destroy that disk. Detach it there first.',
+    hint: 'vm show {other}',
+  },
+  'not-agreed': {
+    says: 'Stopped at a danger that the plan did not name. {danger}\nTo decide about it, send this command.',
+    hint: '{line}',
+  },
   'volume-of-hidden-guest': {
     says: '{volid} belongs to guest {vmid}, which the API token may not see.',
     hint: 'doctor',
@@ -394,7 +399,9 @@ export const guestErrorsEs = defineTranslation(guestErrorsEn, {
     button: 'Apagar',
   },
   'guest-protected': 'El guest está protegido: sus discos no se pueden quitar ni sobrescribir.',
-  'disk-used-elsewhere': 'El guest {other} usa {volid} como {disk}.',
+  'disk-used-elsewhere':
+    'El guest {other} usa {volid} como {disk}, y esto destruiría ese disco. Desconéctalo de ahí primero.',
+  'not-agreed': 'Se detuvo ante un peligro que el plan no mencionaba. {danger}\nPara decidir, envía este comando.',
   'volume-of-hidden-guest': '{volid} pertenece al guest {vmid}, que el token de API no puede ver.',
   'guest-changed': {
     says: 'Otra persona cambió la configuración de este guest entretanto. No se sobrescribió nada.',

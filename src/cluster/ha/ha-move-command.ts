@@ -10,6 +10,7 @@
  *
  * Nothing is changed here. The `ha-move` worker sends the request.
  */
+
 import { z } from 'zod'
 import {
   type Aliases,
@@ -28,10 +29,12 @@ import type { Template } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
+import { listMigratedVolumes, withEraseGuard } from '../guests/guards/erase-guard.ts'
 import {
   disarmedState,
   findManaged,
   type HaSnapshot,
+  kindOfSid,
   readHa,
   refuseWithoutQuorum,
   sidOf,
@@ -105,7 +108,8 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
     phrases,
     examples,
 
-    async plan({ args, proxmox, cluster, translate, strings, caller, signal }) {
+    async plan(context) {
+      const { args, proxmox, cluster, translate, strings, caller, signal } = context
       const localization = { strings, language: caller.language }
       const snapshot = await readHa(proxmox, signal)
       refuseWithoutQuorum(snapshot, cluster)
@@ -164,7 +168,9 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       if (stopsRunningGuest(snapshot, payload) || dangers.length > 0 || moveBackObstacles.length > 0)
         plan.risk = 'endangers'
 
-      return planJob(worker.job(payload), plan)
+      const owner = { node: sourceNode, kind: kindOfSid(sid), vmid }
+      const volumes = listMigratedVolumes(snapshot, facts.snapshot.configs.get(vmid) ?? {})
+      return withEraseGuard(context, { ...snapshot, guest: owner }, volumes, planJob(worker.job(payload), plan))
     },
   })
 }

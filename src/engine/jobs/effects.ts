@@ -16,7 +16,7 @@
  * `qmstart` task for VMID 100 that was started with Quorum's token, and returns its UPID (task ID).
  */
 import type { AuditEntry } from '../../core/audit.ts'
-import { LostJob, Unavailable, UserError } from '../../core/errors.ts'
+import { Cancelled, LostJob, Unavailable, UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ChangeEffect, TaskEffect } from '../../core/worker.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
@@ -277,9 +277,13 @@ export class Effects {
     // Keep confirming the lease until the first write. An effect may read first, and a slow read can outlast the lease.
     const renew = () => bestEffort(confirmOwner(), 'without a confirmation the time runs out, and nothing is sent')
     const renewal = setInterval(renew, renewalShare * leaseMs)
+    let hasWritten = false
     const beforeWrite = (): void => {
       clearInterval(renewal)
+      // A guard can read for minutes before the first write, so the job may have been cancelled in the meantime.
+      if (!hasWritten) this.#requireAllowed(purpose)
       if (performance.now() >= ownedUntilMs) throw new LostJob(`job ${record.id} was lost before the request was sent`)
+      hasWritten = true
       onWrite?.()
     }
 
@@ -288,7 +292,9 @@ export class Effects {
       cancellation.noteSent(auditEntry.effect.step)
       return await withSendCheck(beforeWrite, send)
     } catch (error) {
-      if (error instanceof LostJob) await auditUnsent()
+      // Power devices bypass the Proxmox client, so `hasWritten` only proves something for these errors.
+      const isHeldBack = error instanceof Cancelled || (error instanceof UserError && error.cause === undefined)
+      if (error instanceof LostJob || (isHeldBack && !hasWritten)) await auditUnsent()
       throw error
     } finally {
       clearInterval(renewal)

@@ -19,6 +19,11 @@ import type { RunCard } from './run-card.ts'
 import type { JobRecord, Runs, StoredRun } from './runs.ts'
 import type { RedisTaskBoard } from './task-board.ts'
 
+interface WorkerClients {
+  proxmox: ProxmoxWriterPort
+  root: ProxmoxRootPort | undefined
+}
+
 export interface RunPorts {
   runs: Runs
   /** How long until an unresponsive process loses its jobs to another one. @default takeover.lockDuration */
@@ -34,6 +39,8 @@ export interface RunPorts {
   root?: ProxmoxRootPort | undefined
   /** The Proxmox client that uses the API tokens for managing access. */
   access?: ProxmoxAccessPort
+  /** Returns the clients for a worker, whose dangerous writes first pass the guards. */
+  guard(clients: WorkerClients, job: { record: JobRecord; worker: Worker; signal: AbortSignal }): WorkerClients
   /** Lets workers ask a user for a secret, such as a password. */
   secrets?: Secrets
   /** The services other than Proxmox that features provide to their workers. */

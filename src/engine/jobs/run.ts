@@ -222,6 +222,10 @@ export class Run {
     const signal = AbortSignal.any([this.signal, this.cancellation.createInterruption(part, request.worker)])
     const { ports, proxmox, record, stored } = this.scope
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
+    const clients = ports.guard(
+      { proxmox: proxmox(), root: clusterPorts.root },
+      { record, worker: request.worker, signal },
+    )
     // What run-parts.ts needs to run child jobs as parts of this one.
     const parent = {
       record,
@@ -237,9 +241,9 @@ export class Run {
     return {
       payload: request.payload,
       job: this.describeJob(attempt),
-      proxmox: proxmox(),
+      proxmox: clients.proxmox,
       // Using `root` or `access` throws unless the worker has declared that it needs them.
-      root: grantRoot(request, { ...this.scope, ports: clusterPorts }),
+      root: grantRoot(request, { ...this.scope, ports: { ...clusterPorts, root: clients.root } }),
       access: grantAccess(request, this.scope),
       runStep: (step, work, iteration) =>
         typeof step === 'string'

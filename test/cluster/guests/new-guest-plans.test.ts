@@ -112,10 +112,8 @@ test('a Windows image keeps the typed hardware, with a warning', async () => {
   expect(lastPayload()).toMatchObject({ preset: 'linux', cores: 1 })
 })
 
-test('of many guests twenty are compared, and the card says so', async () => {
+test('all of many guests are compared, and the card names only the devices that cannot be', async () => {
   guests().delete(101)
   for (let vmid = 200; vmid < 299; vmid++) guests().set(vmid, { ...guests().get(100)!, vmid })
-  expect(fieldOf(await fromTemplate('ip:10.0.0.77/24'), 'Addresses not compared')).toBe(
-    '80 of 100 guests; devices outside the cluster',
-  )
+  expect(fieldOf(await fromTemplate('ip:10.0.0.77/24'), 'Addresses not compared')).toBe('devices outside the cluster')
 })

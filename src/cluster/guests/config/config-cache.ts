@@ -165,13 +165,15 @@ const uptimeLagSeconds = 30
  */
 function findCurrentEntry(
   stored: ReadonlyMap<number, StoredConfig>,
-  { vmid, node, name, uptime }: Guest,
+  { vmid, node, name, status, uptime }: Guest,
   nowMs: number,
 ): StoredConfig | undefined {
   const entry = stored.get(vmid)
-  if (entry?.node !== node || entry.name !== name || entry.readAtMs === 0) return undefined
-  if (entry.uptimeSeconds === 0) return uptime === 0 ? entry : undefined
+  if (entry?.node !== node || entry.name !== name || entry.status !== status) return undefined
+  if (entry.readAtMs === 0) return undefined
+  if (status === 'stopped') return entry
 
+  // A guest that has run all along has gained as much uptime as the entry is old.
   const ageSeconds = (nowMs - entry.readAtMs) / 1000
   const leastUptime = entry.uptimeSeconds + Math.max(0, ageSeconds - uptimeLagSeconds)
   return uptime >= leastUptime ? entry : undefined
@@ -181,6 +183,7 @@ const toEntry = ({ guest, config }: GuestWithConfig, readAtMs: number): StoredCo
   config: Object.fromEntries(Object.entries(config).filter(([key]) => isStoredKey(key))),
   node: guest.node,
   name: guest.name,
+  status: guest.status,
   uptimeSeconds: guest.uptime,
   readAtMs,
 })

@@ -13,6 +13,7 @@ export interface StoredConfig {
   config: GuestConfig
   node: string
   name: string
+  status: string
   uptimeSeconds: number
   /** In milliseconds since the epoch, or 0 if a later attempt to read the guest has failed. */
   readAtMs: number

@@ -1,5 +1,7 @@
 /** When the fixed address of a new VM needs a confirmation. `../new-guest-plans.test.ts` has the plain cases. */
+
 import { expect, test } from 'vitest'
+import { addGuest } from '../../../../src/simulator/odd/add-guest.ts'
 import { fieldOf } from '../../../commands/fixtures/ha-harness.ts'
 import { useSite } from './site.ts'
 
@@ -13,8 +15,7 @@ async function ask(source = 'template:cloud') {
 }
 
 function addRunningGuest(vmid: number, keys: Record<string, string>): void {
-  site.addGuest(vmid, keys)
-  site.setRow(`qemu/${vmid}`, { status: 'running', uptime: 900 })
+  addGuest(site.cluster, { vmid, name: keys.name!, node: 'pve1', state: 'running', keys })
 }
 
 test('a stopped guest with the address is only named, and a template is not', async () => {
@@ -40,7 +41,7 @@ test("an address from DHCP counts if the guest's agent reports it", async () => 
   expect(await ask()).toEqual(['waiting', 'VM 150 (db)'])
 })
 
-test('a running guest is compared before twenty newer ones that are stopped', async () => {
+test('a running guest is compared however many newer ones there are', async () => {
   addRunningGuest(150, owner)
   for (let vmid = 200; vmid < 220; vmid++) site.addGuest(vmid, { name: `vm${vmid}` })
   expect(await ask()).toEqual(['waiting', 'VM 150 (db)'])

@@ -11,6 +11,7 @@
  * Both templates are on pve1. The disk of 9000 is on its local thin pool. `cloud` (9001) has cloud-init, and is on the
  * shared NFS storage `NASAccess`.
  */
+
 import { afterAll, beforeAll, beforeEach } from 'vitest'
 import { UserError } from '../../../../src/core/errors.ts'
 import { interpolateUnchecked } from '../../../../src/core/language.ts'
@@ -24,6 +25,7 @@ import type { GuestConfig } from '../../../../src/simulator/model/guests.ts'
 import type { InterceptedCall } from '../../../../src/simulator/model/intercept.ts'
 import { runJob } from '../../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../../../commands/fixtures/harness.ts'
+import { MemoryConfigStore } from '../../../commands/fixtures/memory-config-store.ts'
 import type { TestSimOptions } from '../../../simulator/test-sim.ts'
 
 type Row = Record<string, unknown>
@@ -107,6 +109,7 @@ class Site {
     this.beforeCall = undefined
     this.writes = []
     this.harness.jobs.views = []
+    this.harness.services.configStore = new MemoryConfigStore()
     for (const { node } of await this.harness.drains.list()) await this.harness.drains.delete('main', node)
   }
 
