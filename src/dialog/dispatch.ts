@@ -21,6 +21,7 @@ import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
 import { askClicks } from '../orders/flow/ask-for-role.ts'
 import { decide, resumeAnswered } from '../orders/flow/decisions.ts'
 import { executeOrder, resumeOrder } from '../orders/flow/execute.ts'
+import { refuseOtherObject } from '../orders/form-refusals.ts'
 import { jobClicks } from '../orders/job.ts'
 import { notifyAfterWait } from '../orders/notify.ts'
 import { readingOnce } from '../orders/read-once.ts'
@@ -334,7 +335,10 @@ async function findClickHandler(click: Click, locale: Locale, services: Dispatch
   if (jobHandler) return jobHandler
 
   // Otherwise the click answers the pending order, for example by confirming or cancelling it.
-  const take = () => decide(clickOnOriginal, pending, locale.language, services)
+  const take = async (): Promise<void> => {
+    await refuseOtherObject(clickOnOriginal, pending, services)
+    await decide(clickOnOriginal, pending, locale.language, services)
+  }
   return { line: writePendingLine(pending, click.values, services), isRepeatable: true, take }
 }
 

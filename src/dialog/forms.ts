@@ -18,6 +18,7 @@ import { type Identity, isRoleAtLeast, roleToRequest } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
 import { buildFormFields, describeFaults, fillForm, formTitle, introduceForm, needsForm } from '../orders/form.ts'
+import { listObjectFaults } from '../orders/form-object.ts'
 import { createPendingOrder, savePending } from '../orders/order-card.ts'
 import { readLocale, readOrder } from '../orders/read-order.ts'
 import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
@@ -121,7 +122,10 @@ export class Forms {
     if (kind !== 'form') return {}
 
     const filled = fillForm(order, submitted, this.#services)
-    const faults = argumentFaults(filled, this.#services.catalogue.commandAt(order.path))
+    const faults = [
+      ...(await listObjectFaults(order, filled, this.#services)),
+      ...argumentFaults(filled, this.#services.catalogue.commandAt(order.path)),
+    ]
     return describeFaults(faults, order, this.#services)?.fields ?? {}
   }
 

@@ -17,6 +17,7 @@ import { fixButtons } from '../syntax/labels/fix-buttons.ts'
 import { repairHint, toRefusedLine } from '../syntax/repair-hint.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { describeFaults, fillForm, formCard, formTitle } from './form.ts'
+import { listObjectFaults, objectArgument } from './form-object.ts'
 import { showOnCard } from './order-card.ts'
 import { formatFormLine } from './request.ts'
 
@@ -24,6 +25,29 @@ const texts = defineTexts({
   en: { refused: 'Nothing was changed.', edit: 'Edit' },
   es: { refused: 'No se cambió nada.', edit: 'Editar' },
 })
+
+/**
+ * Rejects the requester's submission if it names another object than the form was filled from, and shows that on the
+ * form. Does nothing for any other click.
+ * @throws UserError `form-of-other-object`
+ */
+export async function refuseOtherObject(
+  click: Click,
+  pending: PendingOrder,
+  services: DispatchServices,
+): Promise<void> {
+  const { kind, order } = pending
+  const isSubmission = kind === 'form' && click.action === 'form.submit'
+  if (!isSubmission || !services.access.samePerson(click.identity, order.requester)) return
+
+  const [fault] = await listObjectFaults(order, fillForm(order, click.values, services), services)
+  if (!fault) return
+
+  // Show the form with its own object again.
+  const values = { ...click.values, [objectArgument]: order.values[objectArgument]! }
+  await showFormRefusal(fault, { ...click, values }, pending, services)
+  throw fault
+}
 
 /** Updates a form's card after a rejected submission, by either marking the invalid fields or closing the form. */
 export async function showFormRefusal(

@@ -28,6 +28,7 @@ import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
 import { repairHint, toRefusedLine } from '../syntax/repair-hint.ts'
 import { readSpanishValue } from '../syntax/spanish-arguments.ts'
 import type { Click, DispatchServices } from './events.ts'
+import { fixObject } from './form-object.ts'
 import { withListOptions } from './list-fields.ts'
 import { askOnCard, createPendingOrder, savePending } from './order-card.ts'
 import { limitToPools, requesterRights } from './rights.ts'
@@ -238,7 +239,7 @@ export async function buildFormFields(
     }),
   )
 
-  return arrangeFields(fields, command, typedValues)
+  return arrangeFields(fixObject(fields, command), command, typedValues)
 }
 
 /** Appends the known host names to a field's hint, unless there are none or the hint would become too long. */

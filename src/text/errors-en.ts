@@ -234,6 +234,10 @@ export const errorsEn = {
     hint: 'Start a worker that has the password: quorum worker --root',
   },
   // Changes that the state of a guest or storage prevents, or that Proxmox rejects.
+  'form-of-other-object': {
+    says: 'This form has the values of {name}, so it cannot change anything else.',
+    hint: 'Cancel it, and open the form of the other one.',
+  },
   'vmid-taken': { says: 'VMID {vmid} is already in use.', hint: 'Leave vmid out to use the next free one.' },
   'another-guest': {
     says: 'VMID {vmid} now belongs to another guest, "{now}". Nothing was done.',

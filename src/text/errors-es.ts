@@ -182,6 +182,10 @@ export const errorsEs = defineTranslation(errorsEn, {
     says: 'Proxmox solo permite esto a root@pam con su contraseña, no a un token.',
     hint: 'Inicia un worker que tenga la contraseña: quorum worker --root',
   },
+  'form-of-other-object': {
+    says: 'Este formulario tiene los valores de {name}, así que no puede cambiar otra cosa.',
+    hint: 'Cancélalo y abre el formulario del otro.',
+  },
   'vmid-taken': { says: 'El VMID {vmid} ya está en uso.', hint: 'Quita vmid para usar el siguiente libre.' },
   'another-guest': 'El VMID {vmid} ahora es de otro guest, «{now}». No se hizo nada.',
   'no-images-storage': 'El nodo {node} no tiene ningún almacenamiento para imágenes de disco.',

@@ -1,5 +1,6 @@
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { forPeople, joinChosen, type Message } from '../../src/core/message.ts'
+import { Forms } from '../../src/dialog/forms.ts'
 import { wordForStudent } from '../../src/features/course/classroom/student-wording.ts'
 import { buildFormFields } from '../../src/orders/form.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
@@ -34,6 +35,29 @@ test.each([
   ['ha groups', 'Add a guest to prod', 'group', 'prod'],
 ])('under %s, "%s" opens a form with its %s and changes nothing', async (line, label, field, value) => {
   expect(findField(await press(line, label), field)?.value).toBe(value)
+  expect(harness.enqueued).toEqual([])
+})
+
+test('the form of one HA group cannot change another', async () => {
+  await harness.drafts.keep('main', {
+    name: 'db',
+    nodes: [{ node: 'pve3', priority: 0 }],
+    strict: false,
+    nofailback: false,
+  })
+  onTestFinished(() => harness.drafts.forget('main', 'db'))
+  const opened = await press('ha groups', 'Change prod')
+  expect(findField(opened, 'name')?.options?.map(({ value }) => value)).toEqual(['prod'])
+
+  const card = opened.form!.id
+  const values = { name: 'db', nodes: 'pve1:2,pve2', guests: '100' }
+  // Slack and Discord show the result of this check in their dialogs.
+  expect(await new Forms(harness.services, () => harness.proxmox).check(card, values)).toHaveProperty('name')
+  for (const _attempt of [1, 2]) {
+    await harness.click(card, 'form.submit', 'admin', values)
+    const { message } = (await harness.outbox.find(card))!
+    expect([message.error?.code, findField(message, 'name')?.value]).toEqual(['form-of-other-object', 'prod'])
+  }
   expect(harness.enqueued).toEqual([])
 })
 
