@@ -8,12 +8,12 @@
 
 import { z } from 'zod'
 import { printOptions } from '../../src/cluster/guests/config/grammar.ts'
-import { shellNextVmid } from '../../src/cluster/guests/create/create-guest.ts'
+import { shellNextVmid } from '../../src/cluster/guests/create/choose-vmid.ts'
 import { describeExistingGuest } from '../../src/cluster/guests/create/existing-guest.ts'
 import { newGuestArgs, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
 import { findTemplate, planProvisioning } from '../../src/cluster/guests/create/provision.ts'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
-import { addressOptions } from '../../src/cluster/guests/network.ts'
+import { addressOptions, chooseFirewall } from '../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -132,7 +132,13 @@ export default defineCommand({
       nameserver: args.dns,
       // Recent versions of systemd need nesting, but only root@pam may enable it for a privileged container.
       features: privileged ? undefined : 'nesting=1',
-      net0: printOptions({ name: 'eth0', bridge, tag: planned.vlan, ...addressOptions(args) }),
+      net0: printOptions({
+        name: 'eth0',
+        bridge,
+        tag: planned.vlan,
+        firewall: chooseFirewall(),
+        ...addressOptions(args),
+      }),
     }
     // `order` is the job's payload, apart from the Proxmox parameters.
     const { order, fields, warnings } = planProvisioning(args, planned, { ...template, user: 'root' }, strings)

@@ -13,7 +13,13 @@ import { z } from 'zod'
 import { parseFixedAddresses } from '../../src/cluster/guests/config/nics.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { byFreeMemory, chooseNode, isLargeEnough } from '../../src/cluster/guests/create/choose-node.ts'
-import { nodesForClone, planClone, warnOfInheritedAddresses } from '../../src/cluster/guests/create/clone-plan.ts'
+import { shellNextVmid } from '../../src/cluster/guests/create/choose-vmid.ts'
+import {
+  describeClearedOnboot,
+  nodesForClone,
+  planClone,
+  warnOfInheritedAddresses,
+} from '../../src/cluster/guests/create/clone-plan.ts'
 import { type ClosedNodes, listMostOpen, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { describeExistingGuest } from '../../src/cluster/guests/create/existing-guest.ts'
 import { createNetworkTest, warnOfUnfitCards } from '../../src/cluster/guests/create/node-networks.ts'
@@ -147,7 +153,12 @@ export default defineCommand({
     plan.fields.push(
       ...warnOfInheritedAddresses(parseFixedAddresses(source.config), strings),
       ...(await warnOfUnfitCards(context, order.node, parseConfig(source.config).nics)),
+      ...describeClearedOnboot(source, strings),
     )
+    const shell = [shellLine]
+    if (parseConfig(source.config).startsOnBoot) {
+      shell.push(`${source.tool} set ${args.vmid ?? shellNextVmid} --onboot 0   # ${order.node}`)
+    }
 
     const values = {
       what: translate(guest.kind === 'qemu' ? 'vm' : 'container'),
@@ -160,7 +171,7 @@ export default defineCommand({
       title: translate(order.full ? 'fullTitle' : 'linkedTitle', values),
       running: translate('running', values),
       explain: {
-        shell: [shellLine],
+        shell,
         clicks: [
           translate('clickSelect', { vmid: guest.vmid, name: guest.name, node: guest.node }),
           translate('clickTarget', values),

@@ -64,6 +64,15 @@ const guestCases: GuardCase[] = [
   { code: 'guest-locked', line: 'vm disk detach web scsi0', given: setLock('backup') },
   { code: 'changed-since', line: 'vm delete web', meanwhile: addUnusedDisk },
   { code: 'still-running', line: 'vm delete web', meanwhile: start },
+  {
+    code: 'no-safe-vmid',
+    line: 'vm create app',
+    meanwhile(site) {
+      site.config.options['next-id'] = 'lower=900,upper=901'
+      const { volumes } = site.node(1).local.get('local')!
+      volumes.push({ name: backup, content: 'backup', format: 'vma.zst', size: 9, ctime: 1, vmid: 900 })
+    },
+  },
   { code: 'another-guest', line: 'vm delete web', meanwhile: (site) => site.addVm({ name: 'payroll' }) },
   {
     code: 'another-guest',

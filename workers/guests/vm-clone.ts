@@ -1,22 +1,27 @@
 /**
- * The worker for `vm clone`, which clones a guest or a template. The clone isn't started.
+ * The worker for `vm clone`, which clones a guest or a template. The clone isn't started, and doesn't start at
+ * boot either, because it has the addresses and services of its source.
  *
  * Proxmox lists a clone task under the VMID of the source, so two clones of the same template look alike. After a
  * crash, `cloneGuest` therefore only waits for a task if it creates the VMID that this job chose. If Redis has lost the
  * job's progress, `hasCreatedGuest` recognizes the clone by the job ID in its description.
  */
+
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { ClonePayload, cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { hasCreatedGuest } from '../../src/cluster/guests/create/own-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
 
 export default defineWorker({
   payload: ClonePayload,
-  permissions: clonePermissions,
+  permissions: [...clonePermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Options'] }],
   locks(payload) {
     const locks = listNamingLocks(payload)
     // Proxmox locks a container while cloning it, so a second clone of the same source would fail in the meantime.
@@ -26,7 +31,13 @@ export default defineWorker({
   hasActed: hasCreatedGuest,
   text: {
     en: {
-      steps: { find: 'Find the source', choose: 'Choose a VMID', clone: 'Clone the disks', check: 'Check the new VM' },
+      steps: {
+        find: 'Find the source',
+        choose: 'Choose a VMID',
+        clone: 'Clone the disks',
+        check: 'Check the new VM',
+        onboot: 'Turn off start at boot',
+      },
       done: '{guest} {created} on {node}',
       // Spanish has a different form of "created" for VMs and for containers.
       strings: { qemu: 'created', lxc: 'created' },
@@ -37,6 +48,7 @@ export default defineWorker({
         choose: 'Elegir un VMID',
         clone: 'Clonar los discos',
         check: 'Comprobar la VM nueva',
+        onboot: 'Desactivar el inicio al arrancar',
       },
       done: '{guest} {created} en {node}',
       strings: { qemu: 'creada', lxc: 'creado' },
@@ -45,9 +57,36 @@ export default defineWorker({
   async run(context) {
     const { payload, translate, strings } = context
     const clone = await cloneGuest(context)
+    await clearOnboot(context, clone)
+
     const { kind, vmid, node } = clone
     const values = { guest: guestTitle({ kind, vmid, name: payload.name }), created: translate(kind), node }
     return { verified: known(clone), values, actions: [guestButton('vm start', vmid, strings)] }
   },
   leftovers: describeLeftGuests,
 })
+
+type Context = RunContext<ClonePayload, { steps: { onboot: string }; done: string }>
+
+/** The iteration in which we read `onboot` back. The write uses iteration 1. */
+const readBackIteration = 2
+
+/**
+ * Turns off `onboot` if the clone has inherited it. Proxmox's clone request has no parameter for that.
+ * @throws UserError if Proxmox accepts the change but the configuration doesn't show it
+ */
+async function clearOnboot({ proxmox, applyOnce, runStep }: Context, clone: GuestRef): Promise<void> {
+  const isDone = async (): Promise<boolean> => !parseConfig(await proxmox.guestConfig(clone)).startsOnBoot
+  const result = await applyOnce('onboot', {
+    call: `PUT /nodes/{node}/${clone.kind}/{vmid}/config`,
+    id: String(clone.vmid),
+    isDone,
+    send: () => proxmox.updateGuest(clone, { onboot: false }),
+    // A clone that was finished despite a cancellation must not start at boot either.
+    tidiesUp: true,
+  })
+  if (result === 'there') return
+
+  const isCleared = await runStep('onboot', isDone, readBackIteration)
+  if (!isCleared) throw new UserError('not-there-after', { what: 'onboot' })
+}

@@ -18,7 +18,7 @@ import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { configPermissions, guestButton } from '../../src/cluster/guests/guest-job.ts'
-import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
+import { guestAgentPermission, printNewNic } from '../../src/cluster/guests/network.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker, type RunContext } from '../../src/core/worker.ts'
@@ -126,7 +126,7 @@ function findMissingSettings({ settings, nic }: TemplatePayload, config: GuestCo
   const wanted = { ...settings }
   if (nic) {
     // Send the adapter's other options back unchanged. If we omitted its MAC address, Proxmox would generate a new one.
-    const current = parseOptions(config[nic.key] ?? 'virtio')
+    const current = parseOptions(config[nic.key] ?? printNewNic('qemu', nic.key, config))
     wanted[nic.key] = printOptions({ ...current, bridge: nic.bridge, tag: nic.vlan })
   }
 

@@ -7,7 +7,7 @@
  *
  * The best evidence is the task that deleted or created the VMID, but the task history is limited. Without it, we
  * attribute a backup to another guest if it is older than the VM's creation time, or if both the name and the hardware
- * IDs in it differ. See "Reused VMIDs" in docs/guide/backups.md for the limitations.
+ * IDs in it differ.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'

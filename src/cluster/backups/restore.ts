@@ -16,7 +16,8 @@ import type { RunContext } from '../../core/worker.ts'
 import type { Params } from '../../proxmox/http/params.ts'
 import type { GuestConfig, GuestRef } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import { createGuest, shellNextVmid } from '../guests/create/create-guest.ts'
+import { shellNextVmid } from '../guests/create/choose-vmid.ts'
+import { createGuest } from '../guests/create/create-guest.ts'
 import { nameKey } from '../guests/guest.ts'
 import { createPermissions } from '../guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
@@ -74,7 +75,7 @@ export const restoreParams = ({ kind, volid, storage, mounts }: RestorePayload):
   // The container API has no `archive` parameter. It takes the backup as `ostemplate`, with `restore` set.
   kind === 'qemu' ? { archive: volid, storage } : { ostemplate: volid, restore: true, storage, ...mounts }
 
-/** Builds the equivalent shell command for the restore. If `vmid` is undefined, the command uses the next free ID. */
+/** Builds the equivalent shell command for the restore. If `vmid` is undefined, the command has a placeholder. */
 export function restoreLine(order: RestorePayload, vmid: number | undefined, options: Params): string {
   const { kind, volid, storage, mounts, hostMounts = {} } = order
   const allOptions = shellOptions({ storage, ...mounts, ...options })

@@ -42,8 +42,15 @@ export const configPermissions: Permission[] = [
   { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 },
 ]
 
-export const createPermissions: Permission[] = [
+/** The privileges needed to choose a VMID. Without them, Proxmox silently omits backups from a storage's contents. */
+export const vmidPermissions: Permission[] = [
   readPermissions.storages,
+  { path: '/vms/{vmid}', privileges: ['VM.Backup'] },
+  { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
+]
+
+export const createPermissions: Permission[] = [
+  ...vmidPermissions,
   { path: '/vms/{vmid}', privileges: ['VM.Allocate'] },
   ...configPermissions,
 ]

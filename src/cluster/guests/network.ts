@@ -8,7 +8,7 @@ import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
-import type { GuestConfig, GuestNetwork, Proxmox } from '../../proxmox/port.ts'
+import type { GuestConfig, GuestNetwork, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { isInNetwork, networkOf } from '../hosts/ipv4.ts'
 import { isOn, parseOptions, printOptions } from './config/grammar.ts'
 import { parseConfig } from './config/parse.ts'
@@ -115,6 +115,22 @@ function keepGateway(address: string, { ip, gw }: Record<string, string>): strin
 }
 
 /**
+ * Returns the `firewall` option for a new card of the guest with this configuration. Traffic on a card without it
+ * bypasses the guest's firewall rules, so the card follows the guest's first card, and a first card always gets it.
+ */
+export function chooseFirewall(config: GuestConfig = {}): 1 | undefined {
+  const [first] = parseConfig(config).nics
+  return !first || isOn(first.options.firewall) ? 1 : undefined
+}
+
+/** Returns the value that a new card starts from. Proxmox generates its MAC address. */
+export function printNewNic(kind: GuestRef['kind'], key: string, config: GuestConfig): string {
+  const firewall = chooseFirewall(config)
+  if (kind === 'qemu') return printOptions({ '': 'virtio', firewall })
+  return printOptions({ name: key.replace('net', 'eth'), ip: 'dhcp', firewall })
+}
+
+/**
  * Builds the configuration changes that add or edit a network card. Options that the user didn't specify, such as the
  * MAC address, are kept.
  * @throws UserError `no-cloud-init`, because a VM's address can only be set through cloud-init
@@ -130,9 +146,7 @@ export function nicChanges(
   const isVm = guest.kind === 'qemu'
   const setsAddress = args.ip !== undefined || args.gateway !== undefined
 
-  // A new card starts from these defaults. Proxmox generates its MAC address.
-  const newCard = isVm ? 'virtio' : `name=eth${index},ip=dhcp`
-  const before = parseOptions(config[key] ?? newCard)
+  const before = parseOptions(config[key] ?? printNewNic(guest.kind, key, config))
   const after: NicOptions = { ...before, bridge: args.bridge ?? before.bridge ?? defaultBridge }
   // An option that is set to `undefined` is left out of the new value, which removes it.
   if (args.vlan !== undefined) after.tag = args.vlan || undefined

@@ -75,6 +75,12 @@ export interface Dependencies {
  */
 const maxDependencies = 10
 
+/**
+ * How many free VMIDs we allow for new guests to skip because of backups, which only their jobs read. An order that
+ * names a VMID beyond that is rejected as unknown, without waiting.
+ */
+const skippedVmidAllowance = 300
+
 /** Returns the work that the order depends on. The order can be planned right away if `blockers` is empty. */
 export async function findDependencies(order: Order, services: DispatchServices): Promise<Dependencies> {
   // Earlier commands of the same pasted block come first. Until all of them have succeeded, they are the only blockers.
@@ -269,8 +275,7 @@ export async function readVisibleResources(order: Order, services: DispatchServi
 }
 
 /**
- * Returns the VMIDs in the order that don't belong to a guest yet, but that earlier work may be about to assign. For
- * example, if the next free VMID is 105 and two guests are being created, these could be 105 and 106.
+ * Returns the VMIDs in the order that don't belong to a guest yet, but that earlier work may be about to assign.
  */
 export async function listComingGuests(
   order: Order,
@@ -289,9 +294,8 @@ export async function listComingGuests(
   const next = await bestEffort(services.clusters.get(order.cluster).nextId(), 'the plan then reports the cause')
   if (!next) return []
 
-  // New guests take the lowest free VMIDs. So a VMID may be assigned if fewer are free below it than guests are being
-  // created.
+  // New guests take low free VMIDs. So a VMID may be assigned unless more are free below it than they take or skip.
   const countFreeBelow = (vmid: number): number =>
     vmid - next.vmid - guests.filter((guest) => guest.vmid >= next.vmid && guest.vmid < vmid).length
-  return unknownVmids.filter((vmid) => countFreeBelow(vmid) < creationCount)
+  return unknownVmids.filter((vmid) => countFreeBelow(vmid) < creationCount + skippedVmidAllowance)
 }

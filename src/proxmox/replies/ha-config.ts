@@ -128,6 +128,8 @@ export interface ClusterOptions {
   rebalancesOnStart?: boolean
   /** Whether HA automatically migrates running guests to balance the load. Needs a scheduler other than `basic`. */
   rebalancesByLoad?: boolean
+  /** The end of the range from which free VMIDs are chosen. The range doesn't include this number. */
+  vmidLimit?: number
 }
 
 /** Parses a setting with several keys. Most Proxmox versions send an object, but some send `a=1,b=2`. */
@@ -142,15 +144,23 @@ const SchedulerOptions = z.preprocess(
   z.object({ ha: z.string().optional(), 'ha-rebalance-on-start': Flag, 'ha-auto-rebalance': Flag }),
 )
 
+const VmidRange = z.preprocess(parseProperties, z.object({ upper: Num.optional() }))
+
 export const ClusterOptionsReply: z.ZodType<ClusterOptions> = z
-  .object({ ha: HaOptions.optional(), crs: SchedulerOptions.optional(), max_workers: Num.optional() })
-  .transform(({ ha, crs, max_workers }) =>
+  .object({
+    ha: HaOptions.optional(),
+    crs: SchedulerOptions.optional(),
+    max_workers: Num.optional(),
+    'next-id': VmidRange.optional(),
+  })
+  .transform(({ ha, crs, max_workers, 'next-id': vmidRange }) =>
     omitUndefined({
       shutdownPolicy: ha?.shutdown_policy,
       maxWorkers: max_workers,
       scheduler: crs?.ha,
       rebalancesOnStart: crs?.['ha-rebalance-on-start'],
       rebalancesByLoad: crs?.['ha-auto-rebalance'],
+      vmidLimit: vmidRange?.upper,
     }),
   )
 

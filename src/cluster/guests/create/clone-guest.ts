@@ -12,14 +12,15 @@
 import { z } from 'zod'
 import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
 import { findGuest } from '../../../core/guests/find.ts'
-import { type Permission, readPermissions } from '../../../core/permissions.ts'
+import type { Permission } from '../../../core/permissions.ts'
+import type { ChosenGuest } from '../../../core/work/chosen-guest.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
 import { lockTimeout } from '../../../proxmox/lock-timeouts.ts'
 import type { GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { nameKey } from '../guest.ts'
-import { taskType, type WithSteps } from '../guest-job.ts'
-import { type ChosenGuest, isLostRace, retryTakenVmid } from './create-guest.ts'
+import { taskType, vmidPermissions, type WithSteps } from '../guest-job.ts'
+import { isLostRace, retryTakenVmid } from './create-guest.ts'
 import { isCreatedBy, jobMarker, listOwnTasks, verifyOwnGuest, withoutMarkers } from './own-guest.ts'
 
 export const ClonePayload = z.object({
@@ -42,11 +43,10 @@ export const ClonePayload = z.object({
 export type ClonePayload = z.output<typeof ClonePayload>
 
 export const clonePermissions: Permission[] = [
-  // Without the next two, Proxmox silently omits the disks of a failed clone when we list a storage's contents.
-  readPermissions.storages,
+  ...vmidPermissions,
+  // Without this, Proxmox silently omits the disks of a failed clone when we list a storage's contents.
   { path: '/vms/{vmid}', privileges: ['VM.Config.Disk'] },
   { path: '/vms/{vmid}', privileges: ['VM.Clone', 'VM.Allocate'] },
-  { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
   { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 },
 ]
 

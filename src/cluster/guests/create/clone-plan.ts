@@ -24,9 +24,9 @@ import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked } from '../guest.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
 import { findStorageOnNode, refuseUnfitStorage } from './choose-storage.ts'
+import { refuseTakenVmid, shellNextVmid } from './choose-vmid.ts'
 import { type ClonePayload, cloneOptions } from './clone-guest.ts'
 import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
-import { refuseTakenVmid, shellNextVmid } from './create-guest.ts'
 import { warnOfNamesakes } from './namesakes.ts'
 import { toStorageLock } from './placement.ts'
 
@@ -126,6 +126,10 @@ export function warnOfInheritedAddresses(addresses: readonly FixedAddress[], { n
   const value = addresses.map(({ key, cidr }) => `${key}: ${cidr}`).join(', ')
   return value === '' ? [] : [{ name: newGuest.inherited, value, tone: 'warning' }]
 }
+
+/** Returns the field which says that a copy won't start at boot, or no field if its source doesn't either. */
+export const describeClearedOnboot = ({ config }: GuestFacts, { newGuest }: Strings): Field[] =>
+  optionalField(newGuest.onboot, parseConfig(config).startsOnBoot && newGuest.onbootCleared)
 
 /**
  * Returns the nodes on which Proxmox can create the clone: the source's own node, plus any node on which all the

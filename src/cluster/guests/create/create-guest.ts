@@ -1,7 +1,7 @@
 /**
  * Creates or restores a guest exactly once. Used by the workers for `vm create`, `ct create` and `backup restore`.
  *
- * 1. The `choose` step picks a free VMID. Proxmox can't reserve VMIDs, so our jobs claim them in Redis.
+ * 1. The `choose` step picks a VMID (see choose-vmid.ts). Proxmox can't reserve one, so our jobs claim it in Redis.
  * 2. The `create` step starts the Proxmox task, waits for it, and checks that the resulting guest belongs to this job.
  * 3. If another client, such as the web interface, took the VMID first, both steps repeat as `choose#2` and `create#2`.
  *
@@ -9,19 +9,17 @@
  * finds the guest by the job ID in its description (see own-guest.ts), so that we don't create a second guest.
  */
 import { UserError } from '../../../core/errors.ts'
-import { defineStep, type StoredSteps } from '../../../core/steps.ts'
+import { type ChosenGuest, chooseGuest } from '../../../core/work/chosen-guest.ts'
 import { explainLine } from '../../../proxmox/explain.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
-import type { GuestRef, Proxmox } from '../../../proxmox/port.ts'
+import type { GuestRef } from '../../../proxmox/port.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
+import { claimVmid, describeVmid, refuseTakenVmid } from './choose-vmid.ts'
 import { findCreatedGuest, jobMarker, mayBeOwnTask, type NewGuestPayload, verifyOwnGuest } from './own-guest.ts'
 
-export type ChosenGuest = Pick<GuestRef, 'vmid' | 'node'>
 type ChooseContext = WithSteps<'choose', NewGuestPayload>
 
-/** The `choose` step, which stores the chosen VMID and node. Each attempt is stored as its own iteration. */
-const chooseGuest = defineStep('choose').returning<ChosenGuest>()
 /** How many VMIDs a job tries before it gives up. */
 const maxAttempts = 20
 
@@ -77,13 +75,14 @@ export async function retryTakenVmid(
     // guest.
     if (job.mayHaveActed && hasFinishedStep('choose', attempt + 1)) continue
 
-    const choose = async () => (await findExisting()) ?? { vmid: await claimVmid(context, attempt), node: payload.node }
+    const choose = async (): Promise<ChosenGuest> =>
+      (await findExisting()) ?? { ...(await claimVmid(context, attempt)), node: payload.node }
     const chosen = await runStep(chooseGuest.forIteration(attempt), choose)
     try {
       const guest = await create(chosen, attempt)
       // Only show the VMID on the card now. Until `create` succeeds, it could turn out to belong to someone else's
       // guest.
-      await addCardFields([{ name: 'VMID', value: String(chosen.vmid) }])
+      await addCardFields(describeVmid(chosen, job.language))
       return guest
     } catch (error) {
       const failure = classifyCreateError(error, chosen.vmid)
@@ -119,58 +118,4 @@ export function isLostRace(message: string, vmid: number): boolean {
   const { code, values } = explainLine(message) ?? {}
   if (code === 'guest-busy') return Number(values?.vmid) === vmid
   return code === 'vmid-taken' || /unable to (?:create|restore) \w+ \d+ - \w+ is locked/.test(message)
-}
-
-/**
- * Claims the VMID that the user specified, or else a free one, and returns it.
- * @throws UserError `vmid-taken` if the specified VMID belongs to an existing guest or another job
- */
-async function claimVmid({ payload, proxmox, job, claim }: ChooseContext, attempt: number): Promise<number> {
-  if (payload.vmid !== undefined) {
-    await refuseTakenVmid(proxmox, payload.vmid)
-    if (await claim(`vmid:${payload.vmid}`)) return payload.vmid
-    throw new UserError('vmid-taken', { vmid: payload.vmid })
-  }
-
-  const { vmid: lowestFree } = await proxmox.nextId()
-  for (let candidate = lowestFree + computeJitter(job.id, attempt); ; candidate++) {
-    // Proxmox reports a VMID as free until its guest exists, so only the claim stops two concurrent jobs from picking
-    // it.
-    if (!(await claim(`vmid:${candidate}`))) continue
-    // We only know that the lowest VMID is free. Check any higher one, because it may belong to an existing guest.
-    if (candidate === lowestFree || (await proxmox.nextId(candidate)).free) return candidate
-  }
-}
-
-/**
- * Returns how far above the lowest free VMID to start searching. Other clients take the lowest one, so after losing a
- * race each job starts at an offset derived from its ID. The range grows with each attempt.
- */
-function computeJitter(jobId: string, attempt: number): number {
-  if (attempt === 1) return 0
-  // A simple string hash. The result is 0 to 15 on the second attempt, 0 to 23 on the third, and so on.
-  const hash = [...jobId].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9973, attempt)
-  return hash % (attempt * 8)
-}
-
-/**
- * Checks that the VMID that the user specified is free. Does nothing if `vmid` is undefined.
- * @throws UserError `vmid-taken`
- */
-export async function refuseTakenVmid(proxmox: Proxmox, vmid: number | undefined, signal?: AbortSignal): Promise<void> {
-  if (vmid === undefined) return
-  const { free } = await proxmox.nextId(vmid, signal ? { signal } : {})
-  if (!free) throw new UserError('vmid-taken', { vmid })
-}
-
-/** A shell expression for the lowest free VMID, used in the equivalent commands that `--explain` shows. */
-export const shellNextVmid = '$(pvesh get /cluster/nextid)'
-
-/**
- * Returns the guest chosen in the job's last attempt, or `undefined` if there is none. Used to report leftovers. The
- * VMIDs of earlier attempts are ignored because they belong to someone else.
- */
-export function findChosenGuest(results: StoredSteps): ChosenGuest | undefined {
-  const attempts = results.listIterations('choose')
-  return attempts.flatMap((attempt) => results.get(chooseGuest.forIteration(attempt)) ?? []).at(-1)
 }

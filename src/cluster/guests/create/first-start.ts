@@ -13,12 +13,12 @@ import { known, observe } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { quoteForShell } from '../../../core/shell.ts'
 import type { StoredSteps } from '../../../core/steps.ts'
+import { findChosenGuest } from '../../../core/work/chosen-guest.ts'
 import type { Outcome } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { describeStatus } from '../describe-guest.ts'
 import { runTask, taskType, type WithSteps } from '../guest-job.ts'
 import { readCondition, warnOfCondition } from '../read-condition.ts'
-import { findChosenGuest } from './create-guest.ts'
 
 const addressPolling = { intervalMs: 2000, timeoutMs: 60_000 }
 /**

@@ -25,12 +25,19 @@ import { parseConfig } from '../config/parse.ts'
 import { lifetimeField } from '../expiry/expiry.ts'
 import { type GuestFacts, readGuest } from '../guest.ts'
 import type { WithStrings } from '../guest-command.ts'
-import { addressOptions, chooseConnection, describeNic, refuseUnfitBridge } from '../network.ts'
+import { addressOptions, chooseConnection, describeNic, printNewNic, refuseUnfitBridge } from '../network.ts'
 import { formatTags } from '../tags.ts'
 import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
+import { shellNextVmid } from './choose-vmid.ts'
 import { ClonePayload } from './clone-guest.ts'
-import { type CloneContext, nodesForClone, planClone, warnOfInheritedAddresses } from './clone-plan.ts'
+import {
+  type CloneContext,
+  describeClearedOnboot,
+  nodesForClone,
+  planClone,
+  warnOfInheritedAddresses,
+} from './clone-plan.ts'
 import { readClosedNodes } from './closed-nodes.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
 import type { NewGuestArgs } from './new-guest.ts'
@@ -144,12 +151,18 @@ export async function planFromTemplate(
   if (order.nic) config[order.nic.key] = printOptions({ bridge: order.nic.bridge, tag: order.nic.vlan })
   const addresses = parseFixedAddresses(config)
   const inherited = addresses.filter(({ cidr }) => cidr !== args.ip)
+  // A VM that keeps a static address of its template shares it with the template's other clones, so it must not start
+  // at boot.
+  const clearsOnboot = inherited.length > 0 && parseConfig(config).startsOnBoot
+  if (clearsOnboot) order.settings.onboot = '0'
+
   const fields = [
     ...clone.plan.fields,
     ...describeOrder(order, template, strings),
     ...warnOfInheritedAddresses(inherited, strings),
     ...(await warnOfUnfitCards(context, node, otherNics)),
   ]
+  if (clearsOnboot) fields.push(...describeClearedOnboot(template, strings))
   const change = { addresses, isRunningAfter: order.start, before: template.config }
 
   const values = { name: args.name, node, source: template.guest.name }
@@ -290,13 +303,13 @@ function describeOrder(
 
 /** Returns the `qm` commands that are equivalent to the job's steps after the clone, for `--explain`. */
 function listShellLinesAfterClone(order: TemplatePayload, { config }: GuestFacts): string[] {
-  const { nic, resize, vmid = 'VMID' } = order
+  const { nic, resize, vmid = shellNextVmid } = order
   const settings = { ...order.settings }
   // `qm set` takes the keys as a file name.
   if (settings.sshkeys) settings.sshkeys = 'FILE'
   if (nic) {
     // Drop the template's MAC address, so that Proxmox generates a new one.
-    const withoutMac = (config[nic.key] ?? 'virtio').replace(/=(?:\w\w:){5}\w\w/, '')
+    const withoutMac = (config[nic.key] ?? printNewNic('qemu', nic.key, config)).replace(/=(?:\w\w:){5}\w\w/, '')
     settings[nic.key] = printOptions({ ...parseOptions(withoutMac), bridge: nic.bridge, tag: nic.vlan })
   }
 

@@ -20,7 +20,7 @@ import type { WithSteps } from '../guest-job.ts'
 export interface NewGuestPayload {
   name: string
   node: string
-  /** If omitted, the guest gets the next free VMID. */
+  /** If omitted, the guest gets the next free VMID that has no backups. */
   vmid?: number | undefined
   lifetime?: number | undefined
 }

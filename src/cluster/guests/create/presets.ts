@@ -15,7 +15,8 @@ import type { Version } from '../../../proxmox/port.ts'
 import { getFileName, suggestPreset } from '../../storage/iso.ts'
 import { prefersQcow2 } from '../../storage/storage-features.ts'
 import { printOptions } from '../config/grammar.ts'
-import { shellNextVmid } from './create-guest.ts'
+import { chooseFirewall } from '../network.ts'
+import { shellNextVmid } from './choose-vmid.ts'
 
 /**
  * The names of the hardware presets. `thesis` is a Windows VM with an emulated disk and network card, so it needs no
@@ -118,11 +119,8 @@ export function newVolume(
   return printOptions({ '': `${storage}:${sizeGiB}`, ...options, format })
 }
 
-/**
- * Builds a NIC value. Without `firewall=1`, the NIC would bypass any firewall rules that are later enabled for the VM.
- */
 const newNic = (model: string, { bridge, vlan }: VmSpec): string =>
-  printOptions({ '': model, bridge, tag: vlan, firewall: 1 })
+  printOptions({ '': model, bridge, tag: vlan, firewall: chooseFirewall() })
 
 const linuxHardware = (spec: VmSpec): Options => ({
   ostype: 'l26',

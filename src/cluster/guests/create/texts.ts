@@ -19,6 +19,8 @@ export const newGuestEn = {
   cannotStart: 'Before it can start',
   unfitCard: '{key} needs {network}, which {node} does not offer.',
   inherited: 'Fixed addresses from the source',
+  onboot: 'Start at boot',
+  onbootCleared: 'no, although the source does',
   windowsHardware:
     '{iso} looks like Windows, which cannot be installed on this hardware. For Windows, create the VM with preset:{preset}.',
 } as const
@@ -42,6 +44,8 @@ export const newGuestEs = defineTranslation(newGuestEn, {
   cannotStart: 'Antes de poder iniciar',
   unfitCard: '{key} necesita {network}, que {node} no ofrece.',
   inherited: 'Direcciones fijas del origen',
+  onboot: 'Iniciar al arrancar',
+  onbootCleared: 'no, aunque el origen sí lo hace',
   windowsHardware:
     '{iso} parece ser Windows, que no se puede instalar en este hardware. Para Windows, crea la VM con preset:{preset}.',
 })
@@ -67,6 +71,10 @@ export const newGuestErrorsEn = {
   'template-in-vmids': {
     says: 'vmids: names templates, which cannot be selected: {vmids}. Nothing was done.',
     hint: '{group} list',
+  },
+  'no-safe-vmid': {
+    says: 'Every free VMID below {limit}, the limit of the datacenter, has backups or may have some. Nothing was created.',
+    hint: 'Choose one yourself with vmid:. To see which have backups: `backup list`',
   },
   'stopped-after-start': { says: 'The guest was started and has stopped again.', hint: 'why {vmid}' },
   'clone-of-node-path': {
@@ -110,6 +118,10 @@ export const newGuestErrorsEs = defineTranslation(newGuestErrorsEn, {
     'Estos guests podrían usar {what}, y no se pueden leer mientras su nodo no responda: {guests}. No se cambió nada.',
   'unknown-vmids': 'vmids: nombra guests que este comando no encuentra: {vmids}. No se hizo nada.',
   'template-in-vmids': 'vmids: nombra plantillas, que no se pueden seleccionar: {vmids}. No se hizo nada.',
+  'no-safe-vmid': {
+    says: 'Todos los VMID libres por debajo de {limit}, el límite del centro de datos, tienen o pueden tener respaldos. No se creó nada.',
+    hint: 'Elige uno con vmid:. Para ver cuáles tienen respaldos: `backup list`',
+  },
   'stopped-after-start': 'El guest se inició y volvió a detenerse.',
   'clone-of-node-path': 'Proxmox no puede clonar {source}: {key} es una carpeta o un dispositivo de su nodo ({path}).',
   'clone-to-local-storage': 'Proxmox solo clona hacia otro nodo en un almacenamiento compartido, y {storage} no lo es.',

@@ -72,9 +72,11 @@ class Site {
   explain = (args = '') => this.say(`${args} --explain`)
 
   /** Types `vm create app` with these arguments, and returns its job without running it. */
-  async queue(args = ''): Promise<Job> {
-    const card = await this.say(args)
-    if (card.state !== 'queued') throw new Error(`no job for "${args}": ${JSON.stringify(card)}`)
+  queue = (args = ''): Promise<Job> => this.queueLine(`vm create app ${args}`)
+
+  async queueLine(line: string): Promise<Job> {
+    const card = await this.harness.say(line)
+    if (card.state !== 'queued') throw new Error(`no job for "${line}": ${JSON.stringify(card)}`)
     return new Job(this, this.harness.enqueued.at(-1)!)
   }
 
