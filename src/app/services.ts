@@ -20,6 +20,7 @@ import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Access } from '../core/roles.ts'
 import type { HostMeasurements, Jobs, KnownHost, Preferences } from '../core/services.ts'
+import type { PastedLines } from '../core/work/arrivals.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import type { Catalogue } from '../syntax/catalogue.ts'
@@ -66,6 +67,7 @@ declare module '../core/services.ts' {
     // Jobs.
     jobs: Jobs
     work: OwnWork
+    pastedLines: PastedLines
     trail: AuditTrail
     /** Returns the error code for a line in a Proxmox task's log, if we recognize the line. */
     explainLine(line: string): { code: string; values?: Values } | undefined

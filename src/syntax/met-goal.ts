@@ -5,6 +5,7 @@
  *
  * orders/planning.ts calls this whenever it plans a line of a block, including just before the job runs. Each command
  * defines what "met" means through `UserError.withMetGoal`, `Command.describeExisting` or `Command.absentErrors`.
+ * A command that adds something has no such goal, and is handled by repeated-line.ts.
  */
 
 import { quoteLine } from '../core/cards/rest-of-block.ts'
@@ -18,6 +19,7 @@ import type { Catalogue, Entry } from './catalogue.ts'
 import { toMessageError } from './error-message.ts'
 import { tokenize } from './parse.ts'
 import { unwrapLine } from './pasted.ts'
+import { findRepeat } from './repeated-line.ts'
 
 const texts = defineTexts({
   en: {
@@ -34,8 +36,29 @@ const texts = defineTexts({
 
 type Context = Parameters<Command['plan']>[0]
 
-/** Plans the command as usual, but returns an "Already done" answer if its goal is already met. */
+/**
+ * Plans a line of a block. It gets an "Already done" answer if its goal is already met. If it would add something that
+ * an earlier paste has added, it gets that answer too, or has to be confirmed.
+ */
 export async function planLineOfBlock(order: Order, command: Command, context: Context): Promise<Plan> {
+  const plan = await planUnlessMet(order, command, context)
+  if (plan.kind === 'answer') return plan
+
+  const needsFreshCopy = precedesDestruction(order, context.services.catalogue)
+  const repeat = await findRepeat(order, plan, context, { needsFreshCopy })
+  if (!repeat) return plan
+  if (repeat.verdict === 'done') return answerAsDone(order, [repeat.says])
+
+  return {
+    ...plan,
+    warnings: [repeat.says, ...plan.warnings],
+    risk: plan.risk === 'destroys' ? 'destroys' : 'endangers',
+    // This makes a job ask too if it only finds the earlier run when it is planned again.
+    state: { state: plan.state ?? null, isRepeated: true },
+  }
+}
+
+async function planUnlessMet(order: Order, command: Command, context: Context): Promise<Plan> {
   // The current state says nothing about the time for which a command is scheduled.
   if (context.isForLater) return command.plan(context)
 
@@ -77,8 +100,11 @@ function isMet({ differsIn = [], isOldCopy }: MetGoal, order: Order, catalogue: 
   if (differsIn.some((name) => name in order.values)) return false
 
   // An old snapshot doesn't protect today's data from a later command in the block that destroys it.
-  return !(isOldCopy && order.laterLines?.some((line) => mayDestroyData(findEntry(line, catalogue))))
+  return !(isOldCopy && precedesDestruction(order, catalogue))
 }
+
+const precedesDestruction = ({ laterLines = [] }: Order, catalogue: Catalogue): boolean =>
+  laterLines.some((line) => mayDestroyData(findEntry(line, catalogue)))
 
 function findEntry(line: string, catalogue: Catalogue): Entry | undefined {
   // We only need the command's name, so stop at the first quote. Redacting a secret may have left a quote unclosed.

@@ -14,6 +14,7 @@ import type { Environment } from '../../config.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import type { JobService } from '../../engine/jobs/job-service.ts'
 import { droppedOrderOf, RedisPendingOrders } from '../../engine/jobs/pending-orders.ts'
+import { openPastedLines } from '../../engine/messaging/arrivals.ts'
 import { RedisConversations } from '../../engine/messaging/conversations.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
@@ -72,6 +73,7 @@ export function createDispatchServices(parts: {
     preferences: parts.preferences,
     jobs,
     work: runtime.work,
+    pastedLines: openPastedLines(queueRedis, prefix, recordCrypto, runtime.outbox),
     enqueue: jobs.enqueue,
     async audit(entry) {
       await runtime.audit.log.append(entry)

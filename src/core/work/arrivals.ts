@@ -2,6 +2,7 @@
  * Declares the store that tracks, in order of arrival, the command lines that the bot processes are currently planning.
  * It lets a command wait for an earlier one that it may depend on; see dialog/line-order.ts.
  */
+import type { Message } from '../message.ts'
 import type { Identity } from '../roles.ts'
 import type { Subjects } from './subjects.ts'
 
@@ -22,8 +23,18 @@ export interface Arrivals {
   has(arrival: Arrival): Promise<boolean>
   leave(arrival: Arrival): Promise<void>
   /**
-   * Records that a block of commands was pasted, unless this paste is already recorded. Returns the most recent earlier
-   * pastes of the same block, each as the card keys of its lines.
+   * Records that a block of commands, or one line of it, was pasted, unless this paste is already recorded. Returns the
+   * most recent earlier pastes with the same ID, each as the card keys of its lines.
    */
   recordPaste(blockId: string, cards: readonly string[]): Promise<string[][]>
+}
+
+/** The history of the lines in pasted blocks that add something. See syntax/repeated-line.ts. */
+export interface PastedLines {
+  /**
+   * Records the card of a line, unless it is already recorded. Returns the earlier cards of equal lines, oldest first.
+   */
+  record(line: unknown, card: string): Promise<string[]>
+  /** Returns the state that a card shows, or `undefined` if there is no such card. */
+  readState(card: string): Promise<Message['state'] | undefined>
 }

@@ -19,7 +19,7 @@ import type { CardClick, CardClicks, Click, DispatchServices, TypedLine } from '
 import { executeOrder } from '../../orders/flow/execute.ts'
 import { readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder } from '../../orders/read-order.ts'
-import { readOutcome } from '../../orders/waiting/order-outcome.ts'
+import { hasEndedBadly, readOutcome } from '../../orders/waiting/order-outcome.ts'
 import { answerError } from '../conversation/answers.ts'
 import { beginTurn, rememberOrder } from '../conversation/history.ts'
 import { timeStepMs, toLinesOfBlock, toRequest } from './block-lines.ts'
@@ -113,15 +113,16 @@ async function runLines(
   if (!(await services.outbox.find(orders[0]!.card))) await refuseReplacedGuests(orders, card, services)
   await claimCard(card, click, services)
 
-  // Make the new commands wait for any of the block's earlier commands that haven't finished.
+  // Make the new commands wait for any of the block's earlier commands that haven't finished. Also list those that
+  // have succeeded, so that repeated-line.ts doesn't take them for an earlier paste.
   const outcomes = await Promise.all(after.map((key) => readOutcome(key, services)))
-  const openCards = outcomes.filter(({ state }) => state === 'open').map((outcome) => outcome.card)
+  const earlierCards = outcomes.filter((outcome) => !hasEndedBadly(outcome)).map((outcome) => outcome.card)
 
   for (const [i, order] of orders.entries()) {
     if (await wasHandled(order, orders[i + 1], services)) continue
 
     const line = lines[i]!
-    if (openCards.length > 0) order.follows = [...openCards, ...(order.follows ?? [])]
+    if (earlierCards.length > 0) order.follows = [...earlierCards, ...(order.follows ?? [])]
     // Record the line in the conversation history as if it had been typed, so that replying "yes" confirms it.
     await beginTurn(line, { thread: line.thread }, services)
     await rememberOrder(line, order, services)

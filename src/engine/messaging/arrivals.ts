@@ -2,16 +2,18 @@
  * Implements `Arrivals`, the list of commands that the bots are currently planning, in the order in which they arrived.
  *
  * The entries are kept in one Redis list. Signing the same entry always produces the same string, so we can look it up
- * by value. A similar list for each pasted block of commands records the times that it was pasted.
+ * by value. A similar list for each pasted block, and for each of its lines that adds something, records the times
+ * that it was pasted.
  */
-import type { Arrival, Arrivals } from '../../core/work/arrivals.ts'
+import type { Card } from '../../core/cards/outbox.ts'
+import type { Arrival, Arrivals, PastedLines } from '../../core/work/arrivals.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
 
 const keepForSeconds = 3600
-/** Two days, because a command can wait for up to a day and its job may take another. */
-const keepPastesForSeconds = 2 * 24 * 3600
-const maxPastes = 20
+/** As long as the outbox keeps the cards that the entries refer to. */
+const keepPastesForSeconds = 14 * 24 * 3600
+const maxPastes = 200
 
 /**
  * Appends an entry unless it is already listed, and returns the entries before it. KEYS: list. ARGV: entry, seconds.
@@ -47,5 +49,18 @@ export function openArrivals(redis: Redis, prefix: string, recordCrypto: RecordC
       ])
       return earlier.map((raw) => recordCrypto.unwrap<{ cards: string[] }>('paste', blockId, raw)?.cards ?? [])
     },
+  }
+}
+
+export function openPastedLines(
+  redis: Redis,
+  prefix: string,
+  recordCrypto: RecordCrypto,
+  outbox: { find(key: string): Promise<Card | undefined> },
+): PastedLines {
+  const { recordPaste } = openArrivals(redis, prefix, recordCrypto)
+  return {
+    record: async (line, card) => (await recordPaste(recordCrypto.name(line), [card])).flat(),
+    readState: async (card) => (await outbox.find(card))?.message.state,
   }
 }
