@@ -172,6 +172,7 @@ type Delivery = 'maybe-sent' | 'never-sent'
 export default defineWorker({
   payload: NodePowerPayload,
   permissions: [readPermissions.cluster, readPermissions.storages, ...nodeGuardPermissions, nooutPermission],
+  startsOnlyWhatRan: true,
   locks: ({ node }) => ['ha', `node:${node}`],
   // While we wait for the node to return, users must still be able to run `node wake` and change the HA configuration.
   sharesLocksWith: listWorkersForAbsentNode,
