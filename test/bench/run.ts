@@ -14,6 +14,7 @@ type Part = { measure(bench: BenchInstallation): Promise<Figure[]> }
 const parts: Record<string, () => Promise<Part>> = {
   'first-message': () => import('./first-message.ts'),
   'typed-ahead': () => import('./typed-ahead.ts'),
+  guards: () => import('./guards.ts'),
   'job-overhead': () => import('./job-overhead.ts'),
   'slack-acks': () => import('./slack-acks.ts'),
   'chat-limits': () => import('./chat-limits.ts'),
