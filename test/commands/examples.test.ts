@@ -1,5 +1,8 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import type { Example } from '../../src/core/command.ts'
+import type { ChangePlan, Example } from '../../src/core/command.ts'
+import type { OrderedJob } from '../../src/core/order.ts'
+import { listPlanChanges } from '../../src/orders/plan-changes.ts'
+import { planOrder } from '../../src/orders/planning.ts'
 import { openExampleHarness } from './fixtures/example-harness.ts'
 import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -14,6 +17,15 @@ afterAll(() => harness.close())
 
 const own = catalogue.entries.filter(({ path, file }) => path === file)
 
+/** Checks that the plan stays the same when its defaults are passed as arguments, as they are after a question. */
+async function requireStableDefaults(job: OrderedJob): Promise<void> {
+  const { defaults } = (await planOrder(job, harness.services)) as ChangePlan
+  if (defaults === undefined) return
+
+  const plan = (await planOrder({ ...job, defaults }, harness.services)) as ChangePlan
+  expect(listPlanChanges(job, plan, job, harness.services)).toEqual([])
+}
+
 /** What came of an example, in the terms that examples are written in. */
 async function outcome({ input }: Example, locale: string): Promise<Omit<Example, 'input'>> {
   const before = harness.enqueued.length
@@ -27,6 +39,7 @@ async function outcome({ input }: Example, locale: string): Promise<Omit<Example
     }
   }
   const job = harness.enqueued[before]
+  if (job) await requireStableDefaults(job)
   return job ? { plans: job.worker } : { answers: true }
 }
 

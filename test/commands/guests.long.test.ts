@@ -296,7 +296,7 @@ describe('a decision holds only for what it was made on', () => {
       },
       async () => {
         const { message } = await harness.click(card.key, 'confirm')
-        expect(message.text).toContain('The cluster has changed')
+        expect(message.text).toContain('Changed: cores.')
         expect(message.actions?.map(({ id }) => id)).toEqual(['confirm', 'cancel'])
         expect(harness.enqueued.length).toBe(before)
       },

@@ -232,8 +232,7 @@ test('a machine that was changed after the decision is not deleted', async () =>
   config.guests.get(vmid)!.keys.cores = 7
   await chat.click('admin', id, 'approve')
   const again = await until(
-    async () =>
-      (await chat.messages('general', from)).find(({ message }) => message.text?.startsWith('The cluster has changed')),
+    async () => (await chat.messages('general', from)).find(({ message }) => message.text?.includes('Changed: cores.')),
     'a new decision',
   )
   expect(again.id).toBe(id)

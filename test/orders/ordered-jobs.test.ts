@@ -184,7 +184,12 @@ describe('a job', () => {
 
   test('that is scheduled keeps its node, and counts as ordered at its time', async () => {
     const { say, recordOf, changePlans, cluster, time } = changedToy(testRedis)
-    changePlans('toy change', { placement, running: 'Changing 100', essentials: { memory: 1 } })
+    changePlans('toy change', {
+      placement,
+      defaults: { node: 'pve2' },
+      running: 'Changing 100',
+      essentials: { memory: 1 },
+    })
     time.ms -= time.ms % minuteMs
 
     const record = await recordOf(await say('web:ana', 'toy change 100 at:in 2h'))
@@ -192,6 +197,7 @@ describe('a job', () => {
     const dueAtMs = time.ms + 120 * minuteMs
     const times = { dueAtMs, askedAt: dueAtMs, since: cluster.now + 7200 }
     expect(record).toMatchObject({ ...times, title: 'changes 100', placement: { nodes: ['pve2'] } })
+    expect(record?.defaults).toEqual({ node: 'pve2' })
     expect(record?.shown?.facts).toHaveProperty('memory')
   })
 

@@ -176,6 +176,33 @@ describe('a confirmation', () => {
     expect(await toy.services.pendingOrders.find(second)).toBeUndefined()
   })
 
+  test('does not count for a new warning if the old button is pressed twice', async () => {
+    const { say, click, message, changePlans } = changedToy(testRedis)
+    const card = await say('web:ana', 'toy risk 100')
+    const oldButton = { plan: (await message(card))!.actions![0]!.plan! }
+    changePlans('toy risk', { warnings: ['pve1 is full'] })
+
+    await click('web:ana', card, 'confirm', oldButton)
+
+    expect((await message(card))?.text).toContain('New warning: pve1 is full')
+    expect((await click('web:ana', card, 'confirm', oldButton))?.error?.code).toBe('old-plan')
+  })
+
+  test.each([
+    ['d1', 'queued'],
+    ['d2', 'waiting'],
+  ])('that an earlier release asked for goes by its hash: with the digest %s it is %s', async (digest, state) => {
+    const { say, click, message, services, toys } = changedToy(testRedis)
+    const card = await say('web:ana', 'toy risk 100')
+    const { shown: _shown, ...pending } = (await services.pendingOrders.find(card))!
+    await services.pendingOrders.save({ ...pending, version: pending.version + 1 })
+    toys.digest = digest
+
+    await click('web:ana', card, 'confirm')
+
+    expect((await message(card))?.state).toBe(state)
+  })
+
   test('counts only for the plan of its button', async () => {
     const { say, click, message, recordOf, toys } = changedToy(testRedis)
     const card = await say('web:ana', 'toy risk 100')
