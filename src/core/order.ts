@@ -106,6 +106,8 @@ export interface ShownPlan {
   warnings: string[]
   /** The plan's approval classes. */
   classes: string[]
+  /** Copied from `RunPlan.dangers`. */
+  dangers?: readonly string[] | undefined
   work: PartHashes
   facts: PartHashes
 }

@@ -64,6 +64,7 @@ export function toShownPlan(order: Order, plan: ChangePlan, services: DispatchSe
     fields: plan.fields.filter((field) => !isWarning(field)).map(({ name, value }) => ({ name, value })),
     warnings: [...plan.warnings, ...warningFields],
     classes: approvalClasses(services.catalogue.commandAt(order.path), plan),
+    dangers: plan.kind === 'run' ? plan.dangers : undefined,
     work: hashWork(order, plan, services),
     facts: hashFacts(plan, services),
   }
@@ -101,10 +102,13 @@ export function listPlanChanges(
   const parts = new Set([...changedFacts, ...changedWork].map((part) => partNames[part] ?? part))
   if (parts.size > 0 && !hasSameHash) changes.push(interpolate(localized.parts, { parts: [...parts].join(', ') }))
 
-  const isRiskier = after.classes.some((approvalClass) => !before.classes.includes(approvalClass))
+  const acceptedRisks = new Set(listRisks(before))
+  const isRiskier = listRisks(after).some((risk) => !acceptedRisks.has(risk))
   if (isRiskier && changes.length === 0) changes.push(localized.risk)
   return changes
 }
+
+const listRisks = ({ classes, dangers = [] }: ShownPlan): string[] => [...classes, ...dangers]
 
 /** Returns whether a change in the facts behind a plan matters even if its card and its job stay the same. */
 function dependsOnHiddenFacts(order: Order | OrderedJob, plan: ChangePlan, { classes }: ShownPlan): boolean {

@@ -28,7 +28,10 @@ describe.concurrent('a typed line', () => {
       state: 'ok',
       title: '100 runs',
       job: job!.id,
-      fields: [{ name: 'Digest', value: 'd1' }],
+      fields: [
+        { name: 'Digest', value: 'd1' },
+        { name: 'Warning', value: 'careful' },
+      ],
     })
     expect(await message(await say('web:ana', 'toy chagne 100'))).toMatchObject({
       state: 'refused',

@@ -9,8 +9,10 @@
 import { UserError } from '../../../core/errors.ts'
 import { isUp } from '../../../core/evidence/node-liveness.ts'
 import { findNode } from '../../../core/guests/find.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { GuestPlacement } from '../../../core/order.ts'
 import { requestEach } from '../../../core/parallel.ts'
+import type { Strings } from '../../../core/ports.ts'
 import type { Node, Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { findIso, type Iso, isIsoNamed, isosOn, nodesWithIso } from '../../storage/iso.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../free-memory.ts'
@@ -179,4 +181,14 @@ async function placeWithIso<Placement extends { nodes: string[] }>(
   const [first] = nodesWithImage
   if (first === undefined) return { placement, iso: findIso(images, isoName, best) }
   throw new UserError('iso-elsewhere', { given: isoName, node: best, nodes: nodesWithImage.join(', '), first })
+}
+
+/**
+ * Returns a warning if the node has less free memory than a new guest may use. That is no error, because memory can be
+ * overcommitted. The warning doesn't state how much is free, because users who are limited to pools see it too.
+ */
+export function warnOfLowMemory(node: Node, memoryBytes: number, { newGuest }: Strings): string[] {
+  // Proxmox reports 0 bytes of memory for a node without statistics.
+  const lacksMemory = node.maxMemory !== 0 && freeMemoryOf(node) < memoryBytes
+  return lacksMemory ? [interpolate(newGuest.lacksMemory, { node: node.name })] : []
 }

@@ -27,7 +27,7 @@ import { type GuestFacts, readGuest } from '../guest.ts'
 import type { WithStrings } from '../guest-command.ts'
 import { addressOptions, chooseConnection, describeNic, printNewNic, refuseUnfitBridge } from '../network.ts'
 import { formatTags } from '../tags.ts'
-import { chooseNode } from './choose-node.ts'
+import { chooseNode, warnOfLowMemory } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
 import { shellNextVmid } from './choose-vmid.ts'
 import { ClonePayload } from './clone-guest.ts'
@@ -126,9 +126,10 @@ export async function planFromTemplate(
   const otherNics = listOtherNics(template)
   const hasNetworks = createNetworkTest(context, (networks) => [chooseFirstNic(args, template, networks), ...otherNics])
   const required = { ...calculateSizes(template, settings), hasNetworks }
-  const { placement } = await chooseNode(proxmox, template, required, placementOptions)
+  const { node: chosenNode, placement } = await chooseNode(proxmox, template, required, placementOptions)
   const node = placement.nodes[0]!
   const clone = await planClone(context, template, { ...args, node, storage }, { closed, placement })
+  clone.plan.warnings.push(...warnOfLowMemory(chosenNode, required.memoryBytes, strings))
 
   // Build the job's payload. `config` is the configuration that the new VM will have.
   const config = { ...template.config, ...settings }

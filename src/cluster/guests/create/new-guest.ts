@@ -20,12 +20,11 @@ import { checkAddresses } from '../address-check.ts'
 import { printOptions } from '../config/grammar.ts'
 import { parseFixedAddresses } from '../config/nics.ts'
 import { lifetimeField } from '../expiry/expiry.ts'
-import { freeMemoryOf } from '../free-memory.ts'
 import type { WithStrings } from '../guest-command.ts'
 import { chooseConnection, describeNic, nicArgs, refuseUnfitBridge } from '../network.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
 import { formatTags } from '../tags.ts'
-import { chooseNode } from './choose-node.ts'
+import { chooseNode, warnOfLowMemory } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
 import { refuseTakenVmid } from './choose-vmid.ts'
 import { readClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
@@ -171,12 +170,7 @@ async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores,
   const storage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
 
   const warnings = [...warnOfClosedNode(node, closed, strings), ...warnOfLocalStorage(storage, resources, strings)]
-  // Proxmox reports 0 bytes of memory for a node without statistics, which would always trigger the warning below.
-  const hasStatistics = chosen.node.maxMemory !== 0
-  // Only warn, because memory can be overcommitted. The warning doesn't state how much is free, because users who are
-  // limited to pools see it too.
-  const lacksMemory = hasStatistics && freeMemoryOf(chosen.node) < memory
-  if (lacksMemory) warnings.push(interpolate(strings.newGuest.lacksMemory, { node }))
+  warnings.push(...warnOfLowMemory(chosen.node, memory, strings))
   return { chosen, storage, resources, warnings }
 }
 

@@ -82,12 +82,13 @@ describe.each([
     expect(site.harness.enqueued.at(-1)!.payload).toMatchObject({ node: 'pve2' })
   })
 
-  test('changes if it has become full while the user was asked', async () => {
+  test('stays if it has become full while the user was asked, and a second question says so', async () => {
     site.addGuest(100, { name: 'app' })
     const question = await site.say(source)
     site.setRow('node/pve2', { mem: 32 * GiB })
     const { message } = await site.harness.click(question.key, 'confirm')
-    expect(fieldOf(message, 'Node')).toBe('pve3')
+    expect([message.state, fieldOf(message, 'Node')]).toEqual(['waiting', 'pve2'])
+    expect(message.text).toContain('New warning: Node pve2 has less free memory')
   })
 })
 
