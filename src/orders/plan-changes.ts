@@ -11,7 +11,6 @@
  */
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
-import type { Field } from '../core/message.ts'
 import type { Order, OrderedJob, ShownPlan } from '../core/order.ts'
 import { splitTimestamps } from '../core/time.ts'
 import { hashFacts, hashWork, isAgreedPlan, listChangedParts, planHash } from './agreed-plan.ts'
@@ -53,16 +52,13 @@ export interface AgreedPlan {
 
 /** Records what a card shows of a plan, for `listPlanChanges`. */
 export function toShownPlan(order: Order, plan: ChangePlan, services: DispatchServices): ShownPlan {
-  const isWarning = ({ tone }: Field): boolean => tone === 'warning'
-  const warningFields = plan.fields.filter(isWarning).map(({ name, value }) => `${name}: ${value}`)
-
   return {
     atMs: services.now(),
     language: order.language,
     hash: planHash(order, plan, services),
     title: plan.title,
-    fields: plan.fields.filter((field) => !isWarning(field)).map(({ name, value }) => ({ name, value })),
-    warnings: [...plan.warnings, ...warningFields],
+    fields: plan.fields.map(({ name, value }) => ({ name, value })),
+    warnings: plan.warnings,
     classes: approvalClasses(services.catalogue.commandAt(order.path), plan),
     dangers: plan.kind === 'run' ? plan.dangers : undefined,
     work: hashWork(order, plan, services),
@@ -91,7 +87,7 @@ export function listPlanChanges(
   const knownWarnings = new Set(before.warnings.map(withoutReadings))
   const newWarnings = after.warnings.filter((warning) => !knownWarnings.has(withoutReadings(warning)))
   changes.push(...newWarnings.map((warning) => interpolate(localized.newWarning, { warning: shorten(warning) })))
-  // Fields also show readings that change all the time, such as free space. Alone, they are no reason to ask.
+  // Fields also show readings that change all the time, such as running tasks. Alone, they are no reason to ask.
   if (hasSameHash && changes.length === 0) return []
 
   changes.push(...listFieldChanges(before, after))
