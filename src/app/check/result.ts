@@ -2,9 +2,9 @@
  * Evaluates the data that `quorum check` has collected and builds its report. `--json` prints the report as is, so
  * scripts rely on its fields, which are documented in docs/guide/check.md.
  *
- * A cluster is only `sound` if there are no findings and every check could be read, whatever the reason for a gap.
- * `unread` also lists what has no data to read, such as the file systems of a VM without an agent. The effect of a node
- * failure is a prediction rather than a finding, since a guest without HA is often meant to stay down.
+ * A cluster is only `sound` if there are no findings and every check could be read, so a missing privilege makes it
+ * `incomplete`. `unread` also lists what no account could read, such as the file systems of a VM without an agent. The
+ * effect of a node failure is a prediction rather than a finding, since a guest without HA is often meant to stay down.
  */
 import { anyNodeImpactCard, type PredictedLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
@@ -63,7 +63,10 @@ export function judgeCluster(survey: ClusterSurvey, version: string, locale: Loc
   ].sort((a, b) => findingSeverities.indexOf(a.severity) - findingSeverities.indexOf(b.severity))
 
   const unreadLosses = listUnreadLosses(survey, locale)
-  const hasReadAll = unreadLosses.length === 0 && isFullyRead(health)
+  // With only one address, we can never read the other nodes' view of a QDevice (`out-of-reach`). That would fail every
+  // daily run, whatever the user does, so it is only listed in `unread`.
+  const unknowns = health.unknowns.filter(({ reason }) => reason !== 'out-of-reach')
+  const hasReadAll = unreadLosses.length === 0 && isFullyRead({ ...health, unknowns })
   const resultIfNoFindings = hasReadAll ? 'sound' : 'incomplete'
   return {
     result: findings.length > 0 ? 'findings' : resultIfNoFindings,
