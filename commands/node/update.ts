@@ -185,7 +185,7 @@ export default defineCommand({
     const drains = nodes.map((node) => ({ node, ...planDrain(facts, node, { copies: args.local, avoid }) }))
     for (const drain of drains) requireDrainable(drain, args, facts.model, strings)
 
-    const tasks = args.reboot ? await previewRollingReboots(proxmox, nodes, { signal }) : known([])
+    const tasks = args.reboot ? await previewRollingReboots(proxmox, nodes, caller.language, { signal }) : known([])
     const taskWait = { work: services.work, cluster, language: caller.language }
     const taskFields = isFreeOfTasks(tasks) ? [] : [await describeTaskWait(tasks, taskWait)]
 

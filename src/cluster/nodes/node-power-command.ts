@@ -129,7 +129,7 @@ export function nodePowerCommand(
         previewNodeStop(proxmox, { node, kind: action }, { signal }),
       ])
       if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, caller.language)
-      refuseUnsafeStop(preview)
+      refuseUnsafeStop(preview, caller.language)
       const { tasks, replicated } = preview
 
       // Work out what would stop, and whether the node could be powered on again.

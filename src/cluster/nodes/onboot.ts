@@ -9,12 +9,18 @@
  * Each shutdown request is recorded under an `iteration` number derived from the VMID, so it isn't repeated after a
  * crash even if the guests are then listed in a different order.
  */
+
+import { UserError } from '../../core/errors.ts'
 import { findBootStart, isByRoot } from '../../core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
+import { known, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
+import type { RunContext } from '../../core/worker.ts'
+import { PveError } from '../../proxmox/errors/errors.ts'
 import type { Guest, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
+import { taskType } from '../guests/guest-job.ts'
 import { hasProcess, isStartTask, readGuests, readTasksSince } from '../guests/guest-states.ts'
 import { readBoot, waitForBoot } from './boot.ts'
 
@@ -42,6 +48,40 @@ export interface UnwantedGuest extends GuestRef {
 const shutdownTimeoutsSeconds = [60, 180]
 
 const listVmids = (guests: readonly Guest[]): number[] => guests.map(({ vmid }) => vmid)
+
+type UndoContext = Pick<
+  RunContext<unknown, { steps: { stop: string }; done: string }>,
+  'proxmox' | 'runStep' | 'startTaskOnce' | 'waitForTask' | 'pollUntil'
+>
+
+/**
+ * Shuts down the guests that were off and that a boot has started, in the job's step `stop`. Returns them, or the
+ * reason why they couldn't be read. The list is stored, so that after a crash the job finds their shutdown tasks.
+ */
+export async function stopGuestsStartedByBoot(
+  context: UndoContext,
+  before: BeforeBoot,
+): Promise<Observed<UnwantedGuest[]>> {
+  if (before.offVmids.length === 0) return known([])
+
+  const { proxmox, runStep, startTaskOnce, waitForTask, pollUntil } = context
+  const undo: BootUndo = {
+    proxmox,
+    waitUntil: (isMet, timeoutMs) =>
+      pollUntil(async () => ((await isMet()) ? 'met' : undefined), { intervalMs: 1000, timeoutMs }),
+    async shutDown(guest, { timeoutSeconds, iteration }) {
+      const send = () => proxmox.guestPower(guest, 'shutdown', { timeout: timeoutSeconds })
+      const task = { node: guest.node, types: [taskType(guest, 'shutdown')], id: String(guest.vmid), send }
+      await waitForTask('stop', await startTaskOnce('stop', task, iteration))
+    },
+    // After one of these errors, carry on with the other guests.
+    concernsOneGuest: (error) => error instanceof UserError || error instanceof PveError,
+  }
+
+  const unwanted = await runStep('stop', () => observe(findUnwantedGuests(undo, before)))
+  if (unwanted.isKnown) await stopUnwantedGuests(undo, unwanted.value)
+  return unwanted
+}
 
 /** Shuts the guests down, retrying once on failure. The caller must check whether they actually stopped. */
 export async function stopUnwantedGuests(context: BootUndo, unwanted: readonly UnwantedGuest[]): Promise<void> {

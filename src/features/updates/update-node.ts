@@ -5,7 +5,7 @@
  * 2. `drain`: migrate the running guests to other nodes.
  * 3. `install`: install the packages.
  * 4. `reboot`: reboot, if there is a new kernel and the user allows it.
- * 5. `recover`: wait until the cluster is healthy again.
+ * 5. `recover`: wait until the cluster is healthy again, and put the node's guests back in their earlier state.
  * 6. `undrain`: migrate the guests back.
  * 7. `verify`: check the guests and the kernel, and measure the downtime.
  *
@@ -20,11 +20,12 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
 import { describeStay } from '../../cluster/nodes/maintenance/move-guests.ts'
+import { stopGuestsStartedByBoot, type UnwantedGuest } from '../../cluster/nodes/onboot.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { getLanguage } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
-import { known } from '../../core/observed.ts'
+import { describeReason, known, type Observed } from '../../core/observed.ts'
 import type { ChangeEffect, JobRequest, Outcome, Worker } from '../../core/worker.ts'
 import { readActiveStorages, requireHealthy, requireSpareVotes, requireStorages, waitToPass } from './cluster-checks.ts'
 import { type Downtime, measureDowntimes } from './downtime.ts'
@@ -63,6 +64,8 @@ interface StateAfterInstall {
   newKernel: string | undefined
   /** The guests that are still running on the node. */
   staying: GuestLabel[]
+  /** The node's stopped guests. Its boot starts those that have `onboot`. */
+  offVmids?: number[]
   /** The updates that apt didn't install, for example because their packages are on hold. */
   keptBack?: string[]
   /** The node whose clock we use during the reboot. It is another node if one is online. */
@@ -118,12 +121,13 @@ export class NodeUpdate {
 
     // Install, and reboot if there is a new kernel. Any guests that are still on the node go down with it.
     const installed = await this.#runPhase('install', (context) => this.#install(context, before.moves, drain))
-    const { newKernel, staying, keptBack = [], clockNode = node, atSeconds } = installed
+    const { newKernel, staying, offVmids = [], keptBack = [], clockNode = node, atSeconds } = installed
     const isRebooted = newKernel !== undefined && payload.mayReboot
     const shutDownGuests = isRebooted ? staying : []
     if (isRebooted) await this.#reboot({ node: clockNode, at: atSeconds })
 
     // Wait for the cluster to recover, and bring the guests back.
+    let startedByBoot: Observed<UnwantedGuest[]> = known([])
     const returnPlan = await this.#runPhase('recover', async (context) => {
       await context.runStep('healthy', () =>
         waitToPass(context, healthyTimeoutMs, async () => {
@@ -132,6 +136,7 @@ export class NodeUpdate {
         }),
       )
       await restartGuests(context, node, shutDownGuests)
+      if (isRebooted) startedByBoot = await stopGuestsStartedByBoot(context, { offVmids, seenAtSeconds: atSeconds })
       return context.runStep('return', () => planGuestReturn(context, node))
     })
     await this.#runJob(
@@ -151,6 +156,7 @@ export class NodeUpdate {
           const { name, value } = describeStay(stay, node, strings)
           return translate('notReturned', { node, name, value })
         })
+        warnings.push(...(await this.#warnOfBootStarts(startedByBoot)))
         if (newKernel && !isRebooted) warnings.push(translate('rebootPending', { node, newKernel }))
         if (keptBack.length > 0)
           warnings.push(
@@ -172,6 +178,18 @@ export class NodeUpdate {
         return { summary, downtimes, warnings }
       }),
     )
+  }
+
+  /** Returns a warning for each guest that was off before the reboot and isn't known to be off again. */
+  async #warnOfBootStarts(started: Observed<UnwantedGuest[]>): Promise<string[]> {
+    const { proxmox, translate, job } = this.#context
+    const node = this.#node
+    if (!started.isKnown)
+      return [translate('bootStartsUnknown', { node, reason: describeReason(started.reason, job.language) })]
+    if (started.value.length === 0) return []
+
+    const running = await readActiveGuests(proxmox, (guest) => started.value.some(({ vmid }) => vmid === guest.vmid))
+    return running.map(({ name, vmid }) => translate('startedByBoot', { node, name, vmid }))
   }
 
   async #requireHealthy(): Promise<void> {
@@ -209,11 +227,15 @@ export class NodeUpdate {
     const node = this.#node
 
     const active = await readActiveGuests(proxmox, (guest) => guest.node === node)
+    const activeVmids = new Set(active.map(({ vmid }) => vmid))
+    const { guests } = await proxmox.resources()
+    const off = guests.filter((guest) => guest.node === node && !guest.template && !activeVmids.has(guest.vmid))
     const { members } = await proxmox.clusterStatus()
     const clockNode = listUpNodes(members).find((name) => name !== node) ?? node
     return {
       newKernel: await readPendingKernel(proxmox, node),
       staying: active.map(({ sid, name }) => ({ sid, name })),
+      offVmids: off.map(({ vmid }) => vmid),
       keptBack: await listPending(proxmox, this.#work),
       clockNode,
       atSeconds: await proxmox.nodeTime(clockNode),

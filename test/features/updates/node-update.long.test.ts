@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest'
+import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
 import type { ProofInstallation } from '../../proof/proof-installation.ts'
 import { until } from '../../until.ts'
@@ -35,6 +36,8 @@ test('three nodes with twelve guests are updated one at a time, and the card has
     cluster.clock.after(1, sample)
   }
   sample()
+  // The boot of pve3 starts this VM, so the update has to shut it down again.
+  addGuest(cluster, { vmid: 300, name: 'off', node: 'pve3', state: 'stopped', keys: { onboot: 1, agent: '1' } })
 
   const { message } = await proof.runToEnd(await proof.order('node update'))
   expect(message).toMatchObject({ state: 'ok', title: 'Update finished. Nodes updated: 3' })

@@ -14,7 +14,6 @@ import type { Permission } from '../../../core/permissions.ts'
 import { steadyNow } from '../../../core/time.ts'
 import type { RunContext, WorkerStrings } from '../../../core/worker.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
-import type { Proxmox } from '../../../proxmox/port.ts'
 import {
   findRunningGuest,
   releaseGuests,
@@ -45,17 +44,13 @@ const freshForMs = 5000
 const guestsOffTimeoutMs = 120_000
 
 /** Throws if HA could reset another node, and otherwise returns the guests that it would start from a replica. */
-async function checkHa(
-  proxmox: Proxmox,
-  { node, kind }: GuardedStop,
-  options: CallOptions,
-): Promise<ReplicatedGuest[]> {
+async function checkHa({ proxmox, job }: TaskWaitContext, { node, kind }: GuardedStop): Promise<ReplicatedGuest[]> {
   // HA doesn't react to a lost storage.
   if (kind === 'storage') return []
 
-  const situation = await readStopSituation(proxmox, { node, kind }, options)
-  refuseResets(situation)
-  return readReplicatedGuests(proxmox, situation, options)
+  const situation = await readStopSituation(proxmox, { node, kind }, {})
+  refuseResets(situation, job.language)
+  return readReplicatedGuests(proxmox, situation, {})
 }
 
 type GuardContext = TaskWaitContext &
@@ -116,7 +111,7 @@ export class NodeGuard {
     const context = this.#context
 
     await this.waitForTasks()
-    const current = await checkHa(context.proxmox, this.#stop, {})
+    const current = await checkHa(context, this.#stop)
     if (current.length > 0 || context.hasFinishedStep(replicatedGuestsStep.name, 1)) await this.#replicate(current)
     else this.#replicated = []
     this.#checkedAtMs = steadyNow()
@@ -146,7 +141,7 @@ export class NodeGuard {
   async #requireSafeHa(): Promise<void> {
     const { proxmox } = this.#context
     const { node } = this.#stop
-    const guests = await checkHa(proxmox, this.#stop, {})
+    const guests = await checkHa(this.#context, this.#stop)
 
     const syncedSids = (this.#replicated ?? guests).map(({ sid }) => sid)
     let behind = guests.find(({ sid }) => !syncedSids.includes(sid))

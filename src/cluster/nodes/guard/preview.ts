@@ -15,7 +15,7 @@ import {
   refuseBrokenReplication,
 } from './replicas.ts'
 import { refuseResets } from './resets.ts'
-import { type BreakableTask, readBreakableTasks } from './running-tasks.ts'
+import { type BreakableTask, isBreakable, readBreakableTasks } from './running-tasks.ts'
 import { type GuardedStop, readStopSituation, type StopSituation } from './situation.ts'
 import { nodeGuardError } from './texts.ts'
 
@@ -43,9 +43,9 @@ export async function previewNodeStop(
 }
 
 /** @throws UserError `resets-other-node` or `replication-broken` if the job would refuse to take the node down */
-export function refuseUnsafeStop({ situation, replicated }: StopPreview): void {
+export function refuseUnsafeStop({ situation, replicated }: StopPreview, language: Language): void {
   if (!situation) return
-  refuseResets(situation)
+  refuseResets(situation, language)
   refuseBrokenReplication(situation.node, replicated)
 }
 
@@ -75,21 +75,27 @@ export async function requireBotOutlivesNode(
 export async function previewRollingReboots(
   proxmox: Proxmox,
   nodes: readonly string[],
+  language: Language,
   options: CallOptions,
 ): Promise<Observed<BreakableTask[]>> {
   const [tasks, situation] = await Promise.all([
     observe(readBreakableTasks(proxmox, nodes, options)),
     readStopSituation(proxmox, { node: nodes[0] ?? '', kind: 'migrate' }, options),
   ])
-  for (const node of nodes) refuseResets({ ...situation, node }, 'update')
+  for (const node of nodes) refuseResets({ ...situation, node }, language, 'update')
   return tasks
 }
 
-/** Returns the tasks that `cluster shutdown` would wait for. */
+/**
+ * Returns the tasks that `cluster shutdown` would wait for. The plan uses the cluster-wide list, which saves a round of
+ * requests. The job asks each node.
+ */
 export function previewClusterShutdown(proxmox: Proxmox, options: CallOptions): Promise<Observed<BreakableTask[]>> {
   const read = async (): Promise<BreakableTask[]> => {
-    const { members } = await proxmox.clusterStatus(options)
-    return readBreakableTasks(proxmox, listUpNodes(members), { ...options, wait: 'urgent' })
+    const [{ members }, tasks] = await Promise.all([proxmox.clusterStatus(options), proxmox.clusterTasks(options)])
+    // The list keeps the last tasks of a node that has failed.
+    const upNodes = listUpNodes(members)
+    return tasks.filter((task) => isBreakable(task) && upNodes.includes(task.node))
   }
   return observe(read())
 }

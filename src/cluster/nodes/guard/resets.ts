@@ -5,9 +5,11 @@
  * watchdog resets the node, which kills all its guests.
  */
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import type { Language } from '../../../core/language.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 import { findArming } from '../../ha/arming.ts'
 import { findQuorumObjections } from '../../ha/node-stop.ts'
+import { describeQdevice } from '../../hosts/describe-qdevice.ts'
 import type { StopSituation } from './situation.ts'
 import { nodeGuardError } from './texts.ts'
 
@@ -45,16 +47,19 @@ function listEndangeredNodes({ node, voters, entries, action }: StopSituation): 
  * @param purpose `update` chooses the advice for `node update`, which can't move guests while HA is disarmed
  * @throws UserError `resets-other-node`
  */
-export function refuseResets(situation: StopSituation, purpose: 'stop' | 'update' = 'stop'): void {
+export function refuseResets(situation: StopSituation, language: Language, purpose: 'stop' | 'update' = 'stop'): void {
   const endangered = listEndangeredNodes(situation)
   if (endangered.length === 0) return
 
-  const { node, entries, policy } = situation
+  const { node, entries, policy, voters } = situation
   // Under these two policies, a node that shuts down waits for HA, and so waits forever if HA is disarmed.
   const needsArmedHa = policy === 'freeze' || policy === 'migrate'
   const canDisarm = findArming(entries).state !== 'unknown' && !needsArmedHa
 
   let textCode = canDisarm ? 'resets-unless-disarmed' : undefined
   if (purpose === 'update') textCode = 'resets-during-update'
-  throw nodeGuardError('resets-other-node', { node, nodes: endangered.join(', '), textCode })
+  // If the QDevice's vote is missing or unknown, repairing that is the best way out.
+  const qdeviceNote = describeQdevice(voters.qdevice, language)
+  const qdevice = qdeviceNote ? `\n${qdeviceNote.text}` : ''
+  throw nodeGuardError('resets-other-node', { node, nodes: endangered.join(', '), qdevice, textCode })
 }

@@ -33,7 +33,7 @@ const migrationLogLines = 20
 /** Proxmox lists only 50 tasks by default, and open consoles could fill those. */
 const allTasks = 1_000_000
 
-const isBreakable = (task: Task): boolean =>
+export const isBreakable = (task: Task): boolean =>
   task.exit === undefined && !isConsoleTask(task) && !powerTask.test(task.type)
 
 /**
@@ -51,13 +51,19 @@ export async function readBreakableTasks(
   const staying = upNodes.filter((node) => !nodes.includes(node))
   if (leaving.length === 0) return []
 
-  const [ownTasks, incoming, replications] = await Promise.all([
-    requestEach(leaving, (node) => proxmox.tasks(node, { source: 'active', limit: allTasks }, options)),
-    readIncomingTasks(proxmox, staying, options),
+  // Read one list after the other. A node has few API workers, and a plan sends many other requests at this time.
+  const readTasks = async (): Promise<Task[]> => {
+    const lists = await requestEach(leaving, (node) =>
+      proxmox.tasks(node, { source: 'active', limit: allTasks }, options),
+    )
+    return [...lists.flat().filter(isBreakable), ...(await readIncomingTasks(proxmox, staying, options))]
+  }
+  const [tasks, replications] = await Promise.all([
+    readTasks(),
     // Without quorum, a node can neither begin a replication nor list its state.
     hasQuorum(status) ? readRunningReplications(proxmox, { leaving, staying }, options) : [],
   ])
-  return [...ownTasks.flat().filter(isBreakable), ...incoming, ...replications]
+  return [...tasks, ...replications]
 }
 
 /** The online nodes, divided into those that will go down and the others. */

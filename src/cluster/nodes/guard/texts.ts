@@ -35,15 +35,15 @@ export const nodeGuardTexts = defineTexts({
         hint: 'node list',
       },
       'resets-other-node': {
-        says: 'Without {node} the cluster may lose quorum, and HA would then reset {nodes} with all guests there.',
+        says: 'Without {node} the cluster may lose quorum, and HA would then reset {nodes} with all guests there.{qdevice}',
         hint: 'To switch off all nodes: `cluster shutdown`',
       },
       'resets-unless-disarmed': {
-        says: 'Without {node} the cluster may lose quorum, and HA would then reset {nodes} with all guests there.',
+        says: 'Without {node} the cluster may lose quorum, and HA would then reset {nodes} with all guests there.{qdevice}',
         hint: 'To switch off all nodes: `cluster shutdown`. For {node} alone, first: `ha disarm mode:ignore`',
       },
       'resets-during-update': {
-        says: 'While {node} reboots the cluster may lose quorum, and HA would then reset {nodes} with all guests there.',
+        says: 'While {node} reboots the cluster may lose quorum, and HA would then reset {nodes} with all guests there.{qdevice}',
         hint: 'See `quorum`. To install without a reboot: `node update reboot:false`',
       },
       'replication-broken': {
@@ -87,15 +87,15 @@ export const nodeGuardTexts = defineTexts({
       'node-busy': 'El nodo {node} sigue encendido, porque estas tareas están en ejecución: {tasks}.',
       'node-tasks-unread': 'El nodo {node} sigue encendido, porque no se pueden leer sus tareas en ejecución: {reason}',
       'resets-other-node': {
-        says: 'Sin {node} el clúster puede perder el quórum, y HA reiniciaría {nodes} con todos sus guests.',
+        says: 'Sin {node} el clúster puede perder el quórum, y HA reiniciaría {nodes} con todos sus guests.{qdevice}',
         hint: 'Para apagar todos los nodos: `cluster shutdown`',
       },
       'resets-unless-disarmed': {
-        says: 'Sin {node} el clúster puede perder el quórum, y HA reiniciaría {nodes} con todos sus guests.',
+        says: 'Sin {node} el clúster puede perder el quórum, y HA reiniciaría {nodes} con todos sus guests.{qdevice}',
         hint: 'Para apagar todos los nodos: `cluster shutdown`. Para solo {node}, primero: `ha disarm mode:ignore`',
       },
       'resets-during-update': {
-        says: 'Mientras {node} se reinicia el clúster puede perder el quórum, y HA reiniciaría {nodes} con todos sus guests.',
+        says: 'Mientras {node} se reinicia el clúster puede perder el quórum, y HA reiniciaría {nodes} con todos sus guests.{qdevice}',
         hint: 'Mira `quorum`. Para instalar sin reiniciar: `node update reboot:false`',
       },
       'replication-broken':

@@ -17,7 +17,7 @@ import { readConditions } from '../../../cluster/guests/guest-states.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isInTransition } from '../../../cluster/guests/read-condition.ts'
 import { describeBoot, waitForBoot } from '../../../cluster/nodes/boot.ts'
-import type { UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
+import { stopGuestsStartedByBoot, type UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
 import { UserError } from '../../../core/errors.ts'
 import {
   bestEffort,
@@ -34,7 +34,6 @@ import { nameFaultTarget } from '../order.ts'
 import { verifyStorage } from '../storage-fault.ts'
 import type { Measurements } from './measure.ts'
 import { isStuck, type Snapshot, snapshotIntervalMs } from './observe.ts'
-import { stopOnbootGuests } from './onboot-guests.ts'
 import type { BaselineGuest, Drill } from './prepare.ts'
 import { startGuestsWithoutHa } from './restart-guests.ts'
 import type { Restored } from './restore.ts'
@@ -90,7 +89,8 @@ export async function verifyRecovery(
 
   const failedStarts = await startGuestsWithoutHa(drill)
   const failedHaIds = failedStarts.map(({ sid }) => sid)
-  const startedByBoot = await stopOnbootGuests(drill)
+  const beforeBoot = { offVmids: drill.onbootVmids ?? [], seenAtSeconds: drill.baseline.at }
+  const startedByBoot = await stopGuestsStartedByBoot(drill.context, beforeBoot)
   // Wait for the rest to recover. Each step refines the result of the one before, and isn't repeated after a crash.
   const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedHaIds))
   // Give the guests' services time to start. A storage drill waits for them in `verifyStorage` instead.
