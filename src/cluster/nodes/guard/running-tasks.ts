@@ -11,7 +11,8 @@ import { requestEach } from '../../../core/parallel.ts'
 import type { OwnWork } from '../../../core/work/own-work.ts'
 import { isConsoleTask } from '../../../proxmox/calls/recent-tasks.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
-import type { Proxmox, Task } from '../../../proxmox/port.ts'
+import type { Proxmox, StorageConfig, Task } from '../../../proxmox/port.ts'
+import { parseConfig } from '../../guests/config/parse.ts'
 import { supportsReplication } from '../../guests/start-facts.ts'
 import { nodeGuardTexts } from './texts.ts'
 
@@ -45,25 +46,19 @@ export async function readBreakableTasks(
   nodes: readonly string[],
   options: CallOptions,
 ): Promise<BreakableTask[]> {
-  const status = await proxmox.clusterStatus(options)
+  const [status, storages] = await Promise.all([proxmox.clusterStatus(options), proxmox.storageConfig(options)])
   const upNodes = listUpNodes(status.members)
   const leaving = nodes.filter((node) => upNodes.includes(node))
   const staying = upNodes.filter((node) => !nodes.includes(node))
   if (leaving.length === 0) return []
 
-  // Read one list after the other. A node has few API workers, and a plan sends many other requests at this time.
-  const readTasks = async (): Promise<Task[]> => {
-    const lists = await requestEach(leaving, (node) =>
-      proxmox.tasks(node, { source: 'active', limit: allTasks }, options),
-    )
-    return [...lists.flat().filter(isBreakable), ...(await readIncomingTasks(proxmox, staying, options))]
-  }
-  const [tasks, replications] = await Promise.all([
-    readTasks(),
+  const [lists, incoming, replications] = await Promise.all([
+    requestEach(leaving, (node) => proxmox.tasks(node, { source: 'active', limit: allTasks }, options)),
+    readIncomingTasks(proxmox, { staying, storages }, options),
     // Without quorum, a node can neither begin a replication nor list its state.
     hasQuorum(status) ? readRunningReplications(proxmox, { leaving, staying }, options) : [],
   ])
-  return [...tasks, ...replications]
+  return [...lists.flat().filter(isBreakable), ...incoming, ...replications]
 }
 
 /** The online nodes, divided into those that will go down and the others. */
@@ -72,23 +67,44 @@ interface Sides {
   staying: readonly string[]
 }
 
-/**
- * Returns the migrations and clones on the `staying` nodes that may bring a guest to another node. Such a task runs on
- * its source node, and only a migration's log names the target.
- */
-async function readIncomingTasks(proxmox: Proxmox, staying: readonly string[], options: CallOptions): Promise<Task[]> {
+/** Returns the migrations and clones on the `staying` nodes that may bring a guest to a leaving node. */
+async function readIncomingTasks(
+  proxmox: Proxmox,
+  { staying, storages }: { staying: readonly string[]; storages: readonly StorageConfig[] },
+  options: CallOptions,
+): Promise<Task[]> {
   if (staying.length === 0) return []
 
   const tasks = await proxmox.clusterTasks(options)
   const transfers = tasks.filter(
     (task) => task.exit === undefined && transferTask.test(task.type) && staying.includes(task.node),
   )
-  const targets = await requestEach(transfers, async ({ upid }) => {
-    const request = proxmox.taskLog(upid, { start: 0, limit: migrationLogLines }, options)
-    const log = await bestEffort(request, 'a task with an unknown target may lead to any node')
-    return migrationStart.exec(log?.lines.join('\n') ?? '')?.[1]
-  })
+  const targets = await requestEach(transfers, (task) =>
+    bestEffort(readTarget(proxmox, task, storages, options), 'a task with an unknown target may lead to any node'),
+  )
   return transfers.filter((_, index) => !staying.includes(targets[index] ?? ''))
+}
+
+/** Returns the node to which a migration or clone leads, if Proxmox shows it. The task runs on its source node. */
+async function readTarget(
+  proxmox: Proxmox,
+  { upid, type, id, node }: Task,
+  storages: readonly StorageConfig[],
+  options: CallOptions,
+): Promise<string | undefined> {
+  if (!type.endsWith('clone')) {
+    const { lines } = await proxmox.taskLog(upid, { start: 0, limit: migrationLogLines }, options)
+    return migrationStart.exec(lines.join('\n'))?.[1]
+  }
+
+  // Nothing names a clone's target, but Proxmox only clones to another node if all disks are on shared storage.
+  const config = await proxmox.guestConfig(
+    { node, kind: type === 'vzclone' ? 'lxc' : 'qemu', vmid: Number(id) },
+    options,
+  )
+  const localStorages = storages.filter(({ shared }) => !shared).map(({ storage }) => storage)
+  const hasLocalDisk = parseConfig(config).disks.some(({ storage = '' }) => localStorages.includes(storage))
+  return hasLocalDisk ? node : undefined
 }
 
 async function readRunningReplications(
