@@ -36,6 +36,28 @@ describe('running tasks', () => {
     expect(node(3).power).toBe('off')
   })
 
+  test('a clone on another node only counts if it could lead to this node', async () => {
+    const { cluster, beginTask, plan } = await open()
+    addGuest(cluster, {
+      vmid: 100,
+      name: 'a',
+      node: 'pve1',
+      state: 'stopped',
+      keys: { scsi0: 'Storage:vm-100-disk-0,size=1G' },
+    })
+    addGuest(cluster, {
+      vmid: 101,
+      name: 'b',
+      node: 'pve1',
+      state: 'stopped',
+      keys: { scsi0: 'local-lvm:vm-101-disk-0,size=1G' },
+    })
+    beginTask(1, 'qmclone', '100')
+    beginTask(1, 'qmclone', '101')
+
+    expect(textOf(await plan('node shutdown pve3'))).toContain('have ended: qmclone 100 (pve1).')
+  })
+
   test('a reboot waits for a task of an unknown type, and can be cancelled meanwhile', async () => {
     const { node, beginTask, plan, carryOut, installation } = await open()
     beginTask(3, 'newtask', '')
