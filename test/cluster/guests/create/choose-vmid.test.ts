@@ -70,6 +70,14 @@ describe('a backup storage that cannot be read', () => {
     expect((await run('vm create app')).VMID).toBe('301')
   })
 
+  test('includes that of a node that is off', async () => {
+    site.setRow('node/pve3', { status: 'offline' })
+    expect(await run('vm create app')).toMatchObject({
+      VMID: '200',
+      'Backups not read': expect.stringContaining('local (pve3): it is not available'),
+    })
+  })
+
   test('includes one that is disabled', async () => {
     Object.assign(site.storage('NASAccess'), { content: ['backup'], disable: true })
     expect(await run('vm clone 9000 app')).toMatchObject({
@@ -87,6 +95,16 @@ describe('a source that starts at boot', () => {
     expect(fieldOf(await site.harness.say('vm clone original app --explain'), 'Start at boot')).toMatch(/^no/)
     await run('vm clone original app')
     expect([site.keysOf(150).onboot, copyKeys().onboot].map(Number)).toEqual([1, 0])
+  })
+
+  test('gives a container that does not', async () => {
+    const name = 'vztmpl/debian-12-standard_12.7-1_amd64.tar.zst'
+    site.node('pve1').local.get('local')!.volumes.push({ name, content: 'vztmpl', format: 'tzst', size: 9, ctime: 1 })
+    const ostemplate = `local:${name}`
+    await site.harness.proxmox.createGuest('pve1', 'lxc', { vmid: 150, ostemplate, storage: 'local-lvm', onboot: true })
+    await site.cluster.clock.advance(120)
+    await run('ct clone 150 app')
+    expect([site.keysOf(150).onboot, site.keysOf(100).onboot].map(Number)).toEqual([1, 0])
   })
 
   test.each([
