@@ -90,16 +90,20 @@ export function listPlanChanges(
   // Fields also show readings that change all the time, such as running tasks. Alone, they are no reason to ask.
   if (hasSameHash && changes.length === 0) return []
 
-  changes.push(...listFieldChanges(before, after))
+  const changedWork = listChangedParts(before.work, after.work)
   const changedFacts = dependsOnHiddenFacts(order, plan, after) ? listChangedParts(before.facts, after.facts) : []
-  // The parts of a payload have internal names, so list them only if the card has no better explanation.
-  const changedWork = changes.length === 0 ? listChangedParts(before.work, after.work) : []
-  const partNames: Record<string, string> = localized.partNames
-  const parts = new Set([...changedFacts, ...changedWork].map((part) => partNames[part] ?? part))
-  if (parts.size > 0 && !hasSameHash) changes.push(interpolate(localized.parts, { parts: [...parts].join(', ') }))
-
   const acceptedRisks = new Set(listRisks(before))
   const isRiskier = listRisks(after).some((risk) => !acceptedRisks.has(risk))
+  // A scheduled job's fields describe the day on which it was ordered, so its essentials decide in their place.
+  const hasSameSubstance = changes.length + changedWork.length + changedFacts.length === 0 && !isRiskier
+  if (hasSameSubstance && isScheduledWithEssentials(order, plan)) return []
+
+  changes.push(...listFieldChanges(before, after))
+  // The parts of a payload have internal names, so list them only if the card has no better explanation.
+  const changedParts = changes.length === 0 ? [...changedFacts, ...changedWork] : changedFacts
+  const partNames: Record<string, string> = localized.partNames
+  const parts = new Set(changedParts.map((part) => partNames[part] ?? part))
+  if (parts.size > 0 && !hasSameHash) changes.push(interpolate(localized.parts, { parts: [...parts].join(', ') }))
   if (isRiskier && changes.length === 0) changes.push(localized.risk)
   return changes
 }
@@ -114,8 +118,12 @@ function dependsOnHiddenFacts(order: Order | OrderedJob, plan: ChangePlan, { cla
   if (classes.some((approvalClass) => approvalClass !== 'endangers')) return true
 
   // Nobody watches a scheduled job, and its guest may have been given another use since.
+  return isScheduledWithEssentials(order, plan)
+}
+
+function isScheduledWithEssentials(order: Order | OrderedJob, plan: ChangePlan): boolean {
   const isScheduledJob = 'id' in order && order.dueAtMs !== undefined
-  return isScheduledJob && plan.essentials !== undefined
+  return isScheduledJob && plan.kind === 'run' && plan.essentials !== undefined
 }
 
 function listFieldChanges(before: ShownPlan, after: ShownPlan): string[] {
