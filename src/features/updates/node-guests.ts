@@ -9,6 +9,7 @@
  * Only `restartGuests` changes the cluster. It stores the list of guests to start as a job step, so that after a crash
  * the job finds each start task again.
  */
+
 import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
 import { kindOfSid, sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { readCondition } from '../../cluster/guests/read-condition.ts'
@@ -24,6 +25,7 @@ import {
 } from '../../cluster/nodes/maintenance/failback.ts'
 import { describeStay, moveTimeoutMs } from '../../cluster/nodes/maintenance/move-guests.ts'
 import { shortenList } from '../../core/cards/name-list.ts'
+import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { withCurrentGuests } from '../../core/guests/current-guests.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
 import { getLanguage } from '../../core/language.ts'
@@ -45,7 +47,9 @@ export async function readActiveGuests(
   isWanted: (guest: Guest) => boolean,
 ): Promise<(Guest & GuestLabel)[]> {
   const resources = await withCurrentGuests(proxmox).resources()
-  const guests = resources.guests.filter((guest) => !guest.template && isWanted(guest))
+  // A node lists a stopped VM as `running` while a backup reads its disks. Only the cluster's list tells them apart.
+  const isOnlyBackedUp = (guest: Guest): boolean => guest.status !== 'stopped' && isSwitchedOff(guest)
+  const guests = resources.guests.filter((guest) => !guest.template && !isOnlyBackedUp(guest) && isWanted(guest))
 
   const current = await readFromNodes(proxmox, guests)
   return guests
