@@ -47,6 +47,7 @@ const slowFiles = [
   '/exam/students.long.test.ts',
   '/guests/tuesday.long.test.ts',
   '/guests/tuesday-platforms.long.test.ts',
+  '/harm/harm.long.test.ts',
   '/incidents/ordinary-days.long.test.ts',
 ]
 

@@ -10,6 +10,8 @@
  * The trial takes the watcher's lease instead, and runs a watcher on the simulated clock. The worker turns that
  * watcher's events into incidents as usual.
  */
+
+import { jobsQueue } from '../../../src/engine/jobs/job-service.ts'
 import '../../fixtures/local-network.ts'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -17,7 +19,7 @@ import { startBot } from '../../../src/app/bot/bot.ts'
 import { createWatcher } from '../../../src/app/features/watch/watch.ts'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { startWorker } from '../../../src/app/worker/worker.ts'
-import { answerCardKey } from '../../../src/core/cards/card-keys.ts'
+import { answerCardKey, orderCardKey } from '../../../src/core/cards/card-keys.ts'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Action, Message } from '../../../src/core/message.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
@@ -25,6 +27,7 @@ import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { Inbox } from '../../../src/engine/messaging/inbox.ts'
 import { CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { openQueue } from '../../../src/engine/store/queues.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
@@ -55,6 +58,8 @@ const pollTimeSlackMs = 500
  */
 const restSeconds = 60
 const endTimeoutMs = 45_000
+/** The shortest delay that `at:` accepts is a minute. A message of this age makes it due in half a second. */
+const scheduledMessageAgeMs = 59_500
 
 /** The installation that all trials in a process share, one at a time. Each trial restores `savedCluster` first. */
 export interface Site {
@@ -67,9 +72,9 @@ export interface Site {
 const openProxmox = ({ sim: { endpoints, token, ca } }: TestInstallation): ReturnType<typeof createProxmoxWriter> =>
   createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
 
-export async function openSite(): Promise<Site> {
+/** Starts the cluster that the commands' examples refer to. `more` adds top-level keys to the configuration. */
+export async function openSite(more: object = {}): Promise<Site> {
   const installation = await TestInstallation.start({ transport: 'pipes', speed: 200 })
-  installation.isLab = true
   const { sim } = installation
   // Give the nodes different amounts of memory, so that a command chooses the same node every time.
   for (const [index, node] of sim.cluster.nodes.entries()) node.hardware.memory *= 4 - index
@@ -86,6 +91,13 @@ export async function openSite(): Promise<Site> {
   for (const node of sim.cluster.nodes) installCeph(node)
   for (const server of ['dc1.lab.test', '10.0.0.5'])
     sim.cluster.directories.set(server, { binds: new Map(), users: [], groups: [] })
+  return saveSite(installation, more)
+}
+
+/** Configures Quorum for the installation's cluster, and saves that cluster as the start of every trial. */
+export async function saveSite(installation: TestInstallation, more: object): Promise<Site> {
+  const { sim } = installation
+  installation.isLab = true
   await settle(sim.cluster)
 
   const tokens = { read: sim.readToken, act: sim.token, access: sim.accessToken }
@@ -96,6 +108,7 @@ export async function openSite(): Promise<Site> {
     // Destructive commands need no approval. Drills and access changes still do, and the other user gives it.
     approvals: { destroys: 0 },
     watch: { agents: 'off', probes: 'off' },
+    ...more,
   }
   const bot = await installation.settingsOf('bot', prefix, settings)
   const worker = await installation.settingsOf('root-worker', prefix, settings)
@@ -165,6 +178,7 @@ export class Trial {
   readonly #pollTimes: { labMs: number; realMs: number }[] = []
   #watchedAtSeconds = 0
   #requestCount = 0
+  #messageAgeMs = 0
   #answerCount = 0
 
   private constructor(site: Site) {
@@ -178,7 +192,7 @@ export class Trial {
     this.#redis = connect(site.bot.environment.redis!, 'queue', () => {})
     const subscriber = this.#redis.duplicate({ lazyConnect: true })
     this.#closers.push(async () => subscriber.disconnect())
-    this.#inbox = new Inbox(this.#redis, prefix, recordCrypto)
+    this.#inbox = new Inbox(this.#redis, prefix, recordCrypto, () => Date.now() - this.#messageAgeMs)
     this.#cards = new CardStore(this.#redis, prefix, recordCrypto)
     this.#events = new EventLog({ redis: this.#redis, subscriber, prefix, recordCrypto, cluster: 'main' })
   }
@@ -388,6 +402,37 @@ export class Trial {
     const sent = await this.type(line)
     await this.finish([sent])
     return sent.message!
+  }
+
+  /**
+   * Types a command with `at:`, confirms its questions, and calls `beforeDue` while its job waits. Returns the command
+   * once it has been scheduled or refused.
+   */
+  async schedule(line: string, beforeDue: () => Promise<void>, onTick?: (sent: Sent) => void): Promise<Sent> {
+    // Hold the job back, so that it can't overtake `beforeDue` on a busy machine.
+    const queue = openQueue(jobsQueue, { redis: this.#redis, prefix }, {})
+    this.#closers.push(() => queue.close())
+    await queue.pause()
+
+    this.#messageAgeMs = scheduledMessageAgeMs
+    const sent = await this.type(`${line} at:in 1m`)
+    this.#messageAgeMs = 0
+    await this.follow([sent], async () => {
+      onTick?.(sent)
+      await this.#answerQuestions([sent])
+      return hasEnded(sent) || (sent.message?.state === 'queued' && sent.message.job !== undefined)
+    })
+
+    await beforeDue()
+    await queue.resume()
+    return sent
+  }
+
+  /** Returns the new card on which a scheduled command asks again when it is due, or `undefined` if it hasn't asked. */
+  async findDueQuestion({ line, person, card }: Sent): Promise<Sent | undefined> {
+    const questionCard = orderCardKey(this.#site.installation.recordCrypto.name([card, 'due']))
+    const hasAsked = (await this.#cards.get(questionCard)) !== undefined
+    return hasAsked ? { line, person, card: questionCard } : undefined
   }
 
   /**
