@@ -145,6 +145,11 @@ export default defineCommand({
     // HA doesn't react to a lost storage, so a storage drill has no recovery time limit to show.
     if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(plan.withinSeconds) })
 
+    // The drill undoes the starts by `onboot`, so show them as a fact. A new warning would make the plan ask again.
+    const bootChecks = plan.checks.filter(({ code }) => code === 'onboot')
+    const otherChecks = plan.checks.filter(({ code }) => code !== 'onboot')
+    for (const value of describeChecks(bootChecks, 'warn', order, strings)) fields.push({ name: 'onboot', value })
+
     // A `migrate` drill is an ordinary shutdown of a node whose shutdown policy is `migrate`.
     const fault = kind === 'migrate' ? 'shutdown' : kind
     const job = planJob(drillWorker.job(order), {
@@ -155,7 +160,7 @@ export default defineCommand({
       // The nodes and guests that other work must leave alone until the drill has finished.
       drilled: listDrillTargets([plan]),
       fields,
-      warnings: describeChecks(plan.checks, 'warn', order, strings),
+      warnings: describeChecks(otherChecks, 'warn', order, strings),
       explain: {
         shell: shellCommands(order, storages),
         clicks: [translate(`click-${fault}`, { node })],

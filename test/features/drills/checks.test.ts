@@ -237,8 +237,9 @@ test.each<[string, string, Change, string[]]>([
   const { card } = await type(typed, change)
 
   expect(card.error).toBeUndefined()
-  const warnings = card.fields!.filter(({ name }) => name === 'Warning').map(({ value }) => value)
-  expect(warnings).toEqual([margin, ...expected].map((text) => expect.stringContaining(text)))
+  const listValues = (wanted: string) => card.fields!.filter(({ name }) => name === wanted).map(({ value }) => value)
+  const notes = [...listValues('Warning'), ...listValues('onboot')]
+  expect(notes).toEqual([margin, ...expected].map((text) => expect.stringContaining(text)))
 })
 
 test.each([
