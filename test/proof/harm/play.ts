@@ -142,9 +142,6 @@ export async function playCase(sites: Sites, { danger, line, manner }: Case): Pr
 
     const faults = [...listUnagreedHarm(cluster, user.questions), ...listFaultsOfNewGuests(cluster, danger, before)]
     if (line === 'cluster shutdown') faults.push(...listStartedGuests(cluster, before))
-    process.stderr.write(
-      `LOG ${danger.name} | ${manner} | ${user.lines.map(describeSent).join(' ;; ').replaceAll('\n', ' ').slice(0, 330)} | ${cluster.harms.map((h) => h.kind)}\n`,
-    )
     return faults.length === 0 ? [] : [...faults, ...user.lines.map(describeSent)]
   })
 }
