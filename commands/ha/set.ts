@@ -10,14 +10,19 @@
  */
 
 import { z } from 'zod'
-import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import {
+  disarmedState,
+  findManaged,
+  isStartedState,
+  readHa,
+  refuseWithoutQuorum,
+} from '../../src/cluster/guests/ha-state.ts'
 import {
   type HaChange,
   type ResourceSettings,
   toResourceSettings,
   withoutUnchanged,
 } from '../../src/cluster/ha/changes.ts'
-import { isStartedState } from '../../src/cluster/ha/cluster-model.ts'
 import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'

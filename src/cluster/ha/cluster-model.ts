@@ -129,8 +129,6 @@ export const openNodesOf = ({ nodes }: ClusterModel): ModelNode[] =>
 export const listMaintenanceNodes = ({ nodes }: ClusterModel): string[] =>
   nodes.filter(({ intake }) => intake === 'maintenance').map(({ name }) => name)
 
-export { isStartedState } from '../guests/ha-state.ts'
-
 /** Builds the full model. If the cluster's options couldn't be read, assumes Proxmox's default shutdown policy. */
 export function modelCluster(snapshot: PlacementFacts): ClusterModel {
   const { ha, voters, options } = snapshot

@@ -2,11 +2,12 @@
  * Plans the part of `ha add web1 guests:db1 group:prod` that applies to guests that HA already manages. Those don't
  * need to be added, and only join the group.
  */
+
 import { UserError } from '../../core/errors.ts'
 import type { GuestFacts } from '../guests/guest.ts'
 import type { HaSnapshot } from '../guests/ha-state.ts'
+import { isStartedState } from '../guests/ha-state.ts'
 import type { HaChange } from './changes.ts'
-import { isStartedState } from './cluster-model.ts'
 import { isInError } from './config-plan.ts'
 import { changeResource, failbackAfterJoining, type NodeGroup } from './groups.ts'
 

@@ -5,10 +5,11 @@
  * enabled, it then migrates web1 straight back to pve1. `ha migrate` and `ha relocate` warn about this in advance, and
  * their worker explains it in the job's result.
  */
+
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
-import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
+import { type HaSnapshot, isStartedState, vmidOfSid } from '../guests/ha-state.ts'
 import { findAppliedAffinity, type NodeAffinity } from './affinity.ts'
-import { isStartedState, modelHa } from './cluster-model.ts'
+import { modelHa } from './cluster-model.ts'
 import { predictMoves } from './prediction/settle.ts'
 
 export interface MoveBack {

@@ -2,10 +2,12 @@
  * Models the cluster as it will be after some changes to the HA configuration. This lets a command predict the effect
  * of node failures for a configuration that hasn't been written to Proxmox yet.
  */
+
 import type { HaSnapshot } from '../../guests/ha-state.ts'
+import { isStartedState } from '../../guests/ha-state.ts'
 import { type Affinities, listLinkedSids } from '../affinity.ts'
 import { areEqual, type HaChange, type RuleChange } from '../changes.ts'
-import { type ClusterModel, isStartedState, type ManagedGuest } from '../cluster-model.ts'
+import type { ClusterModel, ManagedGuest } from '../cluster-model.ts'
 import { applyChangesToModel, toEffectiveAffinities } from '../due-moves.ts'
 import type { MigrationFacts } from '../migration.ts'
 

@@ -4,9 +4,10 @@
  * While HA is disarmed, users can change its rules, and in the mode `ignore` they can start and migrate its guests by
  * hand. Once armed, HA stops or moves every guest that doesn't match its configuration.
  */
+
 import { interpolate } from '../../../core/language.ts'
-import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
-import { type ClusterModel, isStartedState, modelHa } from '../cluster-model.ts'
+import { type HaSnapshot, isStartedState, sidOf } from '../../guests/ha-state.ts'
+import { type ClusterModel, modelHa } from '../cluster-model.ts'
 import { isStoppedState } from '../config-plan.ts'
 import { predictMoves } from '../prediction/settle.ts'
 import { checkMigrations } from './check-migrations.ts'

@@ -11,15 +11,15 @@
  * HA has applied the change (`checkWrittenChanges`), so that its final message shows the real state. That includes the
  * guests that the plan had no time to read.
  */
+
 import { z } from 'zod'
 import { joinInSentence } from '../../../core/cards/name-list.ts'
 import type { Plan, RunPlan } from '../../../core/command.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
 import { describeReason, observe, type Reason } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
-import { disarmedState, type HaSnapshot, readHa, sidOf } from '../../guests/ha-state.ts'
+import { disarmedState, type HaSnapshot, isStartedState, readHa, sidOf } from '../../guests/ha-state.ts'
 import { HaChange } from '../changes.ts'
-import { isStartedState } from '../cluster-model.ts'
 import { type DueMove, findDueMoves } from '../due-moves.ts'
 import { readMigrationFacts } from '../migration.ts'
 import { predictMoves, settleCluster } from '../prediction/settle.ts'

@@ -8,9 +8,9 @@
  * The commands that change HA, the `health` command and the suggested next steps all use this check. It runs the same
  * prediction as the `impact` command, so their answers agree.
  */
-import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
+import { type HaSnapshot, isStartedState, sidOf } from '../../guests/ha-state.ts'
 import { listLinkedSids, toAffinities } from '../affinity.ts'
-import { type ClusterModel, isStartedState, modelHa, modelUnreadGuest, votersOf } from '../cluster-model.ts'
+import { type ClusterModel, modelHa, modelUnreadGuest, votersOf } from '../cluster-model.ts'
 import { hasNoTarget, isBlockedByHardware } from '../prediction/codes.ts'
 import type { Prediction } from '../prediction/impact.ts'
 import { indexModel } from '../prediction/model-index.ts'

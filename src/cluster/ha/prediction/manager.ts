@@ -9,15 +9,10 @@
  *
  * The tests replay decisions that the real manager made (see `docs/develop/recordings.md`).
  */
+import { isStartedState } from '../../guests/ha-state.ts'
 import { findBlocker } from '../../guests/start-blockers.ts'
 import { listLinkedSids } from '../affinity.ts'
-import {
-  type ClusterModel,
-  isStartedState,
-  listMaintenanceNodes,
-  type ManagedGuest,
-  type ModelGuest,
-} from '../cluster-model.ts'
+import { type ClusterModel, listMaintenanceNodes, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
 import { NodeSelector } from '../selection.ts'
 import { indexModel } from './model-index.ts'
 

@@ -4,7 +4,8 @@
  * The `impact`, `health` and `capacity` commands predict the loss of every node on the same model. With thousands of
  * guests, searching and counting them again for each node would be too slow.
  */
-import { type ClusterModel, isStartedState, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
+import { isStartedState } from '../../guests/ha-state.ts'
+import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
 
 interface ModelIndex {
   guestBySid: Map<string, ModelGuest>

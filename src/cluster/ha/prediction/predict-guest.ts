@@ -5,12 +5,13 @@
  * This file checks whether HA would act at all, which requires quorum, a working HA manager and a guest that HA
  * manages. If it would, `predict-placement.ts` works out where the guest ends up.
  */
+
 import { hasGap } from '../../../core/evidence/ha-protection.ts'
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
-import { vmidOfSid } from '../../guests/ha-state.ts'
+import { isStartedState, vmidOfSid } from '../../guests/ha-state.ts'
 import { findHaObstacle } from '../../guests/site-advice.ts'
 import { findUnfamiliarRule, listSeparatedSids } from '../affinity.ts'
-import { type ClusterModel, isStartedState, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
+import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
 import type { Prediction } from './impact.ts'
 import { indexModel } from './model-index.ts'
 import { type GuestResult, type NodeFailure, toTargetFields } from './node-failure.ts'

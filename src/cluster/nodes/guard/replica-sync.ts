@@ -9,14 +9,14 @@
  * Each change is a stored step, so none is repeated after a crash. If the job fails in between, its `cleanUp` does
  * step 4.
  */
+
 import { interpolate } from '../../../core/language.ts'
 import type { Permission } from '../../../core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../../core/ports.ts'
 import { defineStep, type StoredSteps } from '../../../core/steps.ts'
 import type { ChangeEffect, Leftover, RunContext, WorkerStrings } from '../../../core/worker.ts'
 import { cleanUpNoout } from '../../ceph/noout.ts'
-import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
-import { isStartedState } from '../../ha/cluster-model.ts'
+import { isStartedState, kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import type { ReplicatedGuest } from './replicas.ts'
 import { throwIfAskedToStop } from './task-wait.ts'
 import { nodeGuardError, nodeGuardTexts } from './texts.ts'

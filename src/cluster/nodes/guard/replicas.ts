@@ -2,14 +2,14 @@
  * Finds the guests that HA would start from a ZFS replica after their node has gone down. Proxmox doesn't replicate a
  * guest when its node shuts down, so such a guest would lose whatever it has written since the last scheduled run.
  */
+
 import { joinFirstNames } from '../../../core/cards/name-list.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
-import { disarmedState, vmidOfSid } from '../../guests/ha-state.ts'
-import { isStartedState } from '../../ha/cluster-model.ts'
+import { disarmedState, isStartedState, vmidOfSid } from '../../guests/ha-state.ts'
 import { readReplicationPlans } from './running-tasks.ts'
 import type { StopSituation } from './situation.ts'
 import { nodeGuardError, nodeGuardTexts } from './texts.ts'
