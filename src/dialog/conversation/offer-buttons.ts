@@ -150,5 +150,6 @@ async function accept(
   // An expired offer no longer counts as a confirmation. Otherwise, keep the defaults that its plan chose.
   if (expiresAtMs < services.now()) return executeOrder(order, services)
 
-  await executeOrder({ ...order, defaults }, services, { plan, shown })
+  // The click agrees to the plan of its button, so `shown` only counts if it describes that plan.
+  await executeOrder({ ...order, defaults }, services, { plan, shown: shown?.hash === plan ? shown : undefined })
 }

@@ -89,7 +89,7 @@ test.each(['create a vm called app1 with a 1G disk', 'move test1'])(
     const [shown] = /pve\d/.exec((await talk(line)).title)!
     await talk('yes')
 
-    expect(harness.enqueued).toMatchObject([{ values: { node: shown } }])
+    expect(harness.enqueued).toMatchObject([{ defaults: { node: shown } }])
   },
 )
 
