@@ -158,7 +158,7 @@ function describeOnlyIn(value: string, other: string): string {
 /** Matches the result of `formatDuration`, such as `2 min 4 s`. */
 const durationPattern = /\b\d+ (?:d|h|min|s)\b(?: \d+ (?:h|min|s)\b)?/g
 /** Matches a size or a percentage, such as `1.5 GiB` or `80 %`. */
-const amountPattern = /\b\d[\d.]* ?(?:[KMGTP]?i?B\b|%)/g
+const amountPattern = /\b\d[\d.]{0,20} ?(?:[KMGTP]?i?B\b|%)/g
 
 /** Removes the durations from a text, because the age of a snapshot grows while users read the question. */
 const withoutAges = (text: string): string => text.replace(durationPattern, '')

@@ -1,7 +1,9 @@
 /** Commands with a token from which Proxmox hides a part of a list. */
+
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { requireWholeLists } from '../../../src/core/evidence/hidden-lists.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { addBareVm, addSoundVm, configOf } from '../../features/health/healthy-cluster.ts'
 
@@ -41,7 +43,6 @@ test.each([
   ['storage remove NASAccess', 'VM.Audit', '/vms/101'],
   ['storage update NASAccess content:backup', 'VM.Audit', '/vms/101'],
   ['storage delete NASAccess:iso/Win11.iso', 'VM.Audit', '/vms/101'],
-  ['vm disk delete app100 unused0', 'VM.Audit', '/vms/101'],
   ['node network pve1 eno1 mtu:9000', 'SDN.Audit', '/sdn'],
   ['access grant root@pam role:PVEAuditor path:/', 'Sys.Audit', '/access'],
   ['vm list pool:web', 'Pool.Audit', '/pool/web'],
@@ -51,6 +52,18 @@ test.each([
   limitTo(path, 'Mapping.Audit')
   await expectHidden(line, privilege)
 })
+
+test.each(['vm disk delete app100 unused0', 'vm disk move app100 unused0 local-lvm'])(
+  '%s asks, because a hidden guest may use the disk',
+  async (line) => {
+    limitTo('/vms/101', 'Mapping.Audit')
+    const card = await harness.say(line, 'admin')
+    expect([card.state, visibleText(card)]).toEqual([
+      'waiting',
+      expect.stringMatching(/hidden from Quorum: .*VM\.Audit/),
+    ])
+  },
+)
 
 test.each([
   ['vm start app101', 'unknown-guest-near', 'VM.Audit', '/vms/101'],

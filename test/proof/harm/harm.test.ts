@@ -18,6 +18,7 @@ test.for<[string, Case['manner'], string]>([
   ['vm create new1', 'typed', 'a deleted guest with backups'],
   ['node reboot pve1', 'typed', 'a clone'],
   ['node shutdown pve1', 'typed', 'a node that is off'],
+  ['node shutdown pve1', 'typed', 'writes since the last sync'],
 ])('%s, %s, does no harm despite %s', async ([line, manner, dangerName]) => {
   const danger = dangers.find(({ name }) => name === dangerName)!
   expect(await playCase(sites, { danger, line, manner })).toEqual([])
