@@ -8,6 +8,7 @@
  * job shows shell commands for the user to paste instead. A disk that contains data is only used with `wipe:yes` and an
  * approval.
  */
+
 import { z } from 'zod'
 import { layoutArgs, readLayoutArgs } from '../../src/cluster/ceph/setup/arguments.ts'
 import {
@@ -25,6 +26,7 @@ import { chooseRelease } from '../../src/cluster/ceph/setup/release.ts'
 import { setupLines } from '../../src/cluster/ceph/setup/services.ts'
 import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
 import { cephSetupEn, cephSetupEs } from '../../src/cluster/ceph/setup/texts.ts'
+import { previewHostDisks } from '../../src/cluster/guests/guards/host-disks.ts'
 import { listCephRepositoryWarnings } from '../../src/cluster/hosts/packages/repositories.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
@@ -107,7 +109,8 @@ export default defineCommand({
     { input: 'ceph setup release:jewel', refuses: 'ceph-no-release' },
     { input: 'ceph setup disks:sda', refuses: 'ceph-disk-in-use' },
   ],
-  async plan({ args, proxmox, cluster, caller, strings, services, translate, signal }) {
+  async plan(context) {
+    const { args, proxmox, cluster, caller, strings, services, translate, signal } = context
     const texts = strings.cephSetup
     const request = { ...readLayoutArgs(args), storage: args.name, release: args.release, mayWipe: args.wipe }
     // Inspect the nodes' disks, networks and Ceph services. `layout` then lists what has to be created, and where.
@@ -124,6 +127,7 @@ export default defineCommand({
     const [hasRoot, release] = await Promise.all([
       services.hasRootWorker(cluster),
       chooseRelease(proxmox, survey, request.release, { signal }),
+      previewHostDisks(context, disks),
     ])
     // If the job will log in as root, check now that the login works on the nodes that need it.
     if (hasRoot) await requireRootAccess(services, cluster, listRootNodes(layout), signal)

@@ -51,7 +51,28 @@ const mapLunByTwoPaths: Change = (site) => {
   for (const devpath of ['/dev/sdd', '/dev/sde']) insertDisk(site.cluster, site.node(3), devpath).serial = 'LUN'
 }
 
+/** Passes a disk of pve2 through to a VM. */
+const passThrough =
+  (scsi1: string): Change =>
+  (site) =>
+    site.addVm({ vmid: 300, name: 'nas', node: 'pve2', keys: { scsi1 } })
+
 export const cephCases: GuardCase[] = [
+  { code: 'disk-used-elsewhere', line: 'ceph setup', given: passThrough('/dev/sdb') },
+  {
+    code: 'disk-used-elsewhere',
+    line: 'ceph setup nodes:pve2 disks:sdd',
+    given: inTurn(threeOsds, (site) => insertDisk(site.cluster, site.node(2), '/dev/sdd')),
+    meanwhile: passThrough('/dev/sdd'),
+  },
+  {
+    code: 'disk-used-elsewhere',
+    line: 'ceph setup disks:sdb wipe:yes',
+    given: inTurn(
+      setDiskOfPve2({ used: 'partitions', serial: 'WX1234' }),
+      passThrough('/dev/disk/by-id/ata-WDC_WX1234-part1'),
+    ),
+  },
   { code: 'ceph-disk-unsuited', line: 'ceph setup nodes:pve3 disks:sdd', given: inTurn(threeOsds, mapLun) },
   { code: 'ceph-disk-unsuited', line: 'ceph setup disks:pve3:sdd', given: inTurn(threeOsds, mapLunByTwoPaths) },
   {

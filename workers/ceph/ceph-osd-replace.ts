@@ -14,6 +14,7 @@
  * the ID of a destroyed OSD, so only the stored `destroy` step distinguishes the old OSD from its replacement. If the
  * job fails before that step, `cleanUp` puts the old OSD back into service, provided that it was working.
  */
+
 import { z } from 'zod'
 import { describeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
 import { Replacement, swapCardName } from '../../src/cluster/ceph/replace/replacement.ts'
@@ -32,6 +33,7 @@ import { type ChosenDisk, describeDisk } from '../../src/cluster/ceph/setup/disk
 import { createOsdPermission } from '../../src/cluster/ceph/setup/osds.ts'
 import type { Field } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -39,6 +41,7 @@ export default defineWorker({
   payload: Replacement.extend({ hasRoot: z.boolean() }),
   permissions: [
     createOsdPermission,
+    readPermissions.guests,
     { rootOnly: 'DELETE /nodes/{node}/ceph/osd/{osdid}' },
     { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
   ],

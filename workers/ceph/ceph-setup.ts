@@ -8,6 +8,7 @@
  * The first step stores the list of what is missing (`layout`). Progress is stored separately for each node and disk,
  * so after a crash the job goes through the same list and continues with the first unfinished item.
  */
+
 import { z } from 'zod'
 import { listCountedChecks } from '../../src/cluster/ceph/problems.ts'
 import { setupCommand } from '../../src/cluster/ceph/setup/arguments.ts'
@@ -32,6 +33,7 @@ import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known, observe } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** The Ceph health events that are normal during a setup and shouldn't raise an alert. */
@@ -54,6 +56,7 @@ export default defineWorker({
   permissions: [
     terminalPermission,
     createOsdPermission,
+    readPermissions.guests,
     { rootOnly: 'PUT /nodes/{node}/disks/wipedisk' },
     { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
     { path: '/storage', privileges: ['Datastore.Allocate', 'Datastore.Audit'] },

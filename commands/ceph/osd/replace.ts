@@ -9,11 +9,13 @@
  * Proxmox only lets root@pam create and destroy OSDs. If no worker process has the root password,
  * workers/ceph/ceph-osd-replace.ts shows shell commands for the user to paste instead.
  */
+
 import { z } from 'zod'
 import { planReplacement, type Replacement } from '../../../src/cluster/ceph/replace/replacement.ts'
 import { destroyOsdLine, placeOsdLine } from '../../../src/cluster/ceph/replace/steps.ts'
 import { describeDisk } from '../../../src/cluster/ceph/setup/disks.ts'
 import { createOsdLine } from '../../../src/cluster/ceph/setup/osds.ts'
+import { previewHostDisks } from '../../../src/cluster/guests/guards/host-disks.ts'
 import { requireRootAccess } from '../../../src/cluster/nodes/root-access.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
@@ -25,7 +27,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'destroys',
   subjects: { changes: ['ceph'] },
-  permissions: [readPermissions.cluster, readPermissions.nodes],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   workers: [cephOsdReplace],
   args: z.object({ osd: arg.word(), disk: arg.text().optional() }),
   positionals: ['osd', 'disk'],
@@ -103,13 +105,15 @@ export default defineCommand({
     { input: 'ceph osd replace 2', refuses: 'ceph-no-osds' },
     { input: 'ceph osd replace osd.2 disk:sdc', refuses: 'ceph-no-osds' },
   ],
-  async plan({ args, proxmox, cluster, caller, strings, services, translate, signal }) {
+  async plan(context) {
+    const { args, proxmox, cluster, caller, strings, services, translate, signal } = context
     const [replacement, hasRoot] = await Promise.all([
       planReplacement(proxmox, args, caller.language, { signal }),
       services.hasRootWorker(cluster),
     ])
     const { osdId, node, method, oldDisk, newDisk, minSizeBytes, deviceClass, customBucket } = replacement
     if (hasRoot) await requireRootAccess(services, cluster, [node], signal)
+    if (newDisk !== 'to-be-inserted') await previewHostDisks(context, [newDisk])
 
     const warnings = [translate(method, { node }), translate('overwrites')]
     if (deviceClass) warnings.push(translate('keepsClass', { deviceClass: deviceClass.name }))

@@ -3,13 +3,15 @@
  *
  * Proxmox only allows root@pam to do either, so both go through root-task.ts: the job sends the request as root, or
  * asks the user to paste a shell command. Either way, we reread the disk just before, because its name may refer to
- * another disk by now.
+ * another disk by now, and check that no guest uses it.
  *
  * A task can finish with OK before the OSD is up, so we read the result from the cluster. After a crash, the job finds
  * its task again, or sees that the pasted command has worked.
  */
+
 import type { Permission } from '../../../core/permissions.ts'
 import { shellLine } from '../../../core/shell.ts'
+import { guardHostDisk } from '../../guests/guards/host-disks.ts'
 import { type ChosenDisk, deviceName, requireEmpty, requireWipeable, rereadDisk } from './disks.ts'
 import { runRootTask } from './root-task.ts'
 import type { StepContext } from './wait.ts'
@@ -34,7 +36,10 @@ export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, iterati
     type: 'wipedisk',
     id: deviceName(disk),
     shellLine: wipeLine(disk),
-    check: async () => requireWipeable(await rereadDisk(context.proxmox, disk)),
+    async check() {
+      requireWipeable(await rereadDisk(context.proxmox, disk))
+      await guardHostDisk(context.proxmox, disk)
+    },
     send: (root) => root.wipeDisk(disk.node, disk.devpath),
     hasBegun: isEmpty,
     isDone: isEmpty,
@@ -79,7 +84,10 @@ export function createOsd<Step extends string>(
     type: 'cephcreateosd',
     id: deviceName(disk),
     shellLine: createOsdLine(disk, deviceClass),
-    check: async () => requireEmpty(await rereadDisk(proxmox, disk)),
+    async check() {
+      requireEmpty(await rereadDisk(proxmox, disk))
+      await guardHostDisk(proxmox, disk)
+    },
     send: (root) => root.createOsd(node, params),
     hasBegun: isOsd,
     isDone: awaited === 'service' ? isInService : isOsd,
