@@ -373,7 +373,7 @@ describe('what is made of them', () => {
         digest: '20066ba8530eefd49aca6717c08694823c4d11e9',
       },
     ])
-    await expect(replay('options.get')).resolves.toEqual({})
+    await expect(replay('options.get')).resolves.toEqual({ vmidLimit: 300 })
   })
 
   test('rules and groups of the time lines, whatever order Perl gave them, and the answer to a wish to move', () => {

@@ -1,5 +1,7 @@
 /** Storages added by real jobs on a real Redis: what was typed, planned and confirmed, on the simulated cluster. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { guardClients } from '../../../src/cluster/guests/guards/guarded-client.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import type { Worker } from '../../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
@@ -446,7 +448,11 @@ describe('storage update and delete', () => {
   let installation: TestInstallation
   beforeAll(() => {
     installation = installationWith()
-    installation.worker({ proxmox: () => harness.proxmox, polled: harness.proxmox })
+    installation.worker({
+      proxmox: () => harness.proxmox,
+      polled: harness.proxmox,
+      ports: { guard: (clients, job) => guardClients(clients, job, harness.services.configStore) },
+    })
   })
   const lines = async (line: string, who = 'admin') => (await harness.say(line, who)).error
 
