@@ -9,6 +9,7 @@ import { parse, stringify } from 'yaml'
 import { Reply } from '../../src/simulator/base/reply.ts'
 import type { InterceptedCall } from '../../src/simulator/model/intercept.ts'
 import { childEnv } from '../fixtures/child-env.ts'
+import { expectHarm } from '../harm.ts'
 import { until } from '../until.ts'
 import { createBootImage } from './boot-image.ts'
 import { pressPowerButton } from './simulated.ts'
@@ -110,6 +111,8 @@ const isByActingToken = ({ socket }: InterceptedCall) =>
   Reflect.get(socket, '_httpMessage').req.headers.authorization.includes('!act')
 
 test('a card that claims what did not happen and a guest that is left behind each fail the run', async () => {
+  // The run removes its own boot image, although this test keeps it from deleting the VM that has the image inserted.
+  expectHarm('volume-erased')
   const { sim, folder, readState, withhold } = await openTestCluster(onTestFinished, { pve: '7.2' })
   withhold('VM.Clone', 'VM.Migrate')
   const before = readState()
