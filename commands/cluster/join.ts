@@ -89,7 +89,7 @@ const text = defineTexts({
       loses:
         'A join replaces the users, tokens and storages of {host} with those of the cluster. If {host} has others, the job stops and lists them, unless you give lose:yes.',
       looks:
-        "The job checks {host} first: guests, version, clock, addresses and names. If it cannot join, nothing is changed and root's password of {member} is not used.",
+        "The job checks {host} first: guests, version, clock, addresses and names. If it cannot join, nothing is changed and the cluster's root password is not used.",
       qdevice:
         'Proxmox requires that you remove the QDevice before a node joins. On a node: `pvecm qdevice remove`. Set it up again only for an even number of nodes.',
       readOnly: 'The cluster is read-only for some seconds while {host} joins.',
@@ -97,7 +97,7 @@ const text = defineTexts({
       clickJoin: 'On {host}: Datacenter → Cluster → "Join Cluster", paste it, type the password, then "Join"',
       compare: 'Compare the fingerprint of {host} before you agree. On its console: `pvenode cert info`',
       receives:
-        "{host} receives root's password of {member}, and with it control of the whole cluster. The requester enters that password and the host's own outside of the chat.",
+        "{host} receives root's password of one member, and with it control of the whole cluster. The requester enters that password and the host's own outside of the chat.",
     },
     errors: {
       'fingerprint-of-listed-host': {
@@ -136,7 +136,7 @@ const text = defineTexts({
       loses:
         'Al unirse, los usuarios, tokens y almacenamientos de {host} se reemplazan por los del clúster. Si {host} tiene otros, el trabajo se detiene y los muestra, salvo que indiques lose:yes.',
       looks:
-        'El trabajo revisa {host} primero: guests, versión, reloj, direcciones y nombres. Si no puede unirse, no se cambia nada y no se usa la contraseña de root de {member}.',
+        'El trabajo revisa {host} primero: guests, versión, reloj, direcciones y nombres. Si no puede unirse, no se cambia nada y no se usa la contraseña de root del clúster.',
       qdevice:
         'Proxmox exige que quites el QDevice antes de unir un nodo. En un nodo: `pvecm qdevice remove`. Configúralo de nuevo solo con un número par de nodos.',
       readOnly: 'El clúster queda en solo lectura unos segundos mientras {host} se une.',
@@ -144,7 +144,7 @@ const text = defineTexts({
       clickJoin: 'En {host}: Datacenter → Cluster → «Join Cluster», pégala, escribe la contraseña y luego «Join»',
       compare: 'Compara la huella digital de {host} antes de aceptar. En su consola: `pvenode cert info`',
       receives:
-        '{host} recibe la contraseña de root de {member}, y con ella el control de todo el clúster. Quien lo solicita ingresa esa contraseña y la del equipo fuera del chat.',
+        '{host} recibe la contraseña de root de un miembro, y con ella el control de todo el clúster. Quien lo solicita ingresa esa contraseña y la del equipo fuera del chat.',
     },
     errors: {
       'fingerprint-of-listed-host':
@@ -260,7 +260,7 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
   const addresses = planAddresses(host, target, typedLinks, measurements)
 
   const { plan, summary } = describeJoin(context, { host, target, info, addresses })
-  const precheckNotice = translate('looks', { host, member: target.member })
+  const precheckNotice = translate('looks', { host })
   const planned = planJob(clusterJoin.job({ ...joinOptions, host }), {
     ...plan,
     fields: [asDetail({ name: translate('endpoint'), value: configuredHost.endpoint }), ...plan.fields],
@@ -284,7 +284,7 @@ async function planJoinByAddress(context: Context): Promise<Plan> {
   const addresses = planAddresses(host, target, links)
 
   const { plan, summary, memberFingerprint } = describeJoin(context, { host, target, info, addresses })
-  const values = { host, member: target.member }
+  const values = { host }
   // Omit the existing member's fingerprint, so that the user can't compare the wrong one.
   const otherFields = plan.fields.filter((field) => field !== memberFingerprint)
 
@@ -350,6 +350,8 @@ function describeJoin({ args, translate }: Context, { host, target, info, addres
   const shellAddresses = addresses.map((address) => address ?? 'ADDRESS')
   const linkFlags = linkOptions(nameLinks(target, shellAddresses))
 
+  // No warning names `member`. It is whichever node responds, so the job may use another, and a changed warning would
+  // make the job ask again.
   const warnings: string[] = []
   if (!args.lose) warnings.push(translate('loses', { host }))
   // A single-node cluster has no quorum between the moment corosync starts expecting a second vote and its arrival.

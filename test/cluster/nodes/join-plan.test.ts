@@ -23,7 +23,7 @@ describe('the plan', () => {
     expect(fieldOf(card, 'Links')).toBe('link0: its address in the network of 172.16.1.103/24')
     expect(fieldOf(card, 'Nodes')).toBe('2 → 3')
     expect(warningsOf(card)).toEqual([
-      expect.stringMatching(/^The job checks pve3 first.* root's password of pve1 is not used/),
+      expect.stringMatching(/^The job checks pve3 first.* root password is not used/),
       expect.stringMatching(/^A join replaces the users, tokens and storages of pve3/),
     ])
     expect(site.harness.enqueued).toEqual([])
