@@ -1,4 +1,5 @@
 /** Another client, such as Terraform, takes VMIDs and locks while Quorum creates guests. */
+
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { createRandom } from '../../../src/simulator/base/random.ts'
@@ -9,6 +10,7 @@ import { killTasks } from '../../../src/simulator/system/tasks.ts'
 import type { LocalWorker } from '../../fixtures/bot-and-worker.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
+import { expectHarm } from '../../harm.ts'
 import { Channel, fieldOf, guestsOf, tasksOf } from './installation.ts'
 
 let installation: TestInstallation
@@ -158,6 +160,8 @@ test('a restarted job does not return to a VMID that it has given up', async () 
 })
 
 test('of two containers with one address at once, the second is asked about', async () => {
+  // `done` confirms the question.
+  expectHarm('duplicate-address')
   const cards = await Promise.all(
     [1, 2].map((n) => new Channel(chat).done(`ct create twin${n} alpine disk:1G ip:10.0.0.8/24`)),
   )

@@ -121,7 +121,9 @@ test.each([
   const { changes, cards } = await talk(conversation)
   const [shownNode = ''] = /pve\d/.exec(cards.at(-2)!.title) ?? []
 
-  expect(changes.map(({ line }) => line.replace(/ snap-\S+/, '')).join('; ')).toBe(meant.replace('SHOWN', shownNode))
+  expect(changes.map(({ line }) => line.replace(/ snap-\S+/, '')).join('; ')).toBe(meant.replace(' node:SHOWN', ''))
+  // The node that the offer chose isn't added to the line, but its job keeps it.
+  if (meant.includes('SHOWN')) expect(changes).toMatchObject([{ defaults: { node: shownNode } }])
   expect(changes.filter(({ dueAtMs }) => dueAtMs !== undefined)).toEqual([])
 })
 

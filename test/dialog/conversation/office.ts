@@ -2,7 +2,9 @@
  * A fixture for testing multi-message conversations with the bot: a small office cluster, and `play`, which sends a
  * series of messages through the real dispatcher.
  */
+
 import type { Message } from '../../../src/core/message.ts'
+import type { ArgumentDefaults } from '../../../src/core/order.ts'
 import { AlertThreads } from '../../../src/features/incidents/cards/alert-threads.ts'
 import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
 import { writeLine } from '../../../src/syntax/write-line.ts'
@@ -89,7 +91,7 @@ export function alertAbout({ services, sim }: CommandHarness, vmid: number): str
 export interface Played {
   cards: (Message & { key: string })[]
   /** The commands that were carried out, without their `at:` argument. `dueAtMs` is the scheduled time, if any. */
-  changes: { line: string; dueAtMs: number | undefined }[]
+  changes: { line: string; dueAtMs: number | undefined; defaults: ArgumentDefaults | undefined }[]
 }
 
 /**
@@ -101,8 +103,8 @@ export async function play(harness: CommandHarness, lines: readonly string[], al
   harness.conversations.forget()
   harness.forgetLanguages()
   delete harness.services.alerts
-  harness.services.observeChange = async ({ path, values, dueAtMs }) =>
-    void played.changes.push({ line: writeLine(catalogue.get(path)!, values), dueAtMs })
+  harness.services.observeChange = async ({ path, values, dueAtMs, defaults }) =>
+    void played.changes.push({ line: writeLine(catalogue.get(path)!, values), dueAtMs, defaults })
 
   const place = alert === undefined ? {} : { thread: alertAbout(harness, vmids[alert as keyof typeof vmids]) }
   for (const line of lines) played.cards.push(await harness.say(line, 'admin', 'en', place))
