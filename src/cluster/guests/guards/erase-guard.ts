@@ -56,9 +56,11 @@ export async function guardErase(
   const isShared = volumes.some((volume) => isOnAllNodes(resources, volume))
   const guests = resources.guests.filter(({ vmid, node }) => vmid !== owner.vmid && (isShared || node === owner.node))
 
-  const fileNames = new Set(volumes.map(({ volid }) => getFileName(volid)))
+  const fileNames = volumes.map(({ volid }) => getFileName(volid))
+  const isNamesake = (drive: Drive): boolean =>
+    drive.kind !== 'unused' && fileNames.includes(getFileName(sourceOf(drive)))
   const listNamesakes = (config: GuestConfig): Drive[] =>
-    parseConfig(config).drives.filter((drive) => drive.kind !== 'unused' && fileNames.has(getFileName(sourceOf(drive))))
+    mentionsAny(config, fileNames) ? parseConfig(config).drives.filter(isNamesake) : []
   const isSuspect = (config: GuestConfig): boolean => listNamesakes(config).length > 0
 
   const effort = context.stage === 'plan' ? efforts.plan : efforts.exhaustive
@@ -77,6 +79,12 @@ export async function guardErase(
     }
   }
   return [...listUnreadDangers(context, 'disks', unread), ...hiddenGuests]
+}
+
+/** Returns whether a setting contains one of the texts. This rules out nearly every guest much faster than parsing. */
+function mentionsAny(config: GuestConfig, texts: readonly string[]): boolean {
+  const settings = Object.values(config).join()
+  return texts.some((text) => settings.includes(text))
 }
 
 /** Returns `vm-100-disk-0` for both `local-lvm:vm-100-disk-0` and `/dev/pve/vm-100-disk-0`. */

@@ -136,8 +136,12 @@ export async function readAddressUsers(
   exceptVmids: readonly number[],
 ): Promise<AddressUsers> {
   const wanted = new Set(addresses.map(({ cidr }) => toBareAddress(cidr)))
-  const listMatches = (config: GuestConfig): FixedAddress[] =>
-    listConnectedAddresses(config).filter(({ cidr }) => wanted.has(toBareAddress(cidr)))
+  const listMatches = (config: GuestConfig): FixedAddress[] => {
+    // Search the text first, which rules out nearly every guest much faster than parsing.
+    const words = Object.values(config).join().toLowerCase().split(/[,=/]/)
+    if (!words.some((word) => wanted.has(word))) return []
+    return listConnectedAddresses(config).filter(({ cidr }) => wanted.has(toBareAddress(cidr)))
+  }
   const isSuspect = (config: GuestConfig): boolean => listMatches(config).length > 0
 
   // Include the guests that are listed as stopped, because the list lags behind a start by up to 10 s.
