@@ -40,7 +40,7 @@ async function cloneHalfway(installation: TestInstallation, bot: Chat, name: str
   clock.setSpeed(0)
   await clock.advance(10)
 
-  const isCopying = ({ title, progress }: Message) => title.includes(name) && (progress?.percent ?? 0) > 50
+  const isCopying = ({ title, progress }: Message) => title.includes(name) && (progress?.stepPercent ?? 0) > 0
   return bot.card(isCopying, `${name} to be copied`, 'general', 20_000)
 }
 
@@ -123,7 +123,12 @@ describe('worker processes', () => {
     expect(questions.map(({ message }) => message.fields?.[0]?.value)).toEqual(Array(2).fill('3 → 2 of 3, 2 needed'))
     for (const [i, { id }] of questions.entries()) await bot.click(people[i]!, id, 'confirm')
     const worker = await installation.worker('q', settings, [], realTakeover)
-    const again = await bot.card(({ text }) => text?.includes('The plan has changed') === true, 'a new question', 'general', 40_000)
+    const again = await bot.card(
+      ({ text }) => text?.includes('The plan has changed') === true,
+      'a new question',
+      'general',
+      40_000,
+    )
     expect(again.message.fields?.[0]?.value).toBe('2 → 1 of 3, 2 needed')
     expect(installation.sim.cluster.nodes.filter(({ power }) => power === 'on')).toHaveLength(2)
     await worker.stop()
