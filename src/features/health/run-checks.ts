@@ -5,7 +5,7 @@
  * the finished report is stored, so a crash leaves the previous one in place. A user's run and the background run can
  * overlap, in which case the one that finishes last merges the two reports.
  */
-import { isTestCopy } from '../../cluster/backups/test-copy.ts'
+import { isTestCopy } from '../../cluster/guests/test-copy.ts'
 import { readSpareNodes, withoutSpares } from '../../cluster/hosts/spare-nodes.ts'
 import { probeStorages, withLvmGuard } from '../../cluster/storage/storage-probes.ts'
 import { isArray } from '../../cluster/storage/storage-types.ts'

@@ -8,8 +8,8 @@
  * `read-partitions.ts` finds and queries the nodes. This file combines what they report with the cluster-wide list.
  */
 
-import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { extractResources, type HaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
+import { isTestCopy } from '../../cluster/guests/test-copy.ts'
 import {
   type ConditionFacts,
   type GuestCondition,

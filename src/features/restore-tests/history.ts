@@ -6,8 +6,8 @@
  * VMIDs, so we have to filter out the results of earlier guests.
  */
 import type { Backup } from '../../cluster/backups/backups.ts'
-import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { matchesFilters } from '../../cluster/guests/selection.ts'
+import { isTestCopy } from '../../cluster/guests/test-copy.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
 import type { Guest, Proxmox, Resources } from '../../proxmox/port.ts'
 import type { RestoreTest, TestHistory, TestSchedule } from './restore-tests.ts'

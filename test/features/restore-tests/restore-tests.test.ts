@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { isTestCopy } from '../../../src/cluster/backups/test-copy.ts'
+import { isTestCopy } from '../../../src/cluster/guests/test-copy.ts'
 import { parseDataBytes } from '../../../src/features/restore-tests/backup-data.ts'
 import { toCsvLines } from '../../../src/features/restore-tests/csv.ts'
 import type { RestoreTest } from '../../../src/features/restore-tests/restore-tests.ts'
@@ -65,6 +65,17 @@ describe('a restore test', () => {
     expect(site.writes.filter((call) => call.includes('/100'))).toEqual([])
     expect(listVmids()).toEqual(before)
     expect(web.guest.keys.protection).toBe(1)
+  })
+
+  test('deletes its copy although the guests of an offline node cannot be read', async () => {
+    const { site, verify, listVmids } = await open()
+    addGuest(site.cluster, { vmid: 200, name: 'mail', node: 'pve3', state: 'stopped', keys: {} })
+    await site.powerOff(3)
+    const before = listVmids()
+
+    await verify()
+
+    expect(listVmids()).toEqual(before)
   })
 
   test('that an earlier release has begun ends with its stored steps, and without a result', async () => {

@@ -23,6 +23,7 @@ import { parseList } from '../config/grammar.ts'
 import { parseConfig } from '../config/parse.ts'
 import { isStartedState, vmidOfSid } from '../ha-state.ts'
 import { refuseUsedVolume } from '../storage-users.ts'
+import { isTestCopy } from '../test-copy.ts'
 import type { Danger, GuardContext } from './dangers.ts'
 import { guardErase, listMigratedVolumes, listOwnVolumes, listReplacedVolumes, listVolumes } from './erase-guard.ts'
 import { guardStart, listNewAddresses } from './start-guard.ts'
@@ -99,7 +100,12 @@ class JobGuards {
   }
 
   async eraseOwnVolumes(guest: GuestRef): Promise<void> {
-    await this.#erase(guest, listOwnVolumes(guest, await this.#proxmox.guestConfig(guest)))
+    const config = await this.#proxmox.guestConfig(guest)
+    const dangers = await this.#findEraseDangers(guest, listOwnVolumes(guest, config))
+
+    // A restore test deletes its copy with nobody there to ask. Only a known user of the copy's disks stops it, because
+    // the test itself made them, and otherwise one offline node would leave a copy behind after every test.
+    if (!isTestCopy(parseConfig(config))) this.#requireAgreed(dangers)
   }
 
   async moveDisk(guest: GuestRef, disk: string): Promise<void> {
@@ -195,10 +201,15 @@ class JobGuards {
   }
 
   async #erase(guest: GuestRef, volumes: readonly VolumeDrive[]): Promise<void> {
-    if (volumes.length === 0) return
+    this.#requireAgreed(await this.#findEraseDangers(guest, volumes))
+  }
+
+  /** @throws UserError `disk-used-elsewhere` */
+  async #findEraseDangers(guest: GuestRef, volumes: readonly VolumeDrive[]): Promise<Danger[]> {
+    if (volumes.length === 0) return []
 
     const resources = await readResources(this.#proxmox, this.#job.signal)
-    this.#requireAgreed(await guardErase(this.#context, resources, guest, volumes))
+    return guardErase(this.#context, resources, guest, volumes)
   }
 
   async #takeAddresses({ vmid }: GuestRef, before: GuestConfig, after: GuestConfig, line = this.#line): Promise<void> {

@@ -7,7 +7,7 @@
  * Proxmox's clock.
  */
 
-import { isTestCopy } from '../../../cluster/backups/test-copy.ts'
+import { isTestCopy } from '../../../cluster/guests/test-copy.ts'
 import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { isConsoleTask } from '../../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../../proxmox/port.ts'
