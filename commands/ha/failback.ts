@@ -10,6 +10,7 @@
  * or forbid the move. workers/ha/ha-failback.ts migrates the others one at a time.
  */
 import { z } from 'zod'
+import { withMigrationGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import { type HaSnapshot, refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type FailbackReason, type LeftGuest, planFailback } from '../../src/cluster/ha/failback-plan.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
@@ -189,7 +190,7 @@ export default defineCommand({
 
     const restartedNames = moves.filter((move) => kindOfMove(move) === 'restarts').map(({ name }) => name)
     const values = { count: moves.length, nodes: [...new Set(moves.map(({ target }) => target))].join(', ') }
-    return planJob(haFailback.job({ moves }), {
+    const plan = planJob(haFailback.job({ moves }), {
       title: translate('title', values),
       running: translate('running', values),
       node: moves[0]!.target,
@@ -200,6 +201,7 @@ export default defineCommand({
         clicks: moves.map(({ name, target }) => translate('click', { name, node: target })),
       },
     })
+    return withMigrationGuard(context, facts.snapshot, moves, plan)
   },
 })
 

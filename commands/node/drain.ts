@@ -10,6 +10,7 @@
  */
 
 import { z } from 'zod'
+import { withMigrationGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import { getConfirmedHaState, type HaSnapshot, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { type PlacementFacts, readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
 import { judgeIntake } from '../../src/cluster/guests/receiving-nodes.ts'
@@ -109,7 +110,8 @@ export default defineCommand({
     { input: 'node drain pve1 local:true', plans: 'node-drain' },
     { input: 'node drain pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, strings, services, signal, userError }) {
+  async plan(context) {
+    const { args, proxmox, cluster, translate, strings, services, signal, userError } = context
     // Start fetching the data that `readMigrationFacts` needs below.
     readPlacementAhead(proxmox, signal)
     const [{ nodes }, { version }] = await Promise.all([
@@ -165,7 +167,7 @@ export default defineCommand({
     ]
 
     // `bounces` marks the moves that HA would undo. The job doesn't need it, because it gets `failbacks` instead.
-    return planJob(nodeDrain.job({ node, failbacks, moves: moves.map(({ bounces, ...move }) => move) }), {
+    const plan = planJob(nodeDrain.job({ node, failbacks, moves: moves.map(({ bounces, ...move }) => move) }), {
       title: translate('title', { node, moves: moves.length, stays: stayFields.length }),
       node,
       fields,
@@ -173,6 +175,7 @@ export default defineCommand({
       explain: { shell, clicks: [translate('click', { node })] },
       state: { ha: getConfirmedHaState(ha), moves, stays },
     })
+    return withMigrationGuard(context, facts.snapshot, moves, plan)
   },
 })
 

@@ -11,6 +11,7 @@
  */
 
 import { z } from 'zod'
+import { withMigrationGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/cluster/ha/cluster-model.ts'
 import { type Drain, planDrain } from '../../src/cluster/ha/drain/drain.ts'
@@ -147,7 +148,8 @@ export default defineCommand({
     { input: 'node update pve3', plans: 'node-update' },
     { input: 'node update pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, strings, services, caller, signal, userError }) {
+  async plan(context) {
+    const { args, proxmox, cluster, translate, strings, services, caller, signal, userError } = context
     const [{ members }, spares] = await Promise.all([
       proxmox.clusterStatus({ signal }),
       readSpareNodes({ proxmox, services, cluster, signal }),
@@ -239,7 +241,7 @@ export default defineCommand({
       absentNodes: absentNodes.length > 0 ? absentNodes : undefined,
       retryLine: formatUpdateCommand(args),
     })
-    return planJob(job, {
+    const plan = planJob(job, {
       title: translate('title', { nodes: joinFirstNames(nodes, caller.language, maxListedCount) }),
       node: nodes[0]!,
       role: 'admin',
@@ -262,6 +264,7 @@ export default defineCommand({
       // The approval is only valid while the same guests would have to be restarted.
       state: restartingMoves.map(({ sid }) => sid).sort(),
     })
+    return withMigrationGuard(context, facts.snapshot, moves, plan)
   },
 })
 

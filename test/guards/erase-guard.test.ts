@@ -120,3 +120,34 @@ test('a job stops at a guest that it cannot read, and the same command then asks
   const card = await site.harness.say(line, 'admin')
   expect([card.state, visibleText(card)]).toEqual(['waiting', expect.stringContaining('VM 229 (vm229)')])
 })
+
+describe('a drain that copies local disks', () => {
+  const line = 'node drain pve3 local:true'
+
+  async function openSiteWithLocalDisk(): Promise<Site> {
+    const site = await openSite('cluster')
+    site.addVm({ keys: { scsi0: `${local},size=1G` } })
+    return site
+  }
+
+  test('is refused if another guest uses one, and says so if that begins after the plan', async () => {
+    const site = await openSiteWithLocalDisk()
+    const job = await approve(site, await site.harness.say(line, 'admin'))
+
+    addUser(site, local)
+    expect((await site.harness.say(line, 'admin')).error?.code).toBe('disk-used-elsewhere')
+    await runJob(site, job)
+    expect(site.config.guests.get(100)!.node).toBe('pve3')
+    expect(site.translated).toContainEqual(expect.objectContaining({ why: expect.stringContaining('Guest twin uses') }))
+  })
+
+  test('names the guests that it could not check, and then goes ahead', async () => {
+    const site = await openSiteWithLocalDisk()
+    site.rewrite(/access\/permissions$/, (paths: Record<string, object>) => ({ ...paths, '/vms/300': {} }))
+
+    const card = await site.harness.say(line, 'admin')
+    expect(visibleText(card)).toContain('Could not check')
+    await runJob(site, await approve(site, card))
+    expect(site.config.guests.get(100)!.node).not.toBe('pve3')
+  })
+})

@@ -59,6 +59,8 @@ export class Site {
   readonly harness: CommandHarness
   /** The write requests that the cluster has received, as `METHOD path`. */
   readonly writes: string[] = []
+  /** The values that the job has put into its texts. */
+  readonly translated: unknown[] = []
   /** Replaces `ADDRESS` in the case's command. */
   hostAddress = ''
   /** Expected events to trigger before a step of the job, such as an admin's manual action, by step name. */
@@ -225,7 +227,10 @@ export async function runJob(
       for (const index of vmids.keys()) await work(index)
     },
     secret: async () => new Secret(harness.sim.root.password),
-    translate: (key, ..._values) => key,
+    translate(key, ...values) {
+      site.translated.push(...values)
+      return key
+    },
     userError: UserError.unchecked,
     beginRound: () => {},
     addCardFields: async () => {},

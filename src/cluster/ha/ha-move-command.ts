@@ -29,12 +29,11 @@ import type { Template } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
-import { listMigratedVolumes, withEraseGuard } from '../guests/guards/erase-guard.ts'
+import { withMigrationGuard } from '../guests/guards/erase-guard.ts'
 import {
   disarmedState,
   findManaged,
   type HaSnapshot,
-  kindOfSid,
   readHa,
   refuseWithoutQuorum,
   sidOf,
@@ -168,9 +167,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       if (stopsRunningGuest(snapshot, payload) || dangers.length > 0 || moveBackObstacles.length > 0)
         plan.risk = 'endangers'
 
-      const owner = { node: sourceNode, kind: kindOfSid(sid), vmid }
-      const volumes = listMigratedVolumes(snapshot, facts.snapshot.configs.get(vmid) ?? {})
-      return withEraseGuard(context, { ...snapshot, guest: owner }, volumes, planJob(worker.job(payload), plan))
+      return withMigrationGuard(context, facts.snapshot, [{ sid }], planJob(worker.job(payload), plan))
     },
   })
 }

@@ -13,6 +13,8 @@ import { efforts, readGuestConfigs } from '../config/config-cache.ts'
 import { type Drive, sourceOf, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import { ownerInName } from '../disks/disk-facts.ts'
+import { vmidOfSid } from '../ha-state.ts'
+import type { PlacementFacts } from '../prediction.ts'
 import { listVolumeAliases } from '../storage-users.ts'
 import {
   type Danger,
@@ -23,6 +25,15 @@ import {
   toGuardContext,
   withDangers,
 } from './dangers.ts'
+
+/** A volume that a job erases, and the guest on whose behalf it does so. */
+export interface Erasure {
+  owner: GuestRef
+  volume: VolumeDrive
+}
+
+export const toErasures = (owner: GuestRef, volumes: readonly VolumeDrive[]): Erasure[] =>
+  volumes.map((volume) => ({ owner, volume }))
 
 /**
  * Returns the plan, with a question if we can't rule out that another guest uses one of the volumes that it erases.
@@ -36,27 +47,44 @@ export async function withEraseGuard(
 ): Promise<Plan> {
   if (plan.kind !== 'run') return plan
 
-  const dangers = await guardErase(toGuardContext(context), facts, facts.guest, volumes)
+  const dangers = await guardErase(toGuardContext(context), facts, toErasures(facts.guest, volumes))
   return withDangers(plan, dangers, context.caller.language)
 }
 
+/** Like `withEraseGuard`, for a plan that migrates these guests and so erases the local volumes that they leave. */
+export async function withMigrationGuard(
+  context: CommonPlanContext,
+  { ha, configs }: Pick<PlacementFacts, 'ha' | 'configs'>,
+  moves: readonly { sid: string }[],
+  plan: Plan,
+): Promise<Plan> {
+  if (plan.kind !== 'run') return plan
+
+  const vmids = new Set(moves.map(({ sid }) => vmidOfSid(sid)))
+  const erasures = ha.guests
+    .filter(({ vmid }) => vmids.has(vmid))
+    .flatMap((guest) => toErasures(guest, listMigratedVolumes(ha, configs.get(guest.vmid) ?? {})))
+  return withDangers(plan, await guardErase(toGuardContext(context), ha, erasures), context.caller.language)
+}
+
 /**
- * Throws if another guest uses one of the owner's volumes. Returns the dangers of the guests that couldn't be checked.
+ * Throws if another guest uses one of the volumes. Returns the dangers of the guests that couldn't be checked.
  * @throws UserError `disk-used-elsewhere`
  */
 export async function guardErase(
   context: GuardContext,
   resources: Resources,
-  owner: GuestRef,
-  volumes: readonly VolumeDrive[],
+  erasures: readonly Erasure[],
 ): Promise<Danger[]> {
-  if (volumes.length === 0) return []
+  if (erasures.length === 0) return []
 
   // The same volume ID on another node is a different volume, unless its storage is shared.
-  const isShared = volumes.some((volume) => isOnAllNodes(resources, volume))
-  const guests = resources.guests.filter(({ vmid, node }) => vmid !== owner.vmid && (isShared || node === owner.node))
+  const sharedErasures = new Set(erasures.filter(({ volume }) => isOnAllNodes(resources, volume)))
+  const couldUse = ({ vmid, node }: Guest, erasure: Erasure): boolean =>
+    vmid !== erasure.owner.vmid && (node === erasure.owner.node || sharedErasures.has(erasure))
+  const guests = resources.guests.filter((guest) => erasures.some((erasure) => couldUse(guest, erasure)))
 
-  const fileNames = volumes.map(({ volid }) => getFileName(volid))
+  const fileNames = erasures.map(({ volume }) => getFileName(volume.volid))
   const isNamesake = (drive: Drive): boolean =>
     drive.kind !== 'unused' && fileNames.includes(getFileName(sourceOf(drive)))
   const listNamesakes = (config: GuestConfig): Drive[] =>
@@ -71,7 +99,7 @@ export async function guardErase(
 
   for (const { guest, config } of configs) {
     for (const drive of listNamesakes(config)) {
-      const reachable = volumes.filter((volume) => guest.node === owner.node || isOnAllNodes(resources, volume))
+      const reachable = erasures.filter((erasure) => couldUse(guest, erasure)).map(({ volume }) => volume)
       if (!(await isOneOf(context, drive, reachable))) continue
 
       const other = getTypableName(context, resources, guest)

@@ -25,7 +25,14 @@ import { isStartedState, vmidOfSid } from '../ha-state.ts'
 import { refuseUsedVolume } from '../storage-users.ts'
 import { isTestCopy } from '../test-copy.ts'
 import type { Danger, GuardContext } from './dangers.ts'
-import { guardErase, listMigratedVolumes, listOwnVolumes, listReplacedVolumes, listVolumes } from './erase-guard.ts'
+import {
+  guardErase,
+  listMigratedVolumes,
+  listOwnVolumes,
+  listReplacedVolumes,
+  listVolumes,
+  toErasures,
+} from './erase-guard.ts'
 import { guardStart, listNewAddresses } from './start-guard.ts'
 
 /** The job whose requests are guarded. */
@@ -118,7 +125,7 @@ class JobGuards {
     if (!guest) return
 
     const volumes = listMigratedVolumes(resources, await this.#proxmox.guestConfig(guest))
-    this.#requireAgreed(await guardErase(this.#context, resources, guest, volumes))
+    this.#requireAgreed(await guardErase(this.#context, resources, toErasures(guest, volumes)))
   }
 
   async deleteVolume(node: string, volid: string): Promise<void> {
@@ -209,7 +216,7 @@ class JobGuards {
     if (volumes.length === 0) return []
 
     const resources = await readResources(this.#proxmox, this.#job.signal)
-    return guardErase(this.#context, resources, guest, volumes)
+    return guardErase(this.#context, resources, toErasures(guest, volumes))
   }
 
   async #takeAddresses({ vmid }: GuestRef, before: GuestConfig, after: GuestConfig, line = this.#line): Promise<void> {

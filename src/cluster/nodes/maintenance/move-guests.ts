@@ -16,6 +16,7 @@ import { bestEffort } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import type { Interruption, RunContext } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
+import { toMessageError } from '../../../syntax/error-message.ts'
 import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import { warnUnlessWorking } from '../../guests/read-condition.ts'
 import type { StayingGuest } from '../../ha/drain/drain.ts'
@@ -98,7 +99,7 @@ async function tryMove(
     return undefined
   } catch (error) {
     if (!(error instanceof UserError)) throw error
-    return error.raw ?? error.code
+    return error.raw ?? toMessageError(context.strings, undefined, error, { job: context.job.id }).says
   }
 }
 
