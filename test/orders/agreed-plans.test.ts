@@ -1,5 +1,5 @@
 /** What users get after they have agreed to a plan, while the cluster changes around it. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
 import { bot, cardIn, create, type, useWaitingBot, withWorker } from './waiting-bot.ts'
 
@@ -145,6 +145,20 @@ describe('a precaution that was refused', () => {
     expect((await type('backup run app2 mode:fast', 'admin')).state).toBe('refused')
 
     expect((await finish(id)).text).toContain('`backup run app2 mode:fast` was refused.')
+  })
+
+  test('makes a scheduled deletion ask when its time comes', async () => {
+    await run(create('old'))
+    const { id } = await type('vm delete old at:in 1h', 'admin')
+    await confirm(id)
+    await approve(id)
+    await type(refusedBackup('old'), 'admin')
+
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 3600_000, shouldAdvanceTime: true })
+    onTestFinished(() => void vi.useRealTimers())
+    const asksAboutBackup = ({ text = '' }: Message) => text.includes(`\`${refusedBackup('old')}\` was refused.`)
+    await withWorker(() => bot.card(asksAboutBackup, 'the question'))
+    expect((await type('vm show old')).error).toBeUndefined()
   })
 })
 
