@@ -1,5 +1,6 @@
-/** The guard for taking a node down, with replicated guests: under crashes, and in a drill with a real bot. */
+/** The guard for taking a node down, under crashes and with a real bot. */
 import { expect, onTestFinished, test } from 'vitest'
+import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import { textOf } from '../features/power/shutdown/site.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
 import { openPair } from './node-guard-site.ts'
@@ -48,4 +49,23 @@ test('a drill on a pair passes without losing writes', async () => {
   )
   expect(message.title, textOf(message)).toContain('Drill passed')
   expect(JSON.stringify(await chat.messages('general'))).not.toContain('"incident":')
+})
+
+test("a cluster shutdown offers to cancel Quorum's own backup", async () => {
+  const installation = await TestInstallation.start({ speed: 0 })
+  onTestFinished(() => installation.close())
+  const keys = { scsi0: 'Storage:vm-100-disk-0,size=500G' }
+  addGuest(installation.sim.cluster, { vmid: 100, name: 'web', node: 'pve3', state: 'stopped', keys })
+  const [chat] = await Promise.all([installation.bot('cancel'), installation.localWorker('cancel')])
+
+  await chat.ask('operator', 'backup run web')
+  const backup = await chat.card(({ log = [] }) => log.length > 0, 'the running backup')
+  await chat.ask('admin', 'cluster shutdown')
+  const question = await chat.card(({ state }) => state === 'waiting', 'the question')
+
+  const cancelLine = `job cancel ${backup.message.job}`
+  expect(textOf(question.message)).toContain(`vzdump 100 (pve3). To stop one instead: \`${cancelLine}\``)
+  await chat.ask('admin', cancelLine)
+  installation.sim.cluster.clock.setSpeed(30)
+  await chat.card(({ title }) => title.startsWith('Cancelled: Backing up'), 'the cancelled backup')
 })
