@@ -121,7 +121,14 @@ async function askMember(proxmox: ProxmoxPort, node: string, options: Options & 
   }
 
   const onlineNodes = listUpNodes(members)
-  if (onlineNodes.includes(node)) throw new UserError('leave-online', { node, by: witness, cluster: cluster.name })
+  if (onlineNodes.includes(node)) {
+    const values = { node, by: witness, cluster: cluster.name }
+    // Guests have to leave first, because they can no longer migrate once their node is off.
+    const { guests } = await proxmox.resources(options)
+    const hasGuests = guests.some((guest) => guest.node === node && !guest.template)
+    const needsDrain = hasGuests && onlineNodes.length > 1
+    throw new UserError(needsDrain ? 'leave-online-guests' : 'leave-online', values).withCode('leave-online')
+  }
   if (!cluster.quorate) throw new UserError('no-quorum', { cluster: cluster.name })
 
   return { cluster: cluster.name, status, witness, onlineNodes }

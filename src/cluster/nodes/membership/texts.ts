@@ -280,6 +280,10 @@ export const clusterErrorsEn = {
     says: '{node} is online, reported by {by}. Only a node that is permanently off can be removed.',
     hint: 'node shutdown {node}   # then unplug its power and network cables',
   },
+  'leave-online-guests': {
+    says: '{node} is online and has guests. Only an empty node that is permanently off can be removed.',
+    hint: 'node drain {node} local:true   # then shut it down',
+  },
   'leave-one-witness': {
     says: 'Only {by} reports that {node} is offline. Two members must confirm it, since a disconnected member sees all others offline.',
     hint: 'endpoints: [https://ADDRESS1:8006, https://ADDRESS2:8006]   # of {cluster}, in quorum.yaml; or start another member',
@@ -507,6 +511,10 @@ export const clusterErrorsEs = defineTranslation(clusterErrorsEn, {
   'leave-online': {
     says: '{node} está en línea, según {by}. Solo se puede quitar un nodo que está apagado para siempre.',
     hint: 'node shutdown {node}   # luego desconecta sus cables de corriente y de red',
+  },
+  'leave-online-guests': {
+    says: '{node} está en línea y tiene guests. Solo se puede quitar un nodo vacío que quede apagado para siempre.',
+    hint: 'node drain {node} local:true   # luego apágalo',
   },
   'leave-one-witness': {
     says: 'Solo {by} informa que {node} está fuera de línea. Lo deben confirmar dos miembros, porque un miembro sin conexión ve a todos los demás fuera de línea.',
