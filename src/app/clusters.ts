@@ -13,7 +13,6 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { hostOf, isLoopback } from '../config/address.ts'
 import type { Config } from '../config.ts'
 import { bestEffort } from '../core/observed.ts'
 import { steadyNow } from '../core/time.ts'
@@ -120,10 +119,7 @@ export const openReaders = (settings: Settings) =>
 /** Creates the clients for workers, which use the `act` token for both reads and changes. */
 export const openWriters = (settings: Settings) => openClients(settings, 'act', createProxmoxWriter)
 
-/**
- * The known nodes of a simulated cluster. A simulated node reports an address such as 172.16.1.104, which may belong to
- * a real machine. So we only return fingerprints for loopback addresses, and no client connects without one.
- */
+/** The known nodes of the lab's cluster, which respond at other addresses than those that they report. */
 class LabNodes extends KnownNodes {
   readonly #hosts: Config['hosts']
 
@@ -141,10 +137,6 @@ class LabNodes extends KnownNodes {
       return host ? { ...member, origin: endpointOrigin(host.endpoint) } : member
     })
     super.learn(reachableMembers)
-  }
-
-  override fingerprintAt(origin: string): string | undefined {
-    return isLoopback(hostOf(new URL(origin))) ? super.fingerprintAt(origin) : undefined
   }
 }
 

@@ -164,6 +164,11 @@ export function nodeReads(
      * respond at their own address, either without quorum or with an error. Never throws.
      */
     cutOffNodes,
+    /**
+     * Returns whether Quorum may connect to an address for this cluster, such as that of a host that wants to join. A
+     * simulated cluster only leads to this machine. Read something from the cluster first, which shows what it is.
+     */
+    mayLeadTo: (origin: string): boolean => endpoints.mayLeadTo(origin),
   }
 }
 

@@ -89,6 +89,9 @@ function buildLabConfig(
     ...fileConfig,
     clusters: [{ name: 'lab', endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000, ups, runsQuorumOn }],
     hosts: hosts.map((host) => ({ ...host, password, tls: { ca } })),
+    // The file's entries are about real machines, whose names and IDs the simulated nodes and guests may share.
+    power: {},
+    probes: {},
     channels: fileConfig.channels.map((channel) => ({ ...channel, cluster: 'lab' })),
     roles: hasOwnRoles ? fileConfig.roles : labRoles,
     approvals: hasOwnRoles

@@ -72,6 +72,8 @@ function createConnector({ endpoints, tls }: ConnectionOptions, watch: SocketWat
 
     if (endpoints.isConfigured(endpoint)) return configuredConnector(options, callback)
 
+    if (!endpoints.mayLeadTo(endpoint)) return callback(new NotConnected(new Error('a simulated address')), null)
+
     const fingerprint = endpoints.fingerprintAt(endpoint)
     if (fingerprint === undefined) return callback(new NotConnected(new Error('not a member any more')), null)
 

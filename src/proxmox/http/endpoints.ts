@@ -11,6 +11,7 @@
  */
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { hostOf, isLoopback } from '../../config/address.ts'
 import type { CallOptions } from './call-options.ts'
 import type { HeavyReads } from './heavy-reads.ts'
 import { type KnownNode, KnownNodes } from './known-nodes.ts'
@@ -232,6 +233,23 @@ export class Endpoints {
     return this.#configured.some((configured) => new URL(configured).origin === new URL(origin).origin)
   }
 
+  /** Records whether a response came from the simulator. One such response marks the cluster for good. */
+  noteSimulated(isSimulated: boolean): void {
+    this.#nodes.isSimulated ||= isSimulated
+  }
+
+  /**
+   * Returns whether Quorum may connect to an origin that isn't in the configuration, for the sake of this cluster.
+   *
+   * A simulated node reports an address such as 172.16.1.104, which may belong to a real machine, so a simulated
+   * cluster only leads to this machine. A loopback endpoint alone doesn't show that a cluster is simulated: Quorum may
+   * run on a real node, or reach one through a tunnel. We only assume it until a node has responded.
+   */
+  mayLeadTo(origin: string): boolean {
+    const isSimulated = this.#nodes.isSimulated ?? this.#configured.every(isOnThisMachine)
+    return !isSimulated || isOnThisMachine(origin)
+  }
+
   /** Returns the fingerprint that a learned endpoint must present, or `undefined` if no member has that address. */
   fingerprintAt(origin: string): string | undefined {
     return this.#nodes.fingerprintAt(origin)
@@ -266,5 +284,7 @@ function compareDrawbacks(a: readonly boolean[], b: readonly boolean[]): number 
   if (index === -1) return 0
   return a[index] ? 1 : -1
 }
+
+const isOnThisMachine = (origin: string): boolean => isLoopback(hostOf(new URL(origin)))
 
 const addressToOrigin = (address: string): string => endpointOrigin(address.includes(':') ? `[${address}]` : address)

@@ -16,6 +16,8 @@ export interface HttpResponse {
   reason: string
   contentType: string
   body: string
+  /** True if the response came from Quorum's simulator, which says so in a header. */
+  isSimulated: boolean
 }
 
 /** Thrown if there was no complete response. `sent` means that the server may have received some of the request. */
@@ -66,7 +68,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
     resolve: (answer: HttpResponse) => void,
     reject: (error: ExchangeFailed) => void,
   ) {
-    this.#response = { endpoint, status: 0, reason: '', contentType: '', body: '' }
+    this.#response = { endpoint, status: 0, reason: '', contentType: '', body: '', isSimulated: false }
     this.#signal = signal
     this.#check = check
     this.#resolve = resolve
@@ -95,6 +97,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
     this.#response.status = status
     this.#response.reason = reason
     this.#response.contentType = String(headers['content-type'] ?? '')
+    this.#response.isSimulated = 'quorum-simulator' in headers
   }
 
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {

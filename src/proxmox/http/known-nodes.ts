@@ -25,12 +25,18 @@ const KnownNode = z.object({
 })
 export type KnownNode = z.output<typeof KnownNode>
 
-const FileContents = z.object({ trust: z.string(), nodes: z.array(KnownNode), names: z.array(z.string()).optional() })
+const FileContents = z.object({
+  trust: z.string(),
+  nodes: z.array(KnownNode),
+  names: z.array(z.string()).optional(),
+  isSimulated: z.boolean().optional(),
+})
 
 interface StoredNodes {
   nodes: readonly KnownNode[]
   /** The names of all nodes, including any without a known address, such as a standalone host. */
   names: readonly string[]
+  isSimulated?: boolean | undefined
 }
 
 const noNodes: StoredNodes = { nodes: [], names: [] }
@@ -58,8 +64,9 @@ export class KnownNodesFile {
         trust,
         nodes,
         names = nodes.map(({ name }) => name),
+        isSimulated,
       } = FileContents.parse(JSON.parse(readFileSync(this.#path, 'utf8')))
-      return trust === this.#trust ? { nodes, names } : noNodes
+      return trust === this.#trust ? { nodes, names, isSimulated } : noNodes
     } catch {
       return noNodes
     }
@@ -107,6 +114,8 @@ export class KnownNodes {
   outsideQuorum: { names: readonly string[]; untilMs: number } = { names: [], untilMs: 0 }
   /** The members according to the last quorate node. A standalone or cut-off host can't know which were removed. */
   confirmedNames: readonly string[] | 'unknown' = 'unknown'
+  /** Whether the nodes are those of Quorum's simulator, or `undefined` if none has responded yet. */
+  isSimulated: boolean | undefined
   /** Called when `members` changes. */
   onChange: (() => void) | undefined
   /** The origins whose last request failed, from any client. This keeps an idle client from waiting on them too. */
@@ -131,6 +140,7 @@ export class KnownNodes {
     this.#stored = file?.read() ?? noNodes
     this.#members = this.#stored.nodes
     this.#listedNames = this.#stored.names
+    this.isSimulated = this.#stored.isSimulated
   }
 
   /** The names of all nodes as last listed by the cluster, possibly before this process started. */
@@ -179,7 +189,7 @@ export class KnownNodes {
 
   /** Writes the file if anything has changed. */
   save(): void {
-    const current = { nodes: this.#members, names: this.#listedNames }
+    const current = { nodes: this.#members, names: this.#listedNames, isSimulated: this.isSimulated }
     if (JSON.stringify(current) === JSON.stringify(this.#stored)) return
     this.#stored = current
     this.#file?.write(current)

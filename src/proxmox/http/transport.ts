@@ -162,6 +162,7 @@ class OpenCall {
   /** Records what the response says about the endpoint, and decides how the call continues. */
   #handleResponse(endpoint: string, response: HttpResponse): 'accept' | 'try-next' | 'give-up' {
     if (!isGatewayStatus(response.status)) {
+      this.#endpoints.noteSimulated(response.isSimulated)
       // Don't make an endpoint the first choice for other calls just because this caller insisted on it.
       if (this.#isEndpointForced) this.#endpoints.recordReachable(response.endpoint)
       else this.#endpoints.recordAnswer(response.endpoint)

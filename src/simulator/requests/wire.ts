@@ -154,6 +154,8 @@ const COMMON_HEADERS = {
   'Cache-Control': 'max-age=0',
   Pragma: 'no-cache',
   Server: 'pve-api-daemon/3.0',
+  // Proxmox doesn't send this. It tells Quorum that the addresses in our responses are made up.
+  'Quorum-Simulator': '1',
 }
 const JSON_TYPE = 'application/json;charset=UTF-8'
 

@@ -53,14 +53,17 @@ export async function inspectNewHost(
 ): Promise<{ newHost: NewHost; target: TargetCluster; info: JoinInfo | undefined }> {
   const { proxmox, signal } = context
   const origin = parseAddress(request.address)
-  assertMayConnect(context, origin)
-  const endpoint = await resolveAddress(origin, proxmox.webUrl)
-  const address = formatAddress(endpoint)
+  assertAdmin(context)
 
   const [target, info] = await Promise.all([
     readTargetCluster(proxmox, { signal }),
     proxmox.joinInfo(undefined, { signal }),
   ])
+  // Check before resolving a name, because a DNS lookup already contacts another machine.
+  assertMayConnect(context, origin)
+  const endpoint = await resolveAddress(origin, proxmox.webUrl)
+  const address = formatAddress(endpoint)
+
   // Reject an existing member, an unfit cluster and invalid links.
   const members = info?.members ?? []
   const ip = ipOf(endpoint)
@@ -82,10 +85,10 @@ export async function inspectNewHost(
 }
 
 /**
- * Throws unless the caller is allowed to make Quorum connect to this address.
- * @throws UserError `not-allowed`, `join-not-simulated`
+ * Throws unless the caller is allowed to make Quorum connect to an address.
+ * @throws UserError `not-allowed`
  */
-function assertMayConnect({ caller, cluster, channel, path, strings, services }: Context, origin: string): void {
+function assertAdmin({ caller, cluster, channel, path, strings, services }: Context): void {
   // Check the role again, because a command can be planned later, such as when its form is submitted, and the user may
   // have lost the role by then.
   if (caller.role !== 'admin') {
@@ -93,12 +96,20 @@ function assertMayConnect({ caller, cluster, channel, path, strings, services }:
     const who = services.access.whoMay('admin', { cluster, channel }).join(', ') || none
     throw new UserError('not-allowed', { command: path, needs: 'admin', have: caller.role ?? none, who })
   }
+}
 
+/**
+ * Throws if the cluster is simulated and the address isn't that of a simulated host.
+ * @throws UserError `join-not-simulated`
+ */
+function assertMayConnect({ proxmox, services }: Context, origin: string): void {
   // Every student is an admin of their simulated cluster, so only allow the configured hosts there.
   const configuredOrigins = services.hosts.map(({ endpoint }) => endpointOrigin(endpoint))
-  if (services.isSimulated && !configuredOrigins.includes(origin)) {
-    throw new UserError('join-not-simulated', { addresses: configuredOrigins.map(formatAddress).join(', ') })
-  }
+  const isAllowed = services.isSimulated ? configuredOrigins.includes(origin) : proxmox.mayLeadTo(origin)
+  if (isAllowed) return
+
+  const addresses = services.isSimulated ? configuredOrigins.map(formatAddress).join(', ') : '127.0.0.1:PORT'
+  throw new UserError('join-not-simulated', { addresses })
 }
 
 /** Throws the appropriate error for an address or certificate that belongs to an existing cluster member. */
