@@ -9,7 +9,7 @@ import { glanceAtSite } from '../src/cluster/guests/site-advice.ts'
 import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
 import { hasSecondNode } from '../src/core/evidence/second-node.ts'
-import { roles } from '../src/core/roles.ts'
+import { any, type RoleScope, roles } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
 import { parseChoice } from '../src/core/values/choice.ts'
 import { aboutAt, aboutCommand } from '../src/dialog/help/about-command.ts'
@@ -214,7 +214,7 @@ export default defineCommand({
     { input: 'help xyzzy', refuses: 'unknown-command' },
   ],
   async plan({ args, caller, cluster, channel, proxmox, translate, services, signal }) {
-    const place = { cluster: cluster || undefined, channel }
+    const place: RoleScope = { cluster: cluster || any, channel }
     // For each role, find the pools in which the user has it, so that the pages can say what the user may run.
     const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(caller.identity, place, role)))
     const inPools = new Map(roles.map((role, i) => [role, poolsByRole[i]!]))

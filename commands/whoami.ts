@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { Field } from '../src/core/message.ts'
-import { isRoleAtLeast, roles } from '../src/core/roles.ts'
+import { any, isRoleAtLeast, type RoleScope, roles } from '../src/core/roles.ts'
 import { knownClusters } from '../src/orders/choose-cluster.ts'
 
 export default defineCommand({
@@ -67,7 +67,7 @@ export default defineCommand({
     const { labels, roles: roleNames } = strings
     const { identity, role, language, tz } = caller
     const person = services.access.person(identity)
-    const place = { cluster: cluster || undefined, channel }
+    const place: RoleScope = { cluster: cluster || any, channel }
     const admins = services.access.whoMay('admin', place)
 
     const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(identity, place, role)))

@@ -36,14 +36,20 @@ export const isRoleAtLeast = (held: Role | undefined, needed: RequiredRole): boo
 export const roleToRequest = (command: { role: RequiredRole; requesterRole?: Role }): RequiredRole =>
   command.requesterRole ?? command.role
 
-/** The context in which a role is checked, since grants can be limited to clusters, channels and pools. */
+/** In a `RoleScope`, says that a role in any one cluster or pool is enough. */
+export const any: unique symbol = Symbol('any')
+
+/**
+ * What a user wants to see or do, and where. A scope that names no cluster is about all clusters, and one that names no
+ * pools is about all guests and nodes. A limited role therefore only applies if the caller says why it should.
+ */
 export interface RoleScope {
-  cluster?: string | undefined
   channel: Target
   /** The user who is making the request. On Discord, we need this to distinguish a direct message from a channel. */
   caller?: Identity | undefined
-  /** The pools of the resources being acted on. A grant that is limited to pools must include all of them. */
-  pools?: readonly (string | undefined)[] | undefined
+  cluster?: string | typeof any
+  /** The pools of the guests in question. A grant that is limited to pools must include all of them. */
+  pools?: readonly (string | undefined)[] | typeof any | undefined
   /** Whether the request affects the whole installation, in which case only a grant without any limits applies. */
   everything?: boolean | undefined
 }
@@ -210,7 +216,7 @@ export class Access {
     const identity = this.person(channel) ? channel : (caller ?? '')
     if (!isDirectMessage({ identity, target: channel })) return this.grants
 
-    const clusterChannels = this.#channelsOf?.(cluster) ?? []
+    const clusterChannels = this.#channelsOf?.(cluster === any ? undefined : cluster) ?? []
     const isVerifiedUser = this.isVerified(identity)
     const restrictWildcards = (grant: Grant): Grant => ({
       ...grant,
@@ -231,7 +237,15 @@ export class Access {
     return this.grants.filter((grant) => grant.who.some((who) => names.has(who)))
   }
 
-  /** Returns the user's highest role in `scope`, or `undefined` if they have none. */
+  /**
+   * Returns whether the user may see or do something that needs the role `needs` in `scope`. Every route, command,
+   * button and list asks this, so that they all apply a role's limits in the same way.
+   */
+  async may(identity: Identity, needs: RequiredRole, scope: RoleScope): Promise<boolean> {
+    return isRoleAtLeast(await this.roleOf(identity, scope), needs)
+  }
+
+  /** Returns the user's highest role in `scope`, or `undefined` if they have none. Use `may` for a decision. */
   async roleOf(identity: Identity, scope: RoleScope): Promise<Role | undefined> {
     const names = await this.#readNames(identity)
     const heldRoles = this.#grantsAt({ ...scope, caller: identity })
@@ -261,7 +275,7 @@ export class Access {
     if (!this.knowsPools) return []
     const names = await this.#readNames(identity)
     const pools = this.#grantsAt({ ...scope, caller: identity }).flatMap((grant) => {
-      const isSufficient = isRoleAtLeast(grant.role, role) && grantAppliesIn({ ...grant, pools: undefined }, scope)
+      const isSufficient = isRoleAtLeast(grant.role, role) && grantAppliesIn(grant, { ...scope, pools: any })
       return isSufficient && grant.who.some((who) => names.has(who)) ? (grant.pools ?? []) : []
     })
     return [...new Set(pools)]
@@ -286,19 +300,21 @@ export class Access {
 function grantAppliesIn(grant: Grant, scope: RoleScope): boolean {
   if (scope.everything) return isUnlimited(grant)
 
-  // A grant that is limited to clusters still applies to commands that need no cluster, such as `help`.
-  const coversCluster = scope.cluster === undefined || isWithinLimit(scope.cluster, grant.clusters)
-  const coversChannel = isWithinLimit(scope.channel, grant.channels)
-  const coversPools = grant.pools === undefined || includesAllPools(grant.pools, scope.pools)
-  return coversCluster && coversChannel && coversPools
+  const { channel, cluster, pools = [] } = scope
+  const coversChannel = isWithinLimit([channel], grant.channels)
+  const coversCluster = cluster === any || isWithinLimit([cluster], grant.clusters)
+  const coversPools = pools === any || isWithinLimit(pools, grant.pools)
+  return coversChannel && coversCluster && coversPools
 }
 
-const isWithinLimit = (value: string, limit: readonly string[] | undefined): boolean =>
-  limit === undefined || limit.includes(value)
-
-/** Returns whether all of `pools` are granted. An empty list, or a resource without a pool, gives `false`. */
-const includesAllPools = (granted: readonly string[], pools: RoleScope['pools']): boolean =>
-  pools !== undefined && pools.length > 0 && pools.every((pool) => pool !== undefined && granted.includes(pool))
+/**
+ * Returns whether a limit allows all of `names`. A limit never allows an empty list, or a missing name such as the pool
+ * of a guest that has none.
+ */
+function isWithinLimit(names: readonly (string | undefined)[], limit: readonly string[] | undefined): boolean {
+  if (limit === undefined) return true
+  return names.length > 0 && names.every((name) => name !== undefined && limit.includes(name))
+}
 
 export interface PooledGuest {
   vmid: number

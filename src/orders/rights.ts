@@ -19,6 +19,7 @@ import type { ProxmoxPort } from '../core/ports.ts'
 import type { PooledGuest, PoolScope } from '../core/roles.ts'
 import {
   type Access,
+  any,
   type Identity,
   isRoleAtLeast,
   type RequiredRole,
@@ -32,11 +33,14 @@ import type { DispatchServices } from './events.ts'
 
 type Clusters = Pick<DispatchServices['clusters'], 'get'>
 
-/** Returns the scope (cluster, channel and pools) in which to look up a user's role for an order or job. */
+/**
+ * Returns the scope (cluster, channel and pools) in which to look up a user's role for an order or job. A role in any
+ * cluster is enough for an order without one, such as `job list`, whose command checks each item that it shows.
+ */
 export const toRoleScope = (
   { cluster, everything, within }: Pick<Order, 'cluster' | 'everything' | 'within'>,
   channel: Target,
-): RoleScope => ({ cluster: cluster || undefined, everything, channel, pools: within && listPools(within) })
+): RoleScope => ({ cluster: cluster || any, everything, channel, pools: within && listPools(within) })
 
 /** Like `toRoleScope`, but omits the guests' pools, so that only roles without a pool limit apply. */
 export const toRoleScopeWithoutPools = ({ within: _within, ...order }: Order, channel: Target): RoleScope =>
@@ -182,7 +186,7 @@ export async function readCurrentRole(
   clusters: Clusters,
 ): Promise<Role | undefined> {
   const role = await access.roleOf(identity, place)
-  if (isRoleAtLeast(role, needs) || within === undefined || !place.cluster) return role
+  if (isRoleAtLeast(role, needs) || within === undefined || typeof place.cluster !== 'string') return role
 
   return access.roleOf(identity, { ...place, pools: await readCurrentPools(within, clusters.get(place.cluster)) })
 }

@@ -158,8 +158,7 @@ describe('roles', () => {
       [{ name: 'ana', ids: ['web:ana', 'slack:U1'] }],
       { groupsOf: async (identity) => (identity.startsWith('web:') ? ['web:*'] : []) },
     )
-    const role = (identity: string, cluster: string | undefined, channel: string) =>
-      access.roleOf(identity, { cluster, channel })
+    const role = (identity: string, cluster: string, channel: string) => access.roleOf(identity, { cluster, channel })
     expect(await role('web:ana', 'lab', 'web:ops')).toBe('operator')
     expect(await role('slack:U1', 'lab', 'web:ops')).toBe('operator')
     expect(await role('web:ana', 'main', 'web:ops')).toBe('viewer')

@@ -14,7 +14,7 @@ import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Config, Environment } from '../../config.ts'
 import { orderCardKey } from '../../core/cards/card-keys.ts'
 import { pickLanguage } from '../../core/language.ts'
-import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
+import { any, isRoleAtLeast, type RoleScope, roleToRequest } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
@@ -131,7 +131,7 @@ function createPorts({
     listChannels: async () => addConfiguredChannels(config, await channels.list()),
     mayRead: async (identity, channel) => {
       const target = `web:${channel}`
-      const scope = { cluster: clusterOf(target), channel: target }
+      const scope: RoleScope = { cluster: clusterOf(target) ?? any, channel: target }
       const role = await access.roleOf(identity, scope)
       return role !== undefined || (await access.poolsOf(identity, scope, 'viewer')).length > 0
     },
@@ -198,7 +198,7 @@ function createCompleter({
   const channels = describeChannels(config)
   return async (request: { identity: string; channel: string; text: string; locales: string[] }) => {
     const cluster = channels.clusterOf(request.channel) ?? (readers.names.length === 1 ? readers.names[0] : undefined)
-    const scope = { cluster, channel: request.channel }
+    const scope: RoleScope = { cluster: cluster ?? any, channel: request.channel }
     const role = await runtime.access.roleOf(request.identity, scope)
     // A user without a cluster-wide role may still have one in some pools, and then only sees those pools' guests.
     const pools = isRoleAtLeast(role, 'viewer') ? [] : await runtime.access.poolsOf(request.identity, scope, 'viewer')

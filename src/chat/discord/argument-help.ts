@@ -9,7 +9,7 @@ import type { Choice } from '../../core/cards/choices.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import { type Identity, isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
+import { any, type Identity, isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import { describeArg, findArg } from '../../core/values/args.ts'
 import { type Addressing, chooseCluster, takesCommands } from '../../orders/choose-cluster.ts'
 import { buildFormFields } from '../../orders/form.ts'
@@ -71,7 +71,10 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     if (values.cluster !== undefined && !ports.clusterNames.includes(values.cluster)) return undefined
 
     const cluster = await chooseCluster(values.cluster, { identity, target }, ports)
-    const { role, pools } = await rightsFor(ports.access, entry.command, identity, { cluster, channel: target })
+    const { role, pools } = await rightsFor(ports.access, entry.command, identity, {
+      cluster: cluster ?? any,
+      channel: target,
+    })
     return isRoleAtLeast(role, roleToRequest(entry.command)) ? { entry, cluster, pools } : undefined
   }
 
