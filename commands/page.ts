@@ -28,16 +28,17 @@ import {
 } from '../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import {
+  findOncall,
   findRecipient,
   listColleagues,
-  listOncall,
   type Recipient,
   toPlainText,
 } from '../src/features/incidents/oncall/pages/find-recipient.ts'
-import { listOperatorAccounts, preferOwnIncidents } from '../src/features/incidents/oncall/pages/handover-rules.ts'
+import { preferOwnIncidents } from '../src/features/incidents/oncall/pages/handover-rules.ts'
 import { pageErrors } from '../src/features/incidents/oncall/pages/page-errors.ts'
 import { writeStatusCard } from '../src/features/incidents/oncall/pages/page-messages.ts'
 import { isReachable, type PageRequest, pageLimit } from '../src/features/incidents/oncall/pages/pages.ts'
+import { findResponder } from '../src/features/incidents/oncall/responders.ts'
 import { nameClusterInTitle } from '../src/orders/name-cluster.ts'
 import { formatFormLine } from '../src/orders/request.ts'
 
@@ -159,18 +160,16 @@ export default defineCommand({
     { input: 'page anna', refuses: 'unknown-person-near' },
   ],
   async plan(context) {
-    const { args, channel, translate, services, userError } = context
+    const { args, translate, services, userError } = context
     // In a student's practice lab, there are no colleagues to page.
     if (services.student) throw userError('no-colleagues')
     if (args.handover) return planHandover(context)
 
     const incidentId = await findIncidentId(context)
     const incident = incidentId === undefined ? undefined : await findIncident(context, incidentId)
-    if (args.person === undefined) return offerPeople(context, incident?.id)
+    if (args.person === undefined) return offerPeople(context, incident)
 
-    // Rejoin the two arguments and let `findRecipient` decide where the name ends and the reason begins.
-    const { person, reason } = await findRecipient(`${args.person} ${args.text ?? ''}`.trim(), channel, services)
-    const draft = draftPage(context, { person, reason }, incident)
+    const draft = await draftPage(context, await readRecipient(context, incident), incident)
     return planAction({
       title: translate('title', { person: draft.personName }),
       fields: optionalField(translate('reason'), draft.text),
@@ -207,19 +206,15 @@ async function planHandover(context: Context) {
   if (args.person === undefined) return offerOperators(context, incident)
 
   // If the name matches nobody, as in "hand this to an admin", offer a choice of colleagues instead of failing.
-  const recipient = await findRecipient(`${args.person} ${args.text ?? ''}`.trim(), channel, services).catch(
-    (error) => {
-      if (error instanceof UserError && error.code.startsWith('unknown-person')) return undefined
-      throw error
-    },
-  )
+  const recipient = await readRecipient(context, incident).catch((error) => {
+    if (error instanceof UserError && error.code.startsWith('unknown-person')) return undefined
+    throw error
+  })
   if (!recipient) return offerOperators(context, incident)
 
-  const draft = draftPage(context, recipient, incident)
-  const { cluster } = incident
-  const accounts = await listOperatorAccounts(recipient.person, { cluster, channel }, services)
+  const draft = await draftPage(context, recipient, incident)
+  const { accounts } = draft
   if (accounts.some((account) => access.samePerson(account, caller.identity))) throw userError('handover-to-self')
-  if (accounts.length === 0) throw userError('cannot-take-over', { person: draft.personName, cluster })
 
   return planAction({
     title: translate('handOver', { person: draft.personName }),
@@ -227,7 +222,7 @@ async function planHandover(context: Context) {
     explain: { shell: [], clicks: [] },
     async act(id) {
       // Send the page first. Its rate limits may reject it, and the incident must not show an offer that nobody got.
-      const card = await sendPage(context, { ...draft, accounts, isHandover: true, id, atMs: Date.now() })
+      const card = await sendPage(context, { ...draft, isHandover: true, id, atMs: Date.now() })
       // `once` makes the action idempotent, and `page` links the offer to the page that we just sent.
       const action = { ...offer, once: id, page: id, to: draft.personName, accounts }
       await changeIncident(incident.id, action, { target: channel }, caller, services)
@@ -236,27 +231,57 @@ async function planHandover(context: Context) {
   })
 }
 
+/** Rejoins the two arguments, and lets `findRecipient` decide where the name ends and the reason begins. */
+async function readRecipient(context: Context, incident: Incident | undefined): Promise<Recipient> {
+  const { args, channel, services } = context
+  const clusters = await listClustersMeant(context, incident)
+  return findRecipient(`${args.person} ${args.text ?? ''}`.trim(), { channel, clusters }, services)
+}
+
+/** Returns the cluster of the incident or of the channel, or else all clusters in which the caller is an operator. */
+async function listClustersMeant(context: Context, incident: Incident | undefined): Promise<string[]> {
+  const { caller, channel, services } = context
+  const { access, channels, clusterNames } = services
+  if (incident) return [incident.cluster]
+
+  const verdicts = await Promise.all(
+    clusterNames.map((cluster) => access.may(caller.identity, 'operator', { cluster, channel })),
+  )
+  const ownClusters = clusterNames.filter((_, i) => verdicts[i])
+  const channelCluster = ownClusters.find((cluster) => cluster === channels.clusterOf(channel))
+  return channelCluster === undefined ? ownClusters : [channelCluster]
+}
+
 /**
  * Builds the page to send, except for its ID and time.
- * @throws UserError `cannot-be-paged` if we have no way to reach the person
+ * @throws UserError `cannot-be-paged` if we have no way to reach the person, and `has-no-role`, `cannot-act` or
+ *   `cannot-take-over` if they may not get this page
  */
-function draftPage(
+async function draftPage(
   context: Context,
   { person, reason }: Recipient,
   incident: Incident | undefined,
-): Omit<PageRequest, 'id' | 'atMs'> {
-  const { caller, services, userError } = context
+): Promise<Omit<PageRequest, 'id' | 'atMs'>> {
+  const { args, caller, services, userError } = context
   const { access, pages } = services
   const personName = access.nameOf(person)
-  const reach = pages.reachOf(person)
-  if (!isReachable(reach)) throw userError('cannot-be-paged', { person: personName })
+  if (!isReachable(pages.reachOf(person))) throw userError('cannot-be-paged', { person: personName })
+
+  const responder = await findResponder(person, incident?.cluster, services)
+  // A handover is accepted with a button, so it needs a chat account.
+  if (incident && args.handover && !responder?.accounts.length) {
+    throw userError('cannot-take-over', { person: personName, cluster: incident.cluster })
+  }
+  if (!responder || !isReachable(responder)) {
+    if (!incident) throw userError('has-no-role', { person: personName })
+    throw userError('cannot-act', { person: personName, cluster: incident.cluster, incident: incident.id })
+  }
 
   return {
     by: caller.identity,
     byName: access.nameOf(caller.identity),
-    person,
+    ...responder,
     personName,
-    ...reach,
     // Strip a leading comma or semicolon left over from a sentence like "hand this to ana, I am going to bed".
     text: toPlainText(reason).replace(/^[,;]\s*/, '') || undefined,
     incident: incident && {
@@ -314,10 +339,9 @@ function offerIncidents(context: Context, incidents: readonly Incident[]) {
 
 /** Replies with a button for each colleague who could take over the incident, starting with those on call. */
 async function offerOperators(context: Context, incident: Incident) {
-  const { caller, channel, translate, services } = context
+  const { caller, translate, services } = context
   const actions: Action[] = []
-  for (const person of await listColleagues(caller.identity, services)) {
-    const accounts = await listOperatorAccounts(person, { cluster: incident.cluster, channel }, services)
+  for (const { person, accounts } of await listColleagues(caller.identity, incident.cluster, services)) {
     if (accounts.length === 0) continue
 
     const label = translate('handOver', { person: services.access.nameOf(person) })
@@ -334,16 +358,17 @@ async function offerOperators(context: Context, incident: Incident) {
 }
 
 /** Replies to a `page` command without a name. It pages nobody, and offers buttons with the person on call first. */
-async function offerPeople({ args, caller, translate, services }: Context, incidentId: string | undefined) {
+async function offerPeople(context: Context, incident: Incident | undefined) {
+  const { args, caller, translate, services } = context
   const { access } = services
-  const [oncall] = await listOncall(services)
-  const colleagues = await listColleagues(caller.identity, services)
+  const oncall = await findOncall(await listClustersMeant(context, incident), services)
+  const colleagues = await listColleagues(caller.identity, incident?.cluster, services)
 
   const values: Record<string, string> = {}
   if (args.text !== undefined) values.text = toPlainText(args.text)
-  if (incidentId !== undefined) values.incident = incidentId
+  if (incident) values.incident = incident.id
 
-  const actions = colleagues.slice(0, maxRecipientButtons).map((person) => {
+  const actions = colleagues.slice(0, maxRecipientButtons).map(({ person }) => {
     const line = formatFormLine({ path: 'page', values: { person, ...values } })
     return commandButton(line, translate('title', { person: access.nameOf(person) }))
   })

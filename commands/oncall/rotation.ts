@@ -10,9 +10,15 @@ import { z } from 'zod'
 import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
 import { personErrors } from '../../src/cluster/access/team-errors.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
-import type { Field } from '../../src/core/message.ts'
+import type { Field, Message } from '../../src/core/message.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
+import {
+  coverageErrors,
+  describeOnCall,
+  describeUncovered,
+  listChains,
+} from '../../src/features/incidents/oncall/coverage.ts'
 import { listEscalationOrder, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { describeHandoff, readRotation, rotationErrors } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
@@ -49,11 +55,11 @@ export default defineCommand({
         nextValue: '{name}, from {time}',
         handoff: 'Handoff',
         source: 'Set by',
-        cannotAct: '{name} can get alerts but cannot acknowledge them. To allow it: `team add {account} operator`',
       },
       errors: {
         ...personErrors.en,
         ...rotationErrors.en,
+        ...coverageErrors.en,
         'reset-alone': { says: 'reset takes neither people nor a handoff.', hint: 'oncall rotation reset:true' },
       },
     },
@@ -76,11 +82,11 @@ export default defineCommand({
         nextValue: '{name}, desde {time}',
         handoff: 'Relevo',
         source: 'Definida por',
-        cannotAct: '{name} puede recibir alertas, pero no reconocerlas. Para permitirlo: `team add {account} operator`',
       },
       errors: {
         ...personErrors.es,
         ...rotationErrors.es,
+        ...coverageErrors.es,
         'reset-alone': 'reset no admite personas ni relevo.',
       },
     },
@@ -93,9 +99,10 @@ export default defineCommand({
     { input: 'oncall rotation', answers: true },
     { input: 'oncall rotation ana web:operator handoff:"fri 17:00"', answers: true },
     { input: 'oncall rotation ana pedro', refuses: 'not-in-team' },
+    { input: 'oncall rotation ana web:viewer', refuses: 'cannot-respond' },
   ],
   async plan({ args, caller, channel, translate, services, userError }) {
-    const { access, oncall, team } = services
+    const { access, clusterNames, oncall, team } = services
     const { tz, rotation: current } = team.oncall
     const now = oncall.now()
     const swaps = await oncall.swaps()
@@ -105,48 +112,61 @@ export default defineCommand({
     const describeTitle = (rotation: WeeklyRotation | undefined): string =>
       rotation ? translate('shown', { people: listPeople(rotation) }) : translate('none')
     /** Builds the fields that show who is on call now and next, including swaps, and when the handoff is. */
-    const describeRotation = (rotation: WeeklyRotation | undefined): Field[] => {
+    const describeRotation = async (rotation: WeeklyRotation | undefined): Promise<Field[]> => {
       if (!rotation) return []
       const applicableSwaps = swaps.filter(({ person }) => rotation.everyone.includes(person))
-      const onCallAt = (at: number): string => listEscalationOrder(at, { rotation, tz }, applicableSwaps)[0]!
+      const onCallAt = async (at: number): Promise<string> => {
+        const order = listEscalationOrder(at, { rotation, tz }, applicableSwaps)
+        return describeOnCall(await listChains(order, clusterNames, services), caller.language)
+      }
       const { until } = turnAt(now, rotation, tz)
       return [
-        { name: translate('onCall'), value: onCallAt(now) },
+        { name: translate('onCall'), value: await onCallAt(now) },
         {
           name: translate('next'),
-          value: translate('nextValue', { name: onCallAt(until), time: timestampMarkup(until, caller) }),
+          value: translate('nextValue', { name: await onCallAt(until), time: timestampMarkup(until, caller) }),
         },
         { name: translate('handoff'), value: `${describeHandoff(rotation.handoff, caller.language)} (${tz})` },
       ]
+    }
+    const listWarnings = async (rotation: WeeklyRotation | undefined): Promise<string[]> => {
+      const people = rotation?.everyone ?? []
+      return describeUncovered(people, await listChains(people, clusterNames, services), caller.language)
+    }
+    const describeResult = (rotation: WeeklyRotation | undefined, fields: Field[], warnings: string[]): Message => {
+      const done = { title: describeTitle(rotation), fields }
+      return warnings.length === 0 ? { state: 'ok', ...done } : { ...done, state: 'warning', text: warnings.join('\n') }
     }
 
     const isChange = args.people !== undefined || args.handoff !== undefined
     if (args.reset && isChange) throw userError('reset-alone')
     if (args.reset) {
-      const fields = describeRotation(team.configuredRotation)
+      const fields = await describeRotation(team.configuredRotation)
+      const warnings = await listWarnings(team.configuredRotation)
       return planAction({
         title: translate('backToFile'),
         fields,
+        warnings,
         explain: { shell: [], clicks: [] },
         async act() {
           await team.resetRotation()
-          return { state: 'ok', title: describeTitle(team.configuredRotation), fields }
+          return describeResult(team.configuredRotation, fields, warnings)
         },
       })
     }
 
     if (!isChange) {
-      const fields = describeRotation(current)
+      const fields = await describeRotation(current)
       const by = team.chatRotation?.by
       if (current)
         fields.push({ name: translate('source'), value: by === undefined ? 'quorum.yaml' : access.nameOf(by) })
-      return answer({ title: describeTitle(current), text: translate('howToSet'), fields })
+      const text = [...(await listWarnings(current)), translate('howToSet')].join('\n')
+      return answer({ title: describeTitle(current), text, fields })
     }
 
-    // `viewers` are the people in the new rotation whose role doesn't allow them to acknowledge alerts.
-    const { turns, viewers } = await readRotation(args, channel, services)
-    const planFields = describeRotation(turns)
-    const warnings = viewers.map(({ name, account }) => translate('cannotAct', { name, account }))
+    const turns = await readRotation(args, channel, services)
+    const planFields = await describeRotation(turns)
+    const warnings = await listWarnings(turns)
     return planAction({
       title: translate('set', { people: listPeople(turns) }),
       fields: planFields,
@@ -154,11 +174,7 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         await team.setRotation(turns, caller.identity)
-
-        const done = { title: describeTitle(turns), fields: planFields }
-        return warnings.length === 0
-          ? { state: 'ok', ...done }
-          : { ...done, state: 'warning', text: warnings.join('\n') }
+        return describeResult(turns, planFields, warnings)
       },
     })
   },

@@ -6,6 +6,13 @@ import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
+import {
+  coverageErrors,
+  describeOnCall,
+  describeUncovered,
+  listChains,
+  requireCoverage,
+} from '../../src/features/incidents/oncall/coverage.ts'
 import { listEscalationOrder } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 import { quoteArg } from '../../src/syntax/write-line.ts'
@@ -31,9 +38,11 @@ export default defineCommand({
         before: 'On call until now',
         until: 'Until',
         done: '{person} is on call',
+        doneFor: '{person} is on call for {clusters}',
         none: 'nobody',
       },
       errors: {
+        ...coverageErrors.en,
         'not-in-rotation': {
           says: '{given} is not in the rotation: {people}. An admin changes it with `oncall rotation`.',
           hint: '{next}',
@@ -49,9 +58,11 @@ export default defineCommand({
         before: 'De guardia hasta ahora',
         until: 'Hasta',
         done: '{person} está de guardia',
+        doneFor: '{person} está de guardia para {clusters}',
         none: 'nadie',
       },
       errors: {
+        ...coverageErrors.es,
         'not-in-rotation':
           '{given} no está en la rotación: {people}. Un administrador la cambia con `oncall rotation`.',
       },
@@ -66,7 +77,7 @@ export default defineCommand({
     { input: 'oncall set pedro', refuses: 'not-in-rotation' },
   ],
   async plan({ args, caller, channel, translate, services, userError }) {
-    const { oncall } = services
+    const { clusterNames, oncall } = services
     const { plan } = oncall
     const person = await findInRotation(args.person, channel, services)
     if (person === undefined) {
@@ -76,19 +87,29 @@ export default defineCommand({
       throw userError('not-in-rotation', { given: args.person, people, next: suggestion })
     }
 
+    await requireCoverage(person, services)
+
     const from = oncall.now()
     const until = from + hoursByChoice[args.for] * 3_600_000
     const swaps = await oncall.swaps()
-    const currentPerson = listEscalationOrder(from, plan, swaps)[0] ?? translate('none')
+    const chains = await listChains(listEscalationOrder(from, plan, swaps), clusterNames, services)
+    const warnings = describeUncovered([person], chains, caller.language)
     const untilField = { name: translate('until'), value: timestampMarkup(until, caller) }
 
     return planAction({
       title: translate('title', { person }),
-      fields: [{ name: translate('before'), value: currentPerson }, untilField],
+      fields: [{ name: translate('before'), value: describeOnCall(chains, caller.language) }, untilField],
+      warnings,
       explain: { shell: [], clicks: [] },
       async act() {
         await oncall.addSwap({ person, from, until, by: caller.identity })
-        return { state: 'ok', title: translate('done', { person }), fields: [untilField] }
+
+        const fields = [untilField]
+        if (warnings.length === 0) return { state: 'ok', title: translate('done', { person }), fields }
+
+        const covered = chains.filter(({ people }) => people.includes(person)).map(({ cluster }) => cluster)
+        const title = translate('doneFor', { person, clusters: covered.join(', ') })
+        return { state: 'warning', title, text: warnings.join('\n'), fields }
       },
     })
   },

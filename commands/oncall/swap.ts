@@ -7,6 +7,12 @@ import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
+import {
+  coverageErrors,
+  describeUncovered,
+  listChains,
+  requireCoverage,
+} from '../../src/features/incidents/oncall/coverage.ts'
 import { turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
@@ -29,6 +35,7 @@ export default defineCommand({
         done: 'Turns of {one} and {other} swapped',
       },
       errors: {
+        ...coverageErrors.en,
         'no-such-pair': { says: 'Give two different people of the rotation: {people}.', hint: 'oncall who' },
       },
     },
@@ -42,6 +49,7 @@ export default defineCommand({
         done: 'Turnos de {one} y {other} intercambiados',
       },
       errors: {
+        ...coverageErrors.es,
         'no-such-pair': 'Indica dos personas distintas de la rotación: {people}.',
       },
     },
@@ -64,6 +72,10 @@ export default defineCommand({
       throw userError('no-such-pair', { one: args.one, other: args.other, people })
     }
 
+    for (const person of [one, other]) await requireCoverage(person, services)
+    const chains = await listChains(plan.rotation.everyone, services.clusterNames, services)
+    const warnings = describeUncovered([one, other], chains, caller.language)
+
     const now = oncall.now()
     // Store the exchange as two temporary overrides, in which each person covers the other's next turn.
     const swaps = [
@@ -78,10 +90,14 @@ export default defineCommand({
     return planAction({
       title: translate('title', { one, other }),
       fields,
+      warnings,
       explain: { shell: [], clicks: [] },
       async act() {
         for (const swap of swaps) await oncall.addSwap(swap)
-        return { state: 'ok', title: translate('done', { one, other }), fields }
+
+        const done = { title: translate('done', { one, other }), fields }
+        if (warnings.length === 0) return { state: 'ok', ...done }
+        return { ...done, state: 'warning', text: warnings.join('\n') }
       },
     })
   },

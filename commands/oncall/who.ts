@@ -1,11 +1,17 @@
 /**
  * The `oncall who` command, which shows who is on call and in which order the others are alerted. It also lists swapped
- * turns, maintenance windows and quiet hours.
+ * turns, maintenance windows and quiet hours. It only speaks of the clusters that the user may see.
  */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { describeWindowEnd, nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
+import {
+  describeChains,
+  describeOnCall,
+  describeUncovered,
+  listChains,
+} from '../../src/features/incidents/oncall/coverage.ts'
 import { listEscalationOrder, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 
 export default defineCommand({
@@ -21,6 +27,7 @@ export default defineCommand({
       args: {},
       strings: {
         title: '{person} is on call',
+        titleByCluster: 'On call: {people}',
         nobody: 'Nobody is on call',
         configure: 'An admin sets the rotation with `oncall rotation NAME NAME`.',
         chain: 'Alerted in this order',
@@ -39,6 +46,7 @@ export default defineCommand({
       args: {},
       strings: {
         title: '{person} está de guardia',
+        titleByCluster: 'De guardia: {people}',
         nobody: 'Nadie está de guardia',
         configure: 'Un administrador define la rotación con `oncall rotation NOMBRE NOMBRE`.',
         chain: 'Se alerta en este orden',
@@ -60,14 +68,23 @@ export default defineCommand({
     es: ['a quién (despierto|le aviso)', 'quién está de guardia'],
   },
   examples: [{ input: 'oncall who', answers: true }],
-  async plan({ caller, translate, strings, services: { oncall } }) {
+  async plan({ caller, channel, translate, strings, services }) {
+    const { access, clusterNames, oncall } = services
     const { plan } = oncall
     const now = oncall.now()
     const formatTime = (at: number) => timestampMarkup(at, caller)
 
+    const verdicts = await Promise.all(
+      clusterNames.map((cluster) => access.may(caller.identity, 'viewer', { cluster, channel })),
+    )
+    const clusters = clusterNames.filter((_, i) => verdicts[i])
+
     const swaps = (await oncall.swaps()).filter(({ until }) => until > now)
-    const windows = (await oncall.windows()).filter(({ until }) => until > now)
+    const windows = (await oncall.windows()).filter(({ until, cluster }) => until > now && clusters.includes(cluster))
     const escalationOrder = listEscalationOrder(now, plan, swaps)
+    const chains = await listChains(escalationOrder, clusters, services)
+    const onCall = new Set(chains.map(({ people }) => people[0]))
+    const isNobodyOnCall = chains.every(({ people }) => people.length === 0)
     const quietUntilMs = quietUntil(now, plan)
     const turn = plan.rotation && turnAt(now, plan.rotation, plan.tz)
 
@@ -83,7 +100,7 @@ export default defineCommand({
     )
 
     const fields = [
-      { name: translate('chain'), value: escalationOrder.join(' → ') },
+      { name: translate('chain'), value: isNobodyOnCall ? '' : describeChains(chains, caller.language) },
       { name: translate('until'), value: turn ? formatTime(turn.until) : '' },
       { name: translate('swaps'), value: swapLines.join('\n') },
       { name: translate('windows'), value: windowLines.join('\n') },
@@ -94,9 +111,15 @@ export default defineCommand({
     ]
     const filledFields = fields.filter(({ value }) => value !== '')
 
-    const [person] = escalationOrder
-    if (person === undefined)
-      return answer({ title: translate('nobody'), text: translate('configure'), fields: filledFields })
-    return answer({ title: translate('title', { person }), fields: filledFields })
+    const gaps = describeUncovered(escalationOrder, chains, caller.language)
+    if (isNobodyOnCall) {
+      const text = [...gaps, translate('configure')].join('\n')
+      return answer({ title: translate('nobody'), text, fields: filledFields })
+    }
+
+    const people = describeOnCall(chains, caller.language)
+    const title = onCall.size === 1 ? translate('title', { person: people }) : translate('titleByCluster', { people })
+    if (gaps.length === 0) return answer({ title, fields: filledFields })
+    return answer({ title, text: gaps.join('\n'), fields: filledFields })
   },
 })

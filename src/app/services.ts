@@ -38,6 +38,7 @@ declare module '../core/services.ts' {
      * Whether the clusters are simulated (the lab or a student's). If so, users can't make Quorum contact other hosts.
      */
     isSimulated: boolean
+    channels: { clusterOf(target: string): string | undefined; posts(cluster: string): readonly string[] }
     /** The hosts in quorum.yaml, whether or not they have joined a cluster. */
     hosts: readonly KnownHost[]
     /**

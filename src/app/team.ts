@@ -5,13 +5,14 @@
  * the two on every access. This file also searches Slack and Discord for accounts, so that admins can add a user by
  * name.
  */
-import { withTimeLimit } from '../chat/time-limit.ts'
+
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
 import type { Team, TeamStore } from '../cluster/access/team.ts'
 import type { TeamRecord } from '../cluster/access/team-record.ts'
 import type { Config } from '../config.ts'
 import type { Log } from '../core/log.ts'
 import type { Services } from '../core/services.ts'
+import { withTimeLimit } from '../core/time-limit.ts'
 import type { RecordCrypto } from '../engine/store/record-crypto.ts'
 import type { Redis } from '../engine/store/redis.ts'
 import { SealedHash } from '../engine/store/sealed-hash.ts'

@@ -35,6 +35,8 @@ export interface Alerts {
   subjectsAbove(conversation: Conversation): Promise<AlertSubject[]>
   /** Returns the on-call rotation in escalation order, starting with the person who is on call now. */
   listPeopleOnCall(): Promise<string[]>
+  /** Returns whether the person can acknowledge the cluster's incidents, and so may be paged about one. */
+  isResponder(person: string, cluster: string): Promise<boolean>
   /**
    * Mirrors a change that was requested in a direct message to the incident's thread. The mirrored message is updated
    * along with the order's card.

@@ -14,6 +14,7 @@ import { OncallNotifier } from '../../src/features/incidents/oncall/oncall-notif
 import { OncallStore } from '../../src/features/incidents/oncall/oncall-store.ts'
 import { PagerSync } from '../../src/features/incidents/oncall/pager-sync.ts'
 import { pagerClient } from '../../src/features/incidents/oncall/pagerduty.ts'
+import { createDirectory } from '../features/incidents/oncall/directory.ts'
 import { createLoops } from '../fixtures/loops.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { type Figure, percentiles } from './figures.ts'
@@ -89,7 +90,7 @@ async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<st
     outbox,
     cards,
     posts,
-    accountsOf: nobody,
+    directory: createDirectory([], []),
     renderContextOf: nobody,
     updatePager,
   }

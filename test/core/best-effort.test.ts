@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeEach, expect, test } from 'vitest'
 import { z } from 'zod'
-import { withTimeLimit } from '../../src/chat/time-limit.ts'
 import { Cancelled, Unavailable } from '../../src/core/errors.ts'
 import { bestEffort, logUnexpectedErrorsTo } from '../../src/core/observed.ts'
+import { withTimeLimit } from '../../src/core/time-limit.ts'
 
 let logged: object[]
 

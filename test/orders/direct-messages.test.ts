@@ -71,6 +71,7 @@ describe('the cluster of a direct message', () => {
       clustersAlerting: async () => alerting,
       subjectsAbove: async () => [],
       listPeopleOnCall: async () => [],
+      isResponder: async () => true,
       traceChange: async () => {},
     },
   })

@@ -92,7 +92,7 @@ test('the answers keep their meaning', async () => {
 /** The error that people get for a call or a task; undefined if it succeeded. */
 function explanationOf(one: Recording) {
   try {
-    const answer = { ...one, endpoint: 'pve1', contentType: '', body: JSON.stringify(one.body) }
+    const answer = { ...one, endpoint: 'pve1', contentType: '', body: JSON.stringify(one.body), isSimulated: false }
     readAnswer({ method: one.method as Method, path: one.path }, answer, (text) => text)
   } catch (error) {
     return explain(error, { cluster: 'main', user: 'quorum@pve!bot' })

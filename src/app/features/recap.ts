@@ -12,14 +12,13 @@ export const recapFeature = {
 
 function startHandovers({ runtime, services, lab }: ProcessContext): Running {
   const { queueRedis, prefix, recordCrypto, loops } = runtime
-  const { reachOf, renderContextOf } = openRecipients(runtime)
+  const { renderContextOf } = openRecipients(runtime)
   const handovers = new Handovers({
     redis: queueRedis,
     prefix,
     recordCrypto,
     services,
     posts: openIncidents(runtime, lab).posts,
-    accountsOf: (person) => reachOf(person).accounts,
     renderContextOf,
   })
 

@@ -101,7 +101,7 @@ export class Announcer {
     // An alert goes to whoever is on call now. The all-clear goes to the people who were alerted, even after a shift
     // change.
     const isAlert = notice.kind === 'cannot-store' || notice.kind === 'on-battery'
-    const people = isAlert ? [this.#memory.findOncall()] : ended.map(({ contact }) => contact)
+    const people = isAlert ? [this.#memory.findOncall(cluster)] : ended.map(({ contact }) => contact)
     const contactsByPerson = new Map(
       people.filter((contact) => contact !== undefined).map((contact) => [contact.person, contact]),
     )

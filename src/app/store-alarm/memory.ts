@@ -16,7 +16,13 @@ import { z } from 'zod'
 import type { WeeklyRotation } from '../../cluster/access/oncall-plan.ts'
 import { languages } from '../../core/language.ts'
 import type { Swap } from '../../features/incidents/oncall/oncall.ts'
-import { listEscalationOrder } from '../../features/incidents/oncall/rotation.ts'
+import {
+  couldRespond,
+  judgeByGrants,
+  listResponders,
+  type Responder,
+} from '../../features/incidents/oncall/responders.ts'
+import { listEscalationOrder, sortResponders } from '../../features/incidents/oncall/rotation.ts'
 import { findReach, openRecipients } from '../features/oncall/contacts.ts'
 import { openOncall } from '../features/oncall/oncall.ts'
 import type { Runtime } from '../runtime.ts'
@@ -28,7 +34,8 @@ const alarmDataSchema = z.object({
   outageId: z.string(),
   rotation: z.custom<WeeklyRotation>().optional(),
   swaps: z.array(z.custom<Swap>()),
-  contacts: z.array(contactSchema),
+  /** The people whom each cluster's incidents alert. Missing until they have been read. */
+  contactsByCluster: z.record(z.string(), z.array(contactSchema)).optional(),
   /** The alerts that have been raised and not yet resolved. */
   alerts: z.array(z.object({ id: z.string(), contact: contactSchema.optional() })),
 })
@@ -84,7 +91,7 @@ export class AlarmMemory {
     this.#recipients = openRecipients(failFastRuntime)
 
     const { rotation } = runtime.config.oncall
-    this.#facts = readAlarmData(path) ?? { outageId: randomUUID(), rotation, swaps: [], contacts: [], alerts: [] }
+    this.#facts = readAlarmData(path) ?? { outageId: randomUUID(), rotation, swaps: [], alerts: [] }
   }
 
   get outageId(): string {
@@ -122,33 +129,57 @@ export class AlarmMemory {
     this.#update({ outageId })
   }
 
-  /** Refreshes the rotation, its shift swaps, and the accounts and language of everyone in it. */
+  /** Refreshes the rotation, its shift swaps, and the accounts and language of each cluster's responders. */
   async readPeople(): Promise<void> {
+    const { directory, renderContextOf } = this.#recipients
     const swaps = await this.#oncall.swaps()
     const { rotation } = this.#oncall.plan
 
-    const readContact = async (person: string): Promise<Contact> => {
-      const { accounts } = this.#recipients.reachOf(person)
-      const { language } = await this.#recipients.renderContextOf(person, accounts[0])
+    const readContact = async ({ person, accounts }: Responder): Promise<Contact> => {
+      const { language } = await renderContextOf(person, accounts[0])
       return { person, accounts: [...accounts], language }
     }
-    this.#update({ swaps, rotation, contacts: await Promise.all((rotation?.everyone ?? []).map(readContact)) })
+    const readCluster = async ({ name }: { name: string }): Promise<[string, Contact[]]> => {
+      const responders = await listResponders(rotation?.everyone ?? [], name, directory)
+      return [name, await Promise.all(responders.map(readContact))]
+    }
+    const entries = await Promise.all(this.#runtime.config.clusters.map(readCluster))
+    this.#update({ swaps, rotation, contactsByCluster: Object.fromEntries(entries) })
   }
 
   /**
-   * Returns the person on call or, if they have no chat account or push service, the next one in the rotation who does.
+   * Returns the person on call for a cluster, or for any cluster if it is `undefined`. If they have no chat account or
+   * push service, returns the next one who does.
    */
-  findOncall(): Contact | undefined {
+  findOncall(cluster: string | undefined): Contact | undefined {
     const { config, now } = this.#runtime
-    const { rotation, swaps, contacts } = this.#facts
+    const { rotation, swaps, contactsByCluster } = this.#facts
+    const order = listEscalationOrder(now(), { rotation, tz: config.oncall.tz }, swaps)
 
-    for (const person of listEscalationOrder(now(), { rotation, tz: config.oncall.tz }, swaps)) {
-      const { accounts, services } = findReach(config, person)
+    const clusters = cluster === undefined ? config.clusters.map(({ name }) => name) : [cluster]
+    const contacts = clusters
+      .flatMap((name) => contactsByCluster?.[name] ?? this.#listConfiguredContacts(order, name))
+      .filter(({ person, accounts }) => accounts.length > 0 || findReach(config, person).services.length > 0)
+    const names = contacts.map(({ person }) => person)
+    const [first] = sortResponders(names, order)
+    return contacts.find(({ person }) => person === first)
+  }
+
+  /**
+   * Returns those of `people` whom the roles in quorum.yaml don't rule out. A process that has never reached Redis
+   * knows no more than that.
+   */
+  #listConfiguredContacts(people: readonly string[], cluster: string): Contact[] {
+    const { config } = this.#runtime
+    const { directory } = this.#recipients
+    const isPossible = (account: string): boolean => judgeByGrants(account, cluster, directory) !== 'excluded'
+
+    return people.flatMap((person) => {
+      if (!couldRespond(person, cluster, directory)) return []
+
       const language = config.people.find(({ name }) => name === person)?.language ?? 'en'
-      const contact = contacts.find((known) => known.person === person) ?? { person, accounts: [...accounts], language }
-      if (contact.accounts.length > 0 || services.length > 0) return contact
-    }
-    return undefined
+      return [{ person, accounts: findReach(config, person).accounts.filter(isPossible), language }]
+    })
   }
 
   /** Applies the change and saves the file if anything differs. A failure to save is only logged. */

@@ -7,8 +7,8 @@
  */
 import { ChannelType, type Interaction } from 'discord.js'
 import { interpolate } from '../../core/language.ts'
+import { withTimeLimit } from '../../core/time-limit.ts'
 import { translate } from '../texts.ts'
-import { withTimeLimit } from '../time-limit.ts'
 import { Code, isCode } from './errors.ts'
 import { localesOf } from './interaction.ts'
 

@@ -8,8 +8,8 @@
  */
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
 import { bestEffort } from '../../core/observed.ts'
+import { withTimeLimit } from '../../core/time-limit.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
-import { withTimeLimit } from '../time-limit.ts'
 import { callerOf, isAnswered, lookupTimeoutMs, storeLine } from './interaction.ts'
 import { formatLine, freeText, lineForm, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'

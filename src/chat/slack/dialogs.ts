@@ -12,10 +12,10 @@
 import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
 import { bestEffort } from '../../core/observed.ts'
+import { withTimeLimit } from '../../core/time-limit.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
 import { withFaultAsHint } from '../cards.ts'
 import { translate } from '../texts.ts'
-import { withTimeLimit } from '../time-limit.ts'
 import { classifyFailure } from './failure.ts'
 import type { ListenPorts } from './listen.ts'
 import {

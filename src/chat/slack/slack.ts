@@ -8,7 +8,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { App, HTTPReceiver, type Receiver, type webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
-import { withTimeLimit } from '../time-limit.ts'
+import { withTimeLimit } from '../../core/time-limit.ts'
 import { callTimeoutMs, type SlackAccess, type SlackClients, sdkLogger, sdkOptions } from './clients.ts'
 import { applyManifest } from './health.ts'
 import { listenToHome, type ReadHome } from './home.ts'

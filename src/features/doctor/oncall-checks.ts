@@ -10,9 +10,9 @@ import { type CheckResult, type DoctorTexts, result } from './say.ts'
 export interface OncallFacts {
   /**
    * The people in the on-call rotation. `hasAccount` means an account on a connected chat platform, and `hasPush` means
-   * an ntfy or Pushover contact.
+   * an ntfy or Pushover contact. `canRespond` is false if their role lets them acknowledge the incidents of no cluster.
    */
-  people: readonly { name: string; hasAccount: boolean; hasPush: boolean }[]
+  people: readonly { name: string; hasAccount: boolean; hasPush: boolean; canRespond: boolean }[]
   /**
    * How the pager service is connected. `one-way` means that it receives incidents, and `both-ways` that it also sends
    * acknowledgements back. `unseen` means that we can't tell which, because only the bot process has the webhook
@@ -39,12 +39,20 @@ export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, trans
 
 const toNameValues = (people: OncallFacts['people']) => ({ names: people.map(({ name }) => name).join(', ') })
 
-/** Warns if the rotation is empty, and fails if one of its members can't be reached by chat or push notification. */
+/**
+ * Warns if the rotation is empty or has a member whom alerts skip, and fails if one of its members can't be reached by
+ * chat or push notification.
+ */
 function checkRotation(people: OncallFacts['people'], translate: DoctorTexts): CheckResult {
   const checkName = translate('oncall')
   const [firstUnreachable, ...otherUnreachable] = people.filter(({ hasAccount, hasPush }) => !hasAccount && !hasPush)
   if (people.length === 0) {
     return result('warn', checkName, translate('oncallNobody'), '# /pve oncall rotation ana luis')
+  }
+
+  const skipped = people.filter(({ canRespond }) => !canRespond)
+  if (!firstUnreachable && skipped.length > 0) {
+    return result('warn', checkName, translate('oncallSkipped', toNameValues(skipped)), '# /pve oncall who')
   }
   if (!firstUnreachable) return result('pass', checkName, translate('oncallPass', toNameValues(people)))
   const nextStep = `# people: [{ name: ${firstUnreachable.name}, ids: ["slack:U1"] }]`

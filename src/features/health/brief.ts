@@ -12,7 +12,6 @@ import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { isRoleAtLeast } from '../../core/roles.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { isOnlyAboutNodes } from '../incidents/maintenance.ts'
 import { leadWithUps } from '../power/answers/power-lead.ts'
@@ -46,8 +45,7 @@ export async function postBrief(services: DispatchServices, brief: Brief, runId:
  */
 async function mayBePosted({ access }: DispatchServices, { cluster, target, reader }: Brief): Promise<boolean> {
   if (reader === undefined) return true
-  const role = await access.roleOf(reader, { cluster, channel: target })
-  return isRoleAtLeast(role, 'viewer')
+  return access.may(reader, 'viewer', { cluster, channel: target })
 }
 
 /** Builds the message for a cluster that couldn't be read. If Quorum has shut it down, the message says so. */

@@ -10,7 +10,6 @@ import type { CommandStrings, Explanation, PlanContext } from '../../core/comman
 import { UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
-import { isRoleAtLeast } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
 import { nameClusterInTitle } from '../../orders/name-cluster.ts'
@@ -36,10 +35,10 @@ export async function visibleIncidents(context: Context, { live = false } = {}):
 }
 
 async function filterVisible({ services, caller, channel }: Context, incidents: Incident[]): Promise<Incident[]> {
-  const roles = await Promise.all(
-    incidents.map(({ cluster }) => services.access.roleOf(caller.identity, { cluster, channel })),
+  const verdicts = await Promise.all(
+    incidents.map(({ cluster }) => services.access.may(caller.identity, 'viewer', { cluster, channel })),
   )
-  return incidents.filter((_, i) => isRoleAtLeast(roles[i], 'viewer'))
+  return incidents.filter((_, i) => verdicts[i])
 }
 
 /**

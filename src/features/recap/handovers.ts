@@ -3,6 +3,8 @@
  * during Ana's shift, and Ben gets a direct message. During quiet hours the recap mentions nobody, and the direct
  * message is held back until they end.
  *
+ * Each cluster has its own shifts, because someone whose role doesn't cover a cluster is never on call for it.
+ *
  * Every worker compares the on-call schedule with the last shift stored in Redis. We first put the messages into the
  * outbox (the delivery queue), under keys derived from the finished shift, and store the new shift last. After a crash
  * in between, the same handover is detected again and the keys prevent duplicate messages.
@@ -18,7 +20,8 @@ import type { DispatchServices } from '../../orders/events.ts'
 import { canMention } from '../../orders/notify.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { IncidentChannel } from '../incidents/cards/post-incident.ts'
-import { quietUntil } from '../incidents/oncall/rotation.ts'
+import { listResponders } from '../incidents/oncall/responders.ts'
+import { listEscalationOrder, quietUntil } from '../incidents/oncall/rotation.ts'
 import { buildRecap } from './build-recap.ts'
 import { readClusterNow, readSources } from './read-sources.ts'
 import type { Recap } from './recap.ts'
@@ -35,9 +38,15 @@ interface Options {
   services: DispatchServices
   /** Returns the chat channels in which this cluster's handovers are posted. */
   posts(cluster: string): readonly IncidentChannel[]
-  /** Returns a user's chat accounts. The first is the one that receives direct messages. */
-  accountsOf(person: string): readonly Identity[]
   renderContextOf(person: string, account: Identity): Promise<RenderContext>
+}
+
+/** A cluster's new shift, about which its user has yet to get a direct message at `account`. */
+interface UntoldShift {
+  cluster: string
+  shift: Shift
+  predecessor: Predecessor
+  account: Identity | undefined
 }
 
 const purpose = 'oncall-shift'
@@ -47,51 +56,65 @@ const storeIntervalMs = 60_000
 /** Detects and announces handovers. Every worker should call `postIfDue` regularly. */
 export class Handovers {
   readonly #options: Options
-  readonly #key: string
 
   constructor(options: Options) {
     this.#options = options
-    this.#key = `${options.prefix}:oncall:shift`
   }
 
   async postIfDue(): Promise<void> {
-    const { redis, recordCrypto, services } = this.#options
-    const { oncall } = services
+    const { redis, services } = this.#options
+    const { oncall, clusterNames } = services
 
-    // Read the stored shift before the schedule. If another worker stored a shift that is newer than our copy of the
-    // schedule, it would look like a handover back to the previous user.
-    const storedShift = recordCrypto.unwrap<Shift>(purpose, 'current', await redis.get(this.#key))
+    // Read the stored shifts before the schedule. If another worker stored a shift that is newer than our copy of the
+    // schedule, it would look like a handover back to the previous user. Earlier releases stored one for all clusters.
+    const commonShift = await this.#read()
+    const storedShifts = await Promise.all(clusterNames.map((cluster) => this.#read(cluster)))
     const swaps = await oncall.swaps()
     const nowMs = oncall.now()
-
-    const { shift, handover } = followShift(storedShift, nowMs, { plan: oncall.plan, swaps })
-    // There is no shift if no on-call rotation is configured.
-    if (!shift) {
-      if (storedShift) await redis.del(this.#key)
-      return
-    }
-
+    const order = listEscalationOrder(nowMs, oncall.plan, swaps)
     const isQuiet = quietUntil(nowMs, oncall.plan) !== undefined
-    if (storedShift && handover) {
-      const mentioned = isQuiet ? [] : this.#options.accountsOf(handover.to)
-      for (const cluster of services.clusterNames) await this.#postHandover(cluster, handover, storedShift, mentioned)
+
+    const untoldShifts: UntoldShift[] = []
+    for (const [i, cluster] of clusterNames.entries()) {
+      const storedShift = storedShifts[i] ?? commonShift
+      const responders = await listResponders(order, cluster, services)
+      const schedule = { plan: oncall.plan, swaps, responders: responders.map(({ person }) => person) }
+      const { shift, handover } = followShift(storedShift, nowMs, schedule)
+      // There is no shift if no on-call rotation is configured, or if nobody can respond.
+      if (!shift) {
+        if (storedShift) await redis.del(this.#keyOf(cluster))
+        continue
+      }
+
+      const accounts = responders.find(({ person }) => person === shift.person)?.accounts ?? []
+      if (storedShift && handover) await this.#postHandover(cluster, handover, storedShift, isQuiet ? [] : accounts)
+
+      const isStoredRecently =
+        storedShifts[i]?.sinceMs === shift.sinceMs && shift.seenAtMs - storedShifts[i].seenAtMs < storeIntervalMs
+      // `untoldAfter` holds the previous shift until the new user has been sent their direct message.
+      const predecessor = isQuiet ? undefined : shift.untoldAfter
+      if (predecessor) untoldShifts.push({ cluster, shift, predecessor, account: accounts[0] })
+      else if (!isStoredRecently) await this.#store(cluster, shift)
     }
 
-    // `untoldAfter` holds the previous shift until the new user has been sent their direct message.
-    if (shift.untoldAfter && !isQuiet) {
-      await this.#notifyPerson(shift, shift.untoldAfter)
-      await this.#store({ ...shift, untoldAfter: undefined })
-      return
-    }
-
-    const isStoredRecently =
-      storedShift?.sinceMs === shift.sinceMs && shift.seenAtMs - storedShift.seenAtMs < storeIntervalMs
-    if (!isStoredRecently) await this.#store(shift)
+    for (const untold of untoldShifts) await this.#notifyPerson(untold, untoldShifts)
+    for (const { cluster, shift } of untoldShifts) await this.#store(cluster, { ...shift, untoldAfter: undefined })
+    if (commonShift) await redis.del(this.#keyOf())
   }
 
-  async #store(shift: Shift): Promise<void> {
+  #keyOf(cluster?: string): string {
+    const base = `${this.#options.prefix}:oncall:shift`
+    return cluster === undefined ? base : `${base}:${cluster}`
+  }
+
+  async #read(cluster?: string): Promise<Shift | undefined> {
     const { redis, recordCrypto } = this.#options
-    await redis.set(this.#key, recordCrypto.wrap(purpose, 'current', shift))
+    return recordCrypto.unwrap<Shift>(purpose, cluster ?? 'current', await redis.get(this.#keyOf(cluster)))
+  }
+
+  async #store(cluster: string, shift: Shift): Promise<void> {
+    const { redis, recordCrypto } = this.#options
+    await redis.set(this.#keyOf(cluster), recordCrypto.wrap(purpose, cluster, shift))
   }
 
   /** Posts the handover in each of the cluster's channels that doesn't have it yet. */
@@ -133,22 +156,30 @@ export class Handovers {
   }
 
   /**
-   * Tells the user that they are now on call. The message contains no cluster details, because the user may not have a
-   * role that applies in direct messages.
+   * Tells the user that they are now on call, and for which clusters unless it is for all of them. Clusters with the
+   * same handover share one message.
    */
-  async #notifyPerson({ person, sinceMs }: Shift, predecessor: Predecessor): Promise<void> {
-    const { outbox, hash } = this.#options.services
-    const [account] = this.#options.accountsOf(person)
-    if (account === undefined) return
+  async #notifyPerson(untold: UntoldShift, allUntold: readonly UntoldShift[]): Promise<void> {
+    const { outbox, hash, clusterNames } = this.#options.services
+    const { shift, predecessor, account } = untold
+    const { person, sinceMs } = shift
+    const sameHandover = allUntold.filter(
+      (other) => other.account === account && other.predecessor.person === predecessor.person,
+    )
+    if (account === undefined || untold !== sameHandover[0]) return
 
     const context = await this.#options.renderContextOf(person, account)
     const { language } = context
-    const { yourTurn, whereToRead } = texts[language].handover
+    const { yourTurn, yourClusters, whereToRead } = texts[language].handover
     const title = interpolate(yourTurn, {
       since: timestampMarkup(sinceMs, context),
       from: context.nameOf(predecessor.person),
     })
     const message: Message = { title, state: 'info', text: whereToRead }
+    if (sameHandover.length < clusterNames.length) {
+      message.fields = [{ name: yourClusters, value: sameHandover.map(({ cluster }) => cluster).join(', ') }]
+    }
+
     const key = `o-${hash([predecessor.person, predecessor.sinceMs, account])}`
     await outbox.put({ key, target: account, language, message, order: CardStage.final })
   }

@@ -1,6 +1,6 @@
 /**
- * Detects whether the on-call user has changed since a worker last checked. All times are in milliseconds on the clock
- * of `Oncall.now`.
+ * Detects whether a cluster's on-call user has changed since a worker last checked. All times are in milliseconds on
+ * the clock of `Oncall.now`.
  *
  * The schedule is a weekly rotation plus swaps, in which someone takes over for a while. Comparing it with the stored
  * shift yields a handover, such as "from Ana to Luis at 09:00". If no worker ran for a while, we only return the latest
@@ -8,7 +8,7 @@
  */
 import type { OncallPlan } from '../../cluster/access/oncall-plan.ts'
 import type { Swap } from '../incidents/oncall/oncall.ts'
-import { listEscalationOrder, turnAt } from '../incidents/oncall/rotation.ts'
+import { listEscalationOrder, sortResponders, turnAt } from '../incidents/oncall/rotation.ts'
 
 /** The shift that a worker last saw. We store it because a replaced rotation can't tell us who was on call before. */
 export interface Shift {
@@ -33,6 +33,8 @@ export interface Handover {
 export interface ShiftSchedule {
   plan: Pick<OncallPlan, 'rotation' | 'tz'>
   swaps: readonly Swap[]
+  /** The people who may be alerted about the cluster. The others have no shifts in it. */
+  responders: readonly string[]
 }
 
 /** A handover that no worker noticed within this time is too old to announce. */
@@ -40,8 +42,8 @@ const maxDelayMs = 2 * 3600_000
 /** How far back the schedule is known. Swaps are deleted a week after they end. */
 const knownPastMs = 7 * 86_400_000
 
-const findPersonOnCall = (atMs: number, { plan, swaps }: ShiftSchedule): string | undefined =>
-  listEscalationOrder(atMs, plan, swaps)[0]
+const findPersonOnCall = (atMs: number, { plan, swaps, responders }: ShiftSchedule): string | undefined =>
+  sortResponders(responders, listEscalationOrder(atMs, plan, swaps))[0]
 
 /**
  * Returns the times after `afterMs` and up to `nowMs` at which the on-call user changes, oldest first. Besides swaps,

@@ -132,6 +132,7 @@ const en = {
     title: 'On call: {from} hands over to {to}',
     shift: 'The shift of {from} ended {when}. {cluster} since {since}: {verdict}.',
     yourTurn: 'You are on call since {since}, after {from}',
+    yourClusters: 'Clusters',
     whereToRead: 'For what happened and what is still open: `recap since:7d`',
   },
 } as const
@@ -268,6 +269,7 @@ export const texts = defineTexts({
       title: 'Relevo de guardia: {from} entrega a {to}',
       shift: 'El turno de {from} terminó {when}. {cluster} desde el {since}: {verdict}.',
       yourTurn: 'Estás de guardia desde el {since}, después de {from}',
+      yourClusters: 'Clústeres',
       whereToRead: 'Para ver qué pasó y qué sigue abierto: `recap since:7d`',
     },
   },

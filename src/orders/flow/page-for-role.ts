@@ -67,7 +67,7 @@ export async function findRolePage(
   const askerRole = await access.roleOf(asker.identity, { cluster: incident.cluster, channel: asker.target })
   if (!isRoleAtLeast(askerRole, pageCommand.role)) return undefined
 
-  const person = await findHolder(wish, asker, services)
+  const person = await findHolder(wish, incident.cluster, asker, services)
   return person === undefined ? undefined : { person, incident: incident.id }
 }
 
@@ -91,7 +91,12 @@ async function findOpenIncident(cluster: string | undefined, asker: Conversation
 }
 
 /** Returns the first reachable person, other than the asker, who has the role. Those on call are tried first. */
-async function findHolder(wish: Wish, asker: Conversation, services: DispatchServices): Promise<string | undefined> {
+async function findHolder(
+  wish: Wish,
+  incidentCluster: string,
+  asker: Conversation,
+  services: DispatchServices,
+): Promise<string | undefined> {
   const { access, alerts, catalogue, channels, pages } = services
   const { line, role, cluster = '' } = wish
   const { command } = readLine(line, catalogue).entry
@@ -106,6 +111,8 @@ async function findHolder(wish: Wish, asker: Conversation, services: DispatchSer
   const onCall = (await alerts?.listPeopleOnCall()) ?? []
   const grantees = access.grants.flatMap(({ who }) => who)
   for (const person of new Set([...onCall, ...access.people.map(({ name }) => name), ...grantees])) {
+    if (alerts && !(await alerts.isResponder(person, incidentCluster))) continue
+
     for (const account of pages.reachOf(person).accounts) {
       if (!access.samePerson(account, asker.identity) && (await holdsRole(account))) return person
     }

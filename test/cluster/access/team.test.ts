@@ -196,9 +196,11 @@ describe('oncall rotation', () => {
     expect(services.team.oncall.rotation?.handoff).toEqual({ weekday: 5, minute: 17 * 60 })
   })
 
-  test('warns of a viewer, loses a removed person, and can return to the file', async () => {
+  test('refuses a viewer, loses a removed person, and can return to the file', async () => {
     await harness.say('team add rosa', 'admin')
-    expect((await harness.say('oncall rotation rosa ana', 'admin')).text).toContain('team add web:rosa operator')
+    expect((await harness.say('oncall rotation rosa ana', 'admin')).error?.hint).toBe('team add web:rosa operator')
+    await approved('team add rosa operator')
+    await harness.say('oncall rotation rosa ana', 'admin')
     await harness.say('team remove rosa', 'admin')
     expect(chain()).toEqual(['ana'])
     await harness.say('oncall rotation reset:true', 'admin')

@@ -83,6 +83,7 @@ export function alertAbout({ services, sim }: CommandHarness, vmid: number): str
     clustersAlerting: async () => [],
     subjectsAbove: (conversation) => threads.subjectsAbove(conversation, services.channels),
     listPeopleOnCall: async () => [],
+    isResponder: async () => true,
     traceChange: async () => {},
   }
   return cardKey('i-crash1', 'web:general')

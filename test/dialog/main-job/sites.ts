@@ -97,6 +97,7 @@ async function loseFirstNode({ sim: { cluster }, incidents, services }: CommandH
     clustersAlerting: async (speaker) => (await threads.alerting(speaker)).map((incident) => incident.cluster),
     subjectsAbove: (conversation) => threads.subjectsAbove(conversation, services.channels),
     listPeopleOnCall: async () => [],
+    isResponder: async () => true,
     traceChange: async () => {},
   }
   return cardKey(incidentId, 'web:general')

@@ -62,11 +62,15 @@ test('a push contact reaches somebody without an account, and without a pager ev
       { name: 'ana', ids: ['web:ana'] },
       { name: 'carlos', ntfy },
     ],
+    roles: [{ role: 'operator', who: ['ana'] }],
     oncall: { rotation: { everyone: ['ana', 'carlos'] } },
   }
   const [rotation, pager] = await found(config)
   expect(rotation).toMatchObject({ verdict: 'pass' })
   expect(pager).toMatchObject({ verdict: 'warn', found: expect.stringContaining('contact for ana:') })
+
+  config.roles[0]!.role = 'viewer'
+  expect((await found(config))[0]).toMatchObject({ verdict: 'warn', found: expect.stringMatching(/^ana: not an oper/) })
 
   config.oncall.rotation.everyone = ['carlos']
   expect((await found(config))[1]).toMatchObject({ verdict: 'pass' })
@@ -79,6 +83,7 @@ test('somebody in the rotation whom no platform that is on reaches', async () =>
       { name: 'ana', ids: ['web:ana'] },
       { name: 'luis', ids: ['slack:U2'] },
     ],
+    roles: [{ role: 'operator', who: ['ana', 'luis'] }],
     oncall: { rotation: { everyone: ['ana', 'luis'] }, pager: { url: 'https://pager.example/v2/enqueue', key: 'k' } },
     heartbeat: { url: 'https://beat.example/1', every: '60s' },
   }

@@ -70,7 +70,9 @@ class Cluster {
   /** The people, and the pager, that the first incident wakes now. */
   listWoken(plan: OncallPlan, windows: readonly OncallMaintenanceWindow[] = []): string[] {
     const context = { now: this.now, plan, swaps: [], windows }
-    const woken = pagesDue(this.all[0]!, context).flatMap(({ person }) => person ?? [])
+    const woken = pagesDue(this.all[0]!, context, context.plan.rotation?.everyone ?? []).flatMap(
+      ({ person }) => person ?? [],
+    )
     if (pagerDue(this.all[0]!, undefined, context)) woken.push('pager')
     return woken
   }

@@ -36,7 +36,7 @@ const people = [
   { name: 'ana', ids: ['slack:UANA', 'discord:7'] },
   { name: 'luis', ids: ['web:luis'] },
 ]
-const access = new Access([], people, { groupsOf: async () => [] })
+const access = new Access([{ role: 'operator', who: ['ana', 'luis'] }], people, { groupsOf: async () => [] })
 const renderContext = createRenderContext(strings, access, { language: 'en', tz: 'UTC' })
 const posts = [{ target: 'web:general', renderContext }]
 const plan: OncallPlan = {
@@ -87,8 +87,9 @@ class OncallInstallation extends Installation {
   process(redis?: Redis) {
     const services = this.openProcess(redis)
     const oncall = new OncallStore({ ...services, plan })
-    const accountsOf = (person: string) => people.find(({ name }) => name === person)?.ids ?? []
-    const options = { ...services, oncall, accountsOf, renderContextOf: async () => renderContext }
+    const pages = { reachOf: (person: string) => ({ accounts: access.accountsOf(person), services: [] }) }
+    const directory = { access, channels: { posts: () => [] }, pages }
+    const options = { ...services, oncall, directory, renderContextOf: async () => renderContext }
     return { ...services, oncall, notifier: (more = {}) => new OncallNotifier({ ...options, ...more }) }
   }
 

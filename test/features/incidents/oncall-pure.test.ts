@@ -4,7 +4,6 @@ import { strings } from '../../../src/app/runtime.ts'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
-import { channelsOf } from '../../../src/features/incidents/cards/incident-clicks.ts'
 import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { findMaintenance, labelMaintenance } from '../../../src/features/incidents/maintenance.ts'
@@ -115,7 +114,8 @@ describe('quiet hours', () => {
   test('a warning waits for the morning, a critical incident never waits', () => {
     const night = '2026-05-05T04:00:00Z'
     const warning = incidentAt(night, { severity: 'warning' })
-    const when = (now: string) => pagesDue(warning, { now: at(now), plan, swaps: [], windows: [] }).length
+    const when = (now: string) =>
+      pagesDue(warning, { now: at(now), plan, swaps: [], windows: [] }, plan.rotation!.everyone).length
     expect([when('2026-05-05T11:59:59Z'), when('2026-05-05T12:00:30Z'), when('2026-05-05T12:01:00Z')]).toEqual([
       0, 0, 1,
     ])
@@ -130,7 +130,7 @@ describe('quiet hours', () => {
         (now, fromMinute, toMinute, tz) => {
           const context = { now, plan: { ...plan, tz, quiet: { fromMinute, toMinute } }, swaps: [], windows: [] }
           const critical = incidentAt(new Date(now).toISOString())
-          expect(pagesDue(critical, context)).toHaveLength(1)
+          expect(pagesDue(critical, context, plan.rotation!.everyone)).toHaveLength(1)
           expect(pagerDue(critical, undefined, context)?.action).toBe('trigger')
         },
       ),
@@ -147,7 +147,7 @@ describe('escalation', () => {
     windows,
   })
   const ids = (incident: Incident, afterMs: number, windows: OncallMaintenanceWindow[] = []) =>
-    pagesDue(incident, context(afterMs, windows)).map(({ id }) => id)
+    pagesDue(incident, context(afterMs, windows), plan.rotation!.everyone).map(({ id }) => id)
   const [first, second, third] = listEscalationOrder(at(began), plan, [])
 
   test('notifies the first person at once, the next one later, then one after another until somebody acknowledges', () => {
@@ -224,19 +224,6 @@ describe('escalation', () => {
     }
     const over = { ...incident, state: 'resolved', resolved: { at: began } } as const
     expect(shown('en', labelMaintenance(over, [], window.until))).toContain('new memory')
-  })
-
-  test('a role that is limited to channels also counts in the direct message that notifies its holder', () => {
-    const click = { card: 'i-a1.1.0.ana.slack.UANA', identity: 'slack:UANA', target: 'slack:D1' }
-    const posts = ['slack:C1', 'web:ops']
-    expect(channelsOf(click, 'i-a1', posts)).toEqual(['slack:D1', ...posts])
-    for (const other of [
-      { ...click, identity: 'slack:UEVE' },
-      { ...click, card: 'i-b2.1.0.ana.slack.UANA' },
-      { ...click, card: 'i-a1.slack.C2', target: 'slack:C2' },
-    ]) {
-      expect(channelsOf(other, 'i-a1', posts)).toEqual([other.target])
-    }
   })
 
   test('the pager gets one alert for each new problem, and each change of state', () => {

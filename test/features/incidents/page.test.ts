@@ -1,12 +1,9 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
-import { Access, type Grant } from '../../../src/core/roles.ts'
 import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { pagesDue } from '../../../src/features/incidents/oncall/paging.ts'
 import { readIncidentSubject } from '../../../src/features/incidents/oncall/push/incident-subject.ts'
-import { mayAcknowledgeByReceipt } from '../../../src/features/incidents/oncall/push/receipt-rights.ts'
-import { visibleText } from '../../card-text.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -80,22 +77,22 @@ test('"who do i wake up" names the person on call, and pages nobody', async () =
 test('page alone offers the people on call, then others who have a role, but not the asker', async () => {
   harness.oncall.kept.swaps = [{ id: 's', person: 'ana', from: 0, until: Date.now() + 60_000, by: 'web:ana' }]
   const { actions = [] } = await harness.say('page', 'admin')
-  expect(actions.map(({ label }) => label)).toEqual(['Page ana', 'Page luis', 'Page operator', 'Page viewer'])
+  expect(actions.map(({ label }) => label)).toEqual(['Page ana', 'Page operator', 'Page viewer'])
 })
 
-/** Opens an incident, and returns the reader of its alerts. Of the people on call, only ana is an operator. */
+/** Opens an incident, and returns the reader of its alerts. */
 function openIncident(id: string) {
   const { access, incidents } = harness
   incidents.begin(id, { kind: 'node.lost', node: 'pve3' })
 
-  return (alerts = 1) =>
+  return (alerts = 1, person = 'ana') =>
     readIncidentSubject(
-      { id, alerts },
+      { id, alerts, person },
       incidents,
       {
         renderContextOf: async () => createRenderContext(strings, access, { language: 'en', tz: 'UTC' }),
         identityOf: (person) => `web:${person}`,
-        mayAcknowledge: (person, cluster) => mayAcknowledgeByReceipt(person, { cluster, channels: [] }, access),
+        directory: harness.services,
       },
       harness.oncall,
     )
@@ -109,7 +106,7 @@ function listNotified(incident: Incident) {
   ]
   const plan = { ...harness.oncall.plan, policy: { critical, warning: [], info: [] } }
   const now = Date.parse(incident.alertedAt) + 600_000
-  return pagesDue(incident, { now, plan, swaps: [], windows: [] }).map(({ person }) => person)
+  return pagesDue(incident, { now, plan, swaps: [], windows: [] }, ['ana', 'luis']).map(({ person }) => person)
 }
 
 test('the receipt of an earlier alert does not count for a later one', async () => {
@@ -130,36 +127,14 @@ test('a phone stops ringing during a maintenance window', async () => {
 
 test("an operator's receipt stops the later steps of the policy", async () => {
   const alert = await openIncident('i-000002')()
-  await alert!.acknowledge('ana')
+  await alert!.acknowledge()
 
   const incident = (await harness.incidents.get('i-000002'))!
   expect(incident.ack?.by).toBe('web:ana')
   expect(listNotified(incident)).toEqual([])
 })
 
-test('the receipt of somebody who is no operator stops nothing, and the card says so', async () => {
-  const alert = await openIncident('i-000003')()
-  await alert!.acknowledge('web:viewer')
-
-  expect(listNotified((await harness.incidents.get('i-000003'))!).sort()).toEqual(['ana', 'luis'])
-  const card = visibleText(await harness.say('incident show i-000003'))
-  expect(card).toContain('answered in Pushover, but only an operator can acknowledge')
-})
-
-test.each<[string, Grant, boolean]>([
-  ['an admin', { role: 'admin', who: ['slack:U1'] }, true],
-  ["an operator in the incident's channel", { role: 'operator', who: ['ana'], channels: ['slack:C1'] }, true],
-  ['a possible member of a group of operators', { role: 'operator', who: ['slack:group:S1'] }, true],
-  ['a viewer', { role: 'viewer', who: ['ana'] }, false],
-  ['an operator of another cluster', { role: 'operator', who: ['ana'], clusters: ['other'] }, false],
-  ['an operator of a pool', { role: 'operator', who: ['ana'], pools: ['web'] }, false],
-  ['somebody on another platform than the operators', { role: 'operator', who: ['discord:*'] }, false],
-])('whether the receipt of %s counts', (_who, grant, counts) => {
-  const access = new Access([grant], [{ name: 'ana', ids: ['slack:U1'] }], { groupsOf: async () => [] })
-  expect(mayAcknowledgeByReceipt('ana', { cluster: 'main', channels: ['slack:C1'] }, access)).toBe(counts)
-})
-
-test('the receipt of somebody without an account counts', () => {
-  const access = new Access([], [{ name: 'carlos', ids: [] }], { groupsOf: async () => [] })
-  expect(mayAcknowledgeByReceipt('carlos', { cluster: 'main', channels: [] }, access)).toBe(true)
+test('the phone of somebody who is no operator does not ring', async () => {
+  const readAlert = openIncident('i-000003')
+  expect(await readAlert(1, 'web:viewer')).toMatchObject({ isWaiting: false })
 })

@@ -6,6 +6,7 @@ import { Pushover } from '../../../src/features/incidents/oncall/push/pushover.t
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { PushoverStandIn, type QueuedMessage } from '../../stand-ins/pushover/stand-in.ts'
 import { until } from '../../until.ts'
+import { createDirectory } from './oncall/directory.ts'
 import { fastNow, PushRig, skipMinutes } from './push-rig.ts'
 
 let redis: TestRedis
@@ -73,11 +74,12 @@ test('a page no longer waits after an hour, so a queue from an old backup wakes 
   const store = new PageStore(redis.newKeyspace())
   const people = { by: 'web:luis', byName: 'luis', person: 'ana', personName: 'ana' }
   await store.admit({ id: 'c-1', ...people, accounts: [], services: ['pushover'], atMs: fastNow() })
-  const pages = new PageService({ store, now: fastNow } as ConstructorParameters<typeof PageService>[0])
-  expect(await pages.readSubject('c-1')).toMatchObject({ isWaiting: true })
+  const directory = createDirectory([], [{ name: 'ana', ids: [] }])
+  const pages = new PageService({ store, directory, now: fastNow } as ConstructorParameters<typeof PageService>[0])
+  expect(await pages.readSubject('c-1', 'ana')).toMatchObject({ isWaiting: true })
 
   skipMinutes(61)
-  expect(await pages.readSubject('c-1')).toMatchObject({ isWaiting: false })
+  expect(await pages.readSubject('c-1', 'ana')).toMatchObject({ isWaiting: false })
 })
 
 test('polling ends when the emergency expires', async () => {

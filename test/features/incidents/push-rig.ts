@@ -43,7 +43,7 @@ export class PushRig {
   startWorkers(): void {
     const options = {
       ...this.#keyspace,
-      readSubject: async () => this.#readSubject(),
+      readSubject: async (_cause: unknown, person: string) => this.#readSubject(person),
       contactsOf: (person: string) => this.contacts[person] ?? {},
       pushover: this.#pushover,
       now: fastNow,
@@ -64,14 +64,14 @@ export class PushRig {
     await writeSnapshot(redis, prefix, await readSnapshot(redis, prefix))
   }
 
-  #readSubject(): PushSubject {
+  #readSubject(person: string): PushSubject {
     return {
       isWaiting: this.isWaiting,
       write: async () => this.message,
       record: async (notification) => {
         if (!this.notifications.some(({ once }) => once === notification.once)) this.notifications.push(notification)
       },
-      acknowledge: async (person) => {
+      acknowledge: async () => {
         this.acknowledgedBy.push(person)
         this.isWaiting = false
       },

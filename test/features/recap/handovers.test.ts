@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
 import type { Card } from '../../../src/core/cards/outbox.ts'
+import type { Grant } from '../../../src/core/roles.ts'
 import { timestampsAsText } from '../../../src/core/time.ts'
 import { Chain } from '../../../src/engine/audit/chain.ts'
 import { Trail } from '../../../src/engine/audit/trail.ts'
@@ -12,6 +13,7 @@ import { Handovers } from '../../../src/features/recap/handovers.ts'
 import type { DispatchServices } from '../../../src/orders/events.ts'
 import { MemoryOncall } from '../../commands/fixtures/memory-oncall.ts'
 import { MemoryLog } from '../../fixtures/memory-log.ts'
+import { createDirectory } from '../incidents/oncall/directory.ts'
 import { readerIn } from './sources.ts'
 
 const hourMs = 3600_000
@@ -19,10 +21,13 @@ const weekMs = 168 * hourMs
 /** A Monday at 09:00, at which ana hands over to luis. */
 const handoffMs = Date.UTC(2026, 11, 28, 9)
 
+const everyone = ['ana', 'luis', 'eva']
+const people = everyone.map((name) => ({ name, ids: [`slack:${name}`] }))
+
 /** The real handovers with their stores in memory, before a cluster that does not answer. */
-function startTeam(changes: Partial<OncallPlan> = {}) {
+function startTeam(changes: Partial<OncallPlan> = {}, grants: Grant[] = [{ role: 'operator', who: everyone }]) {
   const oncall = new MemoryOncall()
-  const turns = { everyone: ['ana', 'luis', 'eva'], handoff: { weekday: 1, minute: 540 } }
+  const turns = { everyone, handoff: { weekday: 1, minute: 540 } }
   Object.assign(oncall.plan, { rotation: startingWith(turns, handoffMs - 1, 'UTC') }, changes)
 
   const cards = new Map<string, Card>()
@@ -35,6 +40,7 @@ function startTeam(changes: Partial<OncallPlan> = {}) {
   const refuse = () => Promise.reject(new Error('no route to host'))
   const chain = new Chain(randomBytes(32), 'test')
   const services = {
+    ...createDirectory(grants, people),
     oncall,
     clusterNames: ['main'],
     clusters: { get: () => ({ resources: refuse, nodeTime: refuse }) },
@@ -51,7 +57,6 @@ function startTeam(changes: Partial<OncallPlan> = {}) {
     recordCrypto: new RecordCrypto(randomBytes(32)),
     services: services as unknown as DispatchServices,
     posts: () => [{ target: 'slack:C1', renderContext: readerIn('en') }],
-    accountsOf: (person: string) => [`slack:${person}`],
     renderContextOf: async () => readerIn('en'),
   }
 
@@ -63,7 +68,7 @@ function startTeam(changes: Partial<OncallPlan> = {}) {
     }
     return [...cards.values()].map(({ target, message }) => `${target} ${timestampsAsText(message.title)}`)
   }
-  return { oncall, cards, lookAt }
+  return { oncall, services, cards, lookAt }
 }
 
 const inChannel = (from: string, to: string) => `slack:C1 On call: ${from} hands over to ${to}`
@@ -120,6 +125,31 @@ describe('a handover', () => {
     await lookAt(handoffMs + hourMs)
     oncall.plan.rotation = { everyone: ['eva'], handoff: { weekday: 5, minute: 0 } }
     expect(await lookAt(handoffMs + hourMs + 3000)).toContain(inChannel('luis', 'eva'))
+  })
+
+  test('names, mentions and tells the person who can act on each cluster', async () => {
+    const { services, lookAt, cards } = startTeam({}, [
+      { role: 'operator', who: ['ana', 'eva'] },
+      { role: 'operator', who: ['luis'], clusters: ['annex'] },
+    ])
+    services.clusterNames.push('annex')
+    await lookAt(handoffMs - 1000, handoffMs + 1000)
+
+    const [main, annex, ...direct] = cards.values()
+    expect(main).toMatchObject({ cluster: 'main', mentions: ['slack:eva'] })
+    expect(main?.message.title).toBe('On call: ana hands over to eva')
+    expect(annex).toMatchObject({ cluster: 'annex', mentions: ['slack:luis'] })
+    expect(direct.map(({ target, message }) => [target, message.fields?.[0]?.value])).toEqual([
+      ['slack:eva', 'main'],
+      ['slack:luis', 'annex'],
+    ])
+  })
+
+  test('of two clusters to the same person sends one direct message', async () => {
+    const { services, lookAt } = startTeam()
+    services.clusterNames.push('annex')
+    const inChannels = [inChannel('ana', 'luis'), inChannel('ana', 'luis')]
+    expect(await lookAt(handoffMs - 1000, handoffMs + 1000)).toEqual([...inChannels, toLuis])
   })
 
   test('wakes nobody in the quiet hours: the person is told when they end', async () => {

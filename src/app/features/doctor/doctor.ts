@@ -16,6 +16,7 @@ import { listOwnHosts } from '../../../cluster/nodes/ownership.ts'
 import { type Config, type Env, type Environment, locateKey, readVariables } from '../../../config.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import type { ProxmoxAccessPort } from '../../../core/ports.ts'
+import { Access } from '../../../core/roles.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import { inspectRedis } from '../../../engine/store/redis-info.ts'
 import type { ValidateCards } from '../../../features/doctor/card-checks.ts'
@@ -25,6 +26,7 @@ import type { InstallationFacts } from '../../../features/doctor/installation-ch
 import type { OncallFacts } from '../../../features/doctor/oncall-checks.ts'
 import type { Doctor } from '../../../features/doctor/port.ts'
 import { type RightsReportStore, reportIntervalMs } from '../../../features/doctor/rights-board.ts'
+import { couldRespond } from '../../../features/incidents/oncall/responders.ts'
 import type { ShutdownStore } from '../../../features/power/shutdown-store.ts'
 import { createProxmox, type ProxmoxOptions } from '../../../proxmox/client.ts'
 import { inspectCertificate } from '../../../proxmox/http/certificate.ts'
@@ -188,9 +190,14 @@ function inspectOncall(config: Config, { isBot }: { isBot: boolean }): OncallFac
   if (pager === undefined) pagerState = 'none'
   else if (isBot) pagerState = pager.hookSecret ? 'both-ways' : 'one-way'
 
+  // `couldRespond` looks up no groups.
+  const access = new Access(config.roles, config.people, { groupsOf: async () => [] })
+  const rights = { access, channels: describeChannels(config) }
+
   const people = (rotation?.everyone ?? []).map((name) => {
     const { accounts, services } = findReach(config, name)
-    return { name, hasAccount: accounts.length > 0, hasPush: services.length > 0 }
+    const canRespond = config.clusters.some((cluster) => couldRespond(name, cluster.name, rights))
+    return { name, canRespond, hasAccount: accounts.length > 0, hasPush: services.length > 0 }
   })
 
   return {

@@ -10,6 +10,7 @@ import { AlertThreads } from '../../../features/incidents/cards/alert-threads.ts
 import { ChangeTraces } from '../../../features/incidents/change-traces.ts'
 import { readPageCards } from '../../../features/incidents/oncall/page-cards.ts'
 import { listOncall } from '../../../features/incidents/oncall/pages/find-recipient.ts'
+import { isResponder } from '../../../features/incidents/oncall/responders.ts'
 import type { Alerts } from '../../../orders/alerts.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import type { Runtime } from '../../runtime.ts'
@@ -42,6 +43,7 @@ export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAl
       ],
       subjectsAbove: (conversation) => threads.subjectsAbove(conversation, services.channels),
       listPeopleOnCall: () => listOncall(services),
+      isResponder: (person, cluster) => isResponder(person, cluster, services),
       traceChange: (order) => traces.begin(order),
     },
     withTraces(sender: ChatSender): ChatSender {

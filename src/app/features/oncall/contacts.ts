@@ -14,6 +14,8 @@ import { createRenderContext, type RenderContext } from '../../../features/incid
 import type { Reach } from '../../../features/incidents/oncall/pages/pages.ts'
 import { pushServices } from '../../../features/incidents/oncall/push/push.ts'
 import type { PushContacts } from '../../../features/incidents/oncall/push/push-steps.ts'
+import type { Directory } from '../../../features/incidents/oncall/responders.ts'
+import { listClusterChannels } from '../../cluster-channels.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 
 /** Finds a `people:` entry by name or account. An account in the rotation doesn't need to have an entry. */
@@ -55,8 +57,14 @@ export function openRecipients({ config, access, queueRedis, prefix }: Runtime) 
   // Use the person's first account, or a stand-in identity if we find none.
   const identityOf = (person: string): Identity => findPerson(config, person)?.ids[0] ?? `pushover:${person}`
 
+  const directory: Directory = {
+    access,
+    channels: { posts: (cluster) => listClusterChannels(config, cluster) },
+    pages: { reachOf: (person) => findReach(config, person) },
+  }
+
   return {
-    reachOf: (person: string): Reach => findReach(config, person),
+    directory,
     identityOf,
 
     /**

@@ -25,7 +25,6 @@ import { readOncallContext } from '../../../features/incidents/oncall/paging.ts'
 import { readIncidentSubject } from '../../../features/incidents/oncall/push/incident-subject.ts'
 import { PushQueue } from '../../../features/incidents/oncall/push/push-queue.ts'
 import { Pushover } from '../../../features/incidents/oncall/push/pushover.ts'
-import { mayAcknowledgeByReceipt } from '../../../features/incidents/oncall/push/receipt-rights.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import type { openIncidents } from '../incidents/incidents.ts'
 import { openEventLog } from '../watch/watch.ts'
@@ -61,8 +60,8 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
   const oncall = openOncall(runtime)
   const pager = openPager(runtime, incidents, oncall)
   const pages = openPages(runtime, incidents)
-  const pushQueue = openPushQueue(runtime, { incidents, posts }, pages)
-  const { reachOf, renderContextOf } = openRecipients(runtime)
+  const pushQueue = openPushQueue(runtime, incidents, pages)
+  const { directory, renderContextOf } = openRecipients(runtime)
 
   const notifier = new OncallNotifier({
     ...runtime,
@@ -71,8 +70,8 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
     oncall,
     posts,
     clusterNames: runtime.config.clusters.map(({ name }) => name),
-    accountsOf: (person) => reachOf(person).accounts,
-    push: { queue: pushQueue, servicesOf: (person) => reachOf(person).services },
+    directory,
+    pushQueue,
     renderContextOf,
     updatePager: pager && ((incident, context) => pager.update(incident, context)),
   })
@@ -106,23 +105,19 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
 }
 
 /** Creates the queue that sends push notifications (ntfy and Pushover) about incidents and pages. */
-function openPushQueue(runtime: Runtime, { incidents, posts }: IncidentParts, pages: PageService): PushQueue {
-  const { config, access } = runtime
+function openPushQueue(runtime: Runtime, incidents: Incidents, pages: PageService): PushQueue {
+  const { config } = runtime
   const pushoverApp = config.oncall.pushover
   const oncall = openOncall(runtime)
-  const responders = {
-    ...openRecipients(runtime),
-    mayAcknowledge(person: string, cluster: string): boolean {
-      const channels = posts(cluster).map(({ target }) => target)
-      return mayAcknowledgeByReceipt(person, { cluster, channels }, access)
-    },
-  }
+  const recipients = openRecipients(runtime)
 
   return new PushQueue({
     ...runtime,
     redis: runtime.queueRedis,
-    readSubject: (cause) =>
-      cause.kind === 'page' ? pages.readSubject(cause.id) : readIncidentSubject(cause, incidents, responders, oncall),
+    readSubject: (cause, person) =>
+      cause.kind === 'page'
+        ? pages.readSubject(cause.id, person)
+        : readIncidentSubject({ ...cause, person }, incidents, recipients, oncall),
     contactsOf: loadPushContacts(config),
     pushover: pushoverApp?.token && new Pushover({ url: pushoverApp.url, token: pushoverApp.token }),
     now: Date.now,

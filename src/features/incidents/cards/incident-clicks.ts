@@ -12,17 +12,16 @@
 import { isOrderCardKey } from '../../../core/cards/card-keys.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
-import { lineOfAction, type Target } from '../../../core/message.ts'
-import { isRoleAtLeast, type Role } from '../../../core/roles.ts'
+import { lineOfAction } from '../../../core/message.ts'
 import type { OpenForm } from '../../../dialog/forms.ts'
 import type { CardClicks, Click, DispatchServices } from '../../../orders/events.ts'
 import { executeLine } from '../../../orders/flow/execute.ts'
 import { readLocale } from '../../../orders/read-order.ts'
-import { requireRole } from '../../../orders/rights.ts'
 import { failbackLineOf } from '../failback/displaced-guests.ts'
 import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isOngoing, type PersonAction } from '../incidents.ts'
 import { isPowerCut } from '../power-cut.ts'
+import { mayClick, requireClickRight } from './click-rights.ts'
 import { acceptHandoverAction, handOverAction, takeOverAction, toShowLine } from './incident-card.ts'
 import { createRenderContext } from './incident-lines.ts'
 import { describeIncidentOutlook } from './incident-outlook.ts'
@@ -30,20 +29,6 @@ import { incidentTitle } from './incident-title.ts'
 import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
 
 const noteField = 'text'
-
-/**
- * Returns the channels in which we look up the user's role for a click. For a click on the user's own direct message
- * from on-call, these include the incident's channels (`posts`), because they would see the same card there.
- */
-export function channelsOf(
-  { card, identity, target }: Pick<Click, 'card' | 'identity' | 'target'>,
-  incident: string,
-  posts: readonly Target[],
-): Target[] {
-  // The key of a direct message begins with the incident's ID and ends with its recipient, such as `.slack.U123`.
-  const isOwnDirectMessage = card.startsWith(`${incident}.`) && card.endsWith(`.${identity.replace(':', '.')}`)
-  return isOwnDirectMessage ? [target, ...posts] : [target]
-}
 
 /**
  * Returns the handler for a click on an incident's card, or `undefined` if the click is handled elsewhere. A change
@@ -82,7 +67,8 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
     line: ownershipCommand ?? command ?? `${toCommandPath(action)} ${id}`,
     isRepeatable: command !== undefined || action === handOverAction,
     async take() {
-      await checkRole(click, incident, locale, services)
+      const need = { cluster: incident.cluster, command: toCommandPath(action), language: locale.language }
+      await requireClickRight(click, need, services)
       if (isResolveQuestion(click)) {
         return answerQuestion(click, () => change({ kind: 'resolve' }), locale, services)
       }
@@ -163,27 +149,6 @@ async function answerQuestion(
   await closeQuestion(click, interpolate(acts.resolve, { who }), locale, services)
 }
 
-const isOperator = (role: Role | undefined) => isRoleAtLeast(role, 'operator')
-
-/** Returns the user's role in each channel from `channelsOf`, starting with the channel of the click. */
-function readRoles(click: NoteClick, { id, cluster }: Incident, { access, channels }: DispatchServices) {
-  const roleChannels = channelsOf(click, id, channels.posts(cluster))
-  return Promise.all(roleChannels.map((channel) => access.roleOf(click.identity, { cluster, channel })))
-}
-
-/** @throws UserError `not-allowed` unless the user is an operator of the incident's cluster. */
-async function checkRole(click: Click, incident: Incident, { language }: Locale, services: DispatchServices) {
-  const { action, identity, target } = click
-  const roles = await readRoles(click, incident, services)
-  if (roles.some(isOperator)) return
-  const scope = { cluster: incident.cluster, channel: target }
-  requireRole(
-    roles[0],
-    { command: toCommandPath(action), needs: 'operator', identity, place: scope, language },
-    services,
-  )
-}
-
 /** Returns whether the card still suggests this command. */
 function isCommandOffered(command: string, incident: Incident, locale: Locale, services: DispatchServices): boolean {
   if (incident.state === 'resolved') return command === failbackLineOf(incident)
@@ -220,7 +185,7 @@ export async function noteForm(click: NoteClick, services: DispatchServices): Pr
   const { access, incidents, strings } = services
   const { card } = click
   const incident = await incidents.ofCard(card)
-  if (!incident || !(await readRoles(click, incident, services)).some(isOperator)) return undefined
+  if (!incident || !(await mayClick(click, incident.cluster, services))) return undefined
 
   const locale = await readLocale(click, services)
   const { incidents: texts, actions } = strings[locale.language]

@@ -6,6 +6,8 @@
  * time, so there are no timers that a crash could lose. We mark a page as sent only after queueing it. If we crash in
  * between, or two workers race, the page is queued again under the same key, and the queue ignores the duplicate.
  *
+ * Only people who can acknowledge the incident are paged, or told what became of it: see `responders.ts`.
+ *
  * A person can have several chat accounts, which we try in turn. For example, if Slack hasn't accepted the message
  * after 30 seconds, we try their Discord account. The result is recorded in the incident's timeline.
  */
@@ -25,8 +27,9 @@ import { findButtonCluster } from '../power-cut.ts'
 import type { Oncall } from './oncall.ts'
 import { addPageCard, keepPagesSeconds, type PageCard, readPageCards } from './page-cards.ts'
 import { type OncallContext, type Page, pagesDue, readOncallContext } from './paging.ts'
-import type { PushService } from './push/push.ts'
 import type { PushQueue } from './push/push-queue.ts'
+import { type Directory, findResponder, listResponders, mayBeAlerted, type Responder } from './responders.ts'
+import { listEscalationOrder } from './rotation.ts'
 
 interface Options extends Keyspace {
   incidents: Incidents
@@ -35,10 +38,9 @@ interface Options extends Keyspace {
   cards: CardStore
   /** The configured clusters. If there are several, each message mentions its cluster in the title. */
   clusterNames?: readonly string[]
-  /** Returns a person's chat accounts in the order in which to try them. Empty if chat can't reach them. */
-  accountsOf(person: string): readonly Identity[]
+  directory: Directory
   /** Sends push notifications to phones. If omitted, people only get direct messages. */
-  push?: { queue: PushQueue; servicesOf(person: string): readonly PushService[] }
+  pushQueue?: PushQueue
   /** Returns the language and time zone in which to format messages for the person. */
   renderContextOf(person: string, account: Identity): Promise<RenderContext>
   /** Returns the chat channels in which the cluster's incidents are posted. */
@@ -91,9 +93,21 @@ export class OncallNotifier {
 
   /** Sends everything that is due now. Call it every second. */
   async notify(): Promise<void> {
-    const { oncall, updatePager, redis } = this.#options
+    const { oncall, updatePager, redis, directory } = this.#options
     await this.#readChanges()
     const context = await readOncallContext(oncall)
+
+    // Look up each cluster's responders at most once in a round.
+    const order = listEscalationOrder(context.now, context.plan, context.swaps)
+    const respondersByCluster = new Map<string, Responder[]>()
+    const sendDuePages = async (incident: Incident): Promise<void> => {
+      const { cluster, id } = incident
+      const responders = respondersByCluster.get(cluster) ?? (await listResponders(order, cluster, directory))
+      respondersByCluster.set(cluster, responders)
+
+      const names = responders.map(({ person }) => person)
+      for (const page of pagesDue(incident, context, names)) await this.#send(page, id, responders)
+    }
 
     // An error in one incident must not block the others, so remember the first error and throw it at the end.
     let failure: Error | undefined
@@ -103,7 +117,7 @@ export class OncallNotifier {
         this.#outdatedIds.delete(incident.id)
 
         const isPagerDone = !updatePager || (await updatePager(incident, context))
-        for (const page of pagesDue(incident, context)) await this.#send(page, incident.id)
+        if (incident.state === 'open') await sendDuePages(incident)
         if (incident.state === 'resolved' && isPagerDone) this.#incidents.delete(incident.id)
       } catch (cause) {
         failure ??= new Error(`incident ${incident.id}`, { cause })
@@ -140,9 +154,15 @@ export class OncallNotifier {
 
   #key = (name: string) => `${this.#options.prefix}:oncall:${name}`
 
-  /** Edits the direct messages that were already sent for an incident, so that they show its current state. */
+  /**
+   * Edits the direct messages that were already sent for an incident, so that they show its current state. Skips those
+   * whose recipient has since lost the role.
+   */
   async #updateMessages(incident: Incident): Promise<void> {
-    for (const card of await readPageCards(incident.id, this.#options)) await this.#putMessage(card, incident)
+    const { directory } = this.#options
+    const cards = await readPageCards(incident.id, this.#options)
+    const verdicts = await Promise.all(cards.map(({ identity }) => mayBeAlerted(identity, incident.cluster, directory)))
+    for (const card of cards.filter((_, i) => verdicts[i])) await this.#putMessage(card, incident)
   }
 
   /** Queues a new direct message about the incident, or an edit if a message with this key exists. */
@@ -160,7 +180,7 @@ export class OncallNotifier {
   }
 
   /** Sends a page to its person, or to the channels if it has no person. Skips a page that was already sent. */
-  async #send({ id: page, person }: Page, incidentId: string): Promise<void> {
+  async #send({ id: page, person }: Page, incidentId: string, responders: readonly Responder[]): Promise<void> {
     const { redis, incidents } = this.#options
     const sentPagesKey = this.#key(`paged:${incidentId}`)
     const isSent = (await redis.sismember(sentPagesKey, page)) === 1
@@ -170,21 +190,22 @@ export class OncallNotifier {
     const incident = await incidents.get(incidentId)
     if (incident?.state !== 'open') return
 
-    if (person === undefined) await this.#notifyChannels(page, incident)
-    else await this.#notifyPerson(page, person, incident)
+    const responder = responders.find((candidate) => candidate.person === person)
+    if (responder) await this.#notifyPerson(page, responder, incident)
+    else await this.#notifyChannels(page, incident)
     await redis.multi().sadd(sentPagesKey, page).expire(sentPagesKey, keepPagesSeconds).exec()
   }
 
   /** Queues a push notification for each of the person's services, and a direct message unless they only have push. */
-  async #notifyPerson(page: string, person: string, incident: Incident): Promise<void> {
-    const { accountsOf, push, oncall } = this.#options
+  async #notifyPerson(page: string, { person, accounts, services }: Responder, incident: Incident): Promise<void> {
+    const { pushQueue, oncall } = this.#options
     const { id, alerts } = incident
-    const services = push?.servicesOf(person) ?? []
     const cause = { kind: 'incident', id, alerts } as const
-    for (const service of services) await push?.queue.add({ cause, person, service }, page)
+    for (const service of services) await pushQueue?.add({ cause, person, service }, page)
 
-    const hasOnlyPush = accountsOf(person).length === 0 && services.length > 0
-    if (!hasOnlyPush) await this.#tryNextAccount({ incident: id, page, person, at: oncall.now(), tried: 0 }, incident)
+    const hasOnlyPush = accounts.length === 0 && services.length > 0
+    const pending = { incident: id, page, person, at: oncall.now(), tried: 0 }
+    if (!hasOnlyPush) await this.#tryNextAccount(pending, accounts, incident)
   }
 
   async #notifyChannels(page: string, incident: Incident): Promise<void> {
@@ -201,10 +222,9 @@ export class OncallNotifier {
   }
 
   /** Sends the direct message to the next untried account, or records a failure if there is none left. */
-  async #tryNextAccount(pending: PendingPage, incident: Incident): Promise<void> {
-    const { accountsOf } = this.#options
+  async #tryNextAccount(pending: PendingPage, accounts: readonly Identity[], incident: Incident): Promise<void> {
     const { person, page, tried } = pending
-    const identity = accountsOf(person)[tried]
+    const identity = accounts[tried]
     if (identity === undefined) return this.#recordFailure(pending)
 
     const card = { key: cardKey(page, identity), person, identity }
@@ -219,9 +239,7 @@ export class OncallNotifier {
   }
 
   async #recordFailure(pending: PendingPage): Promise<void> {
-    const { page, person, incident, tried, failed } = pending
-    if (failed) return
-
+    const { page, person, incident, tried } = pending
     const notification = { how: 'person', to: person, result: 'failed', once: `${page}.failed` } as const
     await this.#options.incidents.recordNotification(incident, notification)
 
@@ -234,23 +252,26 @@ export class OncallNotifier {
    * person's next account when the previous one has timed out: the second after 30 s, the third after 60 s, and so on.
    */
   async #checkPage(page: string, sealed: string): Promise<void> {
-    const { redis, recordCrypto, oncall, incidents } = this.#options
+    const { redis, recordCrypto, oncall, incidents, directory } = this.#options
     const pending = recordCrypto.unwrap<PendingPage>('oncall-pending', page, sealed)
     const waitedMs = oncall.now() - (pending?.at ?? 0)
     const isFinished = !pending || waitedMs > giveUpAfterMs || (await this.#recordIfDelivered(pending))
 
     if (isFinished) {
       await redis.hdel(this.#key('pending'), page)
-    } else if (Math.abs(waitedMs) >= acceptTimeoutMs * pending.tried) {
+    } else if (!pending.failed && Math.abs(waitedMs) >= acceptTimeoutMs * pending.tried) {
       const incident = await incidents.get(pending.incident)
-      if (incident?.state === 'open') await this.#tryNextAccount(pending, incident)
+      if (incident?.state !== 'open') return
+
+      const responder = await findResponder(pending.person, incident.cluster, directory)
+      await this.#tryNextAccount(pending, responder?.accounts ?? [], incident)
     }
   }
 
   /** Returns whether a platform has accepted the message, and if so records that in the incident's timeline. */
-  async #recordIfDelivered({ page, person, tried, incident }: PendingPage): Promise<boolean> {
-    const { accountsOf, cards, incidents } = this.#options
-    for (const identity of accountsOf(person).slice(0, tried)) {
+  async #recordIfDelivered({ page, person, incident }: PendingPage): Promise<boolean> {
+    const { directory, cards, incidents } = this.#options
+    for (const identity of directory.pages.reachOf(person).accounts) {
       const card = await cards.get(cardKey(page, identity))
       if (!card?.posted) continue
 

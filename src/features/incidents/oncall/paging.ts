@@ -13,7 +13,7 @@ import type { Incident } from '../incidents.ts'
 import { findMaintenance, listMaintenance } from '../maintenance.ts'
 import { isPowerCut, judgePowerCut } from '../power-cut.ts'
 import type { Oncall, OncallMaintenanceWindow, Swap } from './oncall.ts'
-import { listEscalationOrder, quietUntil } from './rotation.ts'
+import { listEscalationOrder, quietUntil, sortResponders } from './rotation.ts'
 
 export interface Page {
   /** Built from the incident, alert, step and recipient. It is stable, so callers can send each page only once. */
@@ -96,14 +96,16 @@ const minReminderIntervalMs = 5 * 60_000
  * Returns the pages that are due for an open incident, including any that were already sent: first those of the
  * escalation steps, then a reminder. Reminders go to the people in the rotation in turn until someone acknowledges.
  * Only the latest reminder is returned, so missed ones are skipped.
+ * @param responders The people who may be alerted about the incident's cluster. The others have no turn, so skipping
+ *   them delays nothing.
  */
-export function pagesDue(incident: Incident, context: OncallContext): Page[] {
+export function pagesDue(incident: Incident, context: OncallContext, responders: readonly string[]): Page[] {
   const { now, plan, swaps } = context
   const start = incident.state === 'open' ? escalationStart(incident, context) : undefined
   if (start === undefined) return []
 
   const steps = listSteps(incident, plan)
-  const people = listEscalationOrder(start, plan, swaps)
+  const people = sortResponders(responders, listEscalationOrder(start, plan, swaps))
   const alertId = `${incident.id}.${incident.alerts}`
   const pages: Page[] = []
   const pagePerson = (step: number | string, index: number) => {

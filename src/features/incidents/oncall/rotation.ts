@@ -66,6 +66,15 @@ export function listEscalationOrder(
   return [...new Set(swap ? [swap.person, ...order] : order)]
 }
 
+/**
+ * Sorts a cluster's `responders` by an escalation order. If they aren't in it, because nobody in the rotation can
+ * respond, they keep their own order.
+ */
+export function sortResponders(responders: readonly string[], order: readonly string[]): readonly string[] {
+  const inRotation = order.filter((person) => responders.includes(person))
+  return inRotation.length > 0 ? inRotation : responders
+}
+
 /** Returns when the quiet hours end, or `undefined` if `at` is outside them. */
 export function quietUntil(at: number, { quiet, tz }: Pick<OncallPlan, 'quiet' | 'tz'>): number | undefined {
   if (!quiet) return undefined

@@ -3,23 +3,18 @@
  * (the weekly shift change) `fri 17:00`.
  *
  * People can be given as names, which may have several words, or as chat mentions. The first person is on call from
- * now, and the others follow week by week. Everyone must have a role in Quorum, except people who have no chat account
- * and only get push notifications.
+ * now, and the others follow week by week. Everyone must be able to respond to the incidents of some cluster.
  */
-import {
-  findColleague,
-  grantsOfAccounts,
-  highestRole,
-  nameOfColleague,
-} from '../../../cluster/access/find-colleague.ts'
+import { findColleague, grantsOfAccounts, nameOfColleague } from '../../../cluster/access/find-colleague.ts'
 import type { WeeklyRotation } from '../../../cluster/access/oncall-plan.ts'
 import { isSamePerson } from '../../../cluster/access/team-record.ts'
 import { handoff as handoffKind } from '../../../config/people-kinds.ts'
 import { createErrorFactory, UserError } from '../../../core/errors.ts'
 import { defineTexts, type Language } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
-import type { Identity, Person } from '../../../core/roles.ts'
+import type { Person } from '../../../core/roles.ts'
 import type { Services } from '../../../core/services.ts'
+import { requireCoverage } from './coverage.ts'
 import { findPerson, listEscalationOrder, startingWith } from './rotation.ts'
 
 type Handoff = WeeklyRotation['handoff']
@@ -27,11 +22,6 @@ type Handoff = WeeklyRotation['handoff']
 interface TypedRotation {
   people?: string | undefined
   handoff?: string | undefined
-}
-
-interface Participant {
-  name: string
-  account: Identity
 }
 
 /** The errors of `readRotation`, for the calling command to declare. */
@@ -70,22 +60,17 @@ const fillerWords = ['and', 'then', 'set', 'to', 'y', 'luego']
 const timeOfDayPattern = /(?<=^|\s)\d{1,2}(?:[:.h]\d\d(?: ?[ap]m)?| ?[ap]m)(?=\s|$)/i
 
 /**
- * Parses and validates a typed rotation. If the people or the handoff are omitted, the current ones are kept. Also
- * returns the `viewers`: participants whose role doesn't allow them to acknowledge alerts.
- * @throws UserError `no-people`, `not-in-team`, `twice-in-rotation`, `bad-handoff`, or an error of `findColleague`
+ * Parses and validates a typed rotation. If the people or the handoff are omitted, the current ones are kept.
+ * @throws UserError `no-people`, `not-in-team`, `twice-in-rotation`, `bad-handoff`, `cannot-respond`, or an error
+ *   of `findColleague`
  */
-export async function readRotation(
-  typed: TypedRotation,
-  channel: Target,
-  services: Services,
-): Promise<{ turns: WeeklyRotation; viewers: Participant[] }> {
+export async function readRotation(typed: TypedRotation, channel: Target, services: Services): Promise<WeeklyRotation> {
   const plan = services.team.oncall
   const now = services.oncall.now()
   const { people = '', handoff: typedHandoff } = moveTimeToHandoff(typed)
   const handoff = readHandoff(typedHandoff, plan.rotation?.handoff ?? defaultHandoff)
 
   const names: string[] = []
-  const viewers: Participant[] = []
   for (const typedName of splitPeople(people, services.access.people)) {
     // Skip the role check for someone who only has a push contact, since roles belong to chat accounts.
     const withoutAccount = services.access.people.find(
@@ -99,19 +84,19 @@ export async function readRotation(
 
     const colleague = await findColleague(typedName, channel, services)
     const participant = { name: nameOfColleague(colleague), account: colleague.account }
-    const role = highestRole(await grantsOfAccounts(colleague.person?.ids ?? [colleague.account], services))
-    if (role === undefined) throw rotationError('not-in-team', participant)
+    const grants = await grantsOfAccounts(colleague.person?.ids ?? [colleague.account], services)
+    if (grants.length === 0) throw rotationError('not-in-team', participant)
     if (names.includes(participant.name)) throw rotationError('twice-in-rotation', participant)
 
     names.push(participant.name)
-    if (role === 'viewer') viewers.push(participant)
   }
+  for (const name of names) await requireCoverage(name, services)
 
   // If only the handoff changes, keep the people, starting with whoever's week it is now.
   const keepsPeople = people.trim() === '' && typedHandoff !== undefined
   const everyone = keepsPeople ? listEscalationOrder(now, plan, []) : names
   if (everyone.length === 0) throw rotationError('no-people')
-  return { turns: startingWith({ everyone, handoff }, now, plan.tz), viewers }
+  return startingWith({ everyone, handoff }, now, plan.tz)
 }
 
 /** Repairs an unquoted `handoff:fri 17:00`, whose time ends up in the `people` argument. */

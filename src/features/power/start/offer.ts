@@ -10,6 +10,7 @@ import { type Card, CardStage } from '../../../core/cards/outbox.ts'
 import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton } from '../../../core/message.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
+import { mayBeAlerted } from '../../incidents/oncall/responders.ts'
 import type { EventLog } from '../../watch/event-log.ts'
 import type { WatchState } from '../../watch/state.ts'
 import { isPowerJob } from '../planned-outage.ts'
@@ -31,7 +32,10 @@ const offerTexts = defineTexts({
   },
 })
 
-type Services = Pick<DispatchServices, 'power' | 'jobs' | 'work' | 'outbox' | 'clusters' | 'hash'>
+type Services = Pick<
+  DispatchServices,
+  'power' | 'jobs' | 'work' | 'outbox' | 'clusters' | 'hash' | 'access' | 'channels'
+>
 type Watch = Pick<EventLog<WatchState>, 'view' | 'loadState'>
 
 /** Posts the suggestion if it is due. Only queries Proxmox if the cluster watcher sees a node that we shut down. */
@@ -54,7 +58,8 @@ export async function suggestStart(cluster: string, watch: Watch, services: Serv
 
   const card = buildOffer(record, { key, cluster, nodes: returned.map(({ name }) => name).join(', ') })
   const shutdownJob = await services.jobs.get(record.shown.job)
-  if (shutdownJob && record.orderedBy === 'person') card.mentions = [shutdownJob.requester]
+  const requester = record.orderedBy === 'person' ? shutdownJob?.requester : undefined
+  if (requester && (await mayBeAlerted(requester, cluster, services))) card.mentions = [requester]
   await services.outbox.put(card)
 }
 

@@ -9,11 +9,8 @@
 
 import { replyCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
-import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { CardClicks, Click, DispatchServices } from '../../../orders/events.ts'
-import { requireRole } from '../../../orders/rights.ts'
-import { channelsOf } from '../../incidents/cards/incident-clicks.ts'
-import { parseIncidentId } from '../../incidents/cards/post-incident.ts'
+import { requireClickRight } from '../../incidents/cards/click-rights.ts'
 import { newestEvent } from '../../incidents/outage.ts'
 import { parseOutageCard } from './ups-cards.ts'
 
@@ -28,12 +25,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
   // Carries out the click: checks the role, aborts the countdown, and replies in the message's thread.
   const take = async (): Promise<void> => {
     const { identity, target, card, event } = clicked
-    const incident = parseIncidentId(card)
-    const channels = incident ? channelsOf(clicked, incident, services.channels.posts(cluster)) : [target]
-    const roles = await Promise.all(channels.map((channel) => services.access.roleOf(identity, { cluster, channel })))
-    const role = roles.find((candidate) => isRoleAtLeast(candidate, 'operator')) ?? roles[0]
-    const place = { cluster, channel: target }
-    requireRole(role, { command: 'cluster abort', needs: 'operator', identity, place, language }, services)
+    await requireClickRight(clicked, { cluster, command: 'cluster abort', language }, services)
 
     const answer = await services.upsCountdowns.abort({ cluster, beganAtMs, who: identity, target, card }, language)
 

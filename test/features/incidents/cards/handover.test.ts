@@ -5,6 +5,7 @@ import { createRenderContext } from '../../../../src/features/incidents/cards/in
 import { pageClicks } from '../../../../src/features/incidents/oncall/pages/page-clicks.ts'
 import { PageService } from '../../../../src/features/incidents/oncall/pages/page-service.ts'
 import { PageStore } from '../../../../src/features/incidents/oncall/pages/page-store.ts'
+import { parsePageId } from '../../../../src/features/incidents/oncall/pages/pages.ts'
 import { visibleText } from '../../../card-text.ts'
 import { CommandHarness, strings } from '../../../commands/fixtures/harness.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
@@ -36,7 +37,7 @@ beforeEach(async () => {
     cards: { get: async (key) => outbox.cards.get(key) as never },
     audit: services.audit,
     strings,
-    reachOf: harness.pages.reachOf,
+    directory: { ...services, pages: harness.pages },
     identityOf: (person) => `web:${person}`,
     renderContextOf: async () => english(),
     now: () => Date.now() + elapsedMs,
@@ -165,4 +166,26 @@ test('a command that needs one of several incidents lists their titles', async (
   expect((await harness.say('incident take')).error?.says).toBe(
     'Several incidents are open: Node pve3 offline (i-000001); Node pve2 offline (i-000002).',
   )
+})
+
+test('somebody who has lost the role hears nothing more of a handover', async () => {
+  await harness.say('page admin handover:true')
+  harness.grants[1] = { role: 'operator', who: ['web:operator'], pools: ['web'] }
+  await acceptAsAdmin()
+
+  expect(await readHolder()).toBe('web:admin')
+  expect(listTitles('web:operator')).toEqual([])
+})
+
+test('a page about an incident is neither pushed nor updated once its recipient has lost the role', async () => {
+  await harness.say(`page admin incident:${id}`)
+  const [sent] = listSentTo('web:admin')
+  const pageId = parsePageId(sent!.key)!
+  expect(await pages.readSubject(pageId, 'web:admin')).toMatchObject({ isWaiting: true })
+
+  harness.grants[0] = { role: 'admin', who: ['web:admin'], clusters: ['annex'] }
+  expect(await pages.readSubject(pageId, 'web:admin')).toMatchObject({ isWaiting: false })
+
+  await pages.acknowledge(pageId, { by: 'web:admin', via: 'button' }, 'web:admin')
+  expect(listSentTo('web:admin')).toEqual([sent])
 })

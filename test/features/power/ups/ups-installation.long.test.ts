@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { labRoles } from '../../../../src/app/membership.ts'
 import type { Message } from '../../../../src/core/message.ts'
 import { cutPower } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
@@ -52,6 +53,7 @@ describe('a power failure', () => {
     const chat = await startQuorum(ups.address.port, '5m', {
       channels: [{ post: ['web:ops'] }, { post: ['web:sala'], language: 'es' }, { post: ['web:audit-list'] }],
       people: [{ name: 'Ana', ids: ['web:ana'] }],
+      roles: [...labRoles, { role: 'operator', who: ['Ana'] }],
       oncall: { rotation: { everyone: ['Ana'], handoff: 'mon 09:00' } },
     })
 

@@ -25,6 +25,7 @@ import { UpsMonitor } from '../../../../src/features/power/ups/ups-monitor.ts'
 import { UpsStore } from '../../../../src/features/power/ups/ups-store.ts'
 import { MemoryPower } from '../../../commands/fixtures/memory-power.ts'
 import { TestInstallation, until } from '../../../fixtures/test-installation.ts'
+import { createDirectory } from '../../incidents/oncall/directory.ts'
 import { PowerFailure, readings, rule } from './power-failure.ts'
 
 let installation: TestInstallation
@@ -90,7 +91,8 @@ async function openSite(oncall: object = {}) {
       nowMs += 2000
       await monitor.poll()
       if (isReported) await Promise.all([report(), report()])
-      for (const { id } of (await list()).flatMap((incident) => pagesDue(incident, readContext()))) pages.add(id)
+      for (const { id } of (await list()).flatMap((incident) => pagesDue(incident, readContext(), ['Ana'])))
+        pages.add(id)
     }
     return (await list())[0]!
   }
@@ -132,16 +134,16 @@ describe('the incident of a power cut', () => {
 
     const renderContextOf = async () => ({ ...readerIn('en'), tz: 'America/Lima' })
     const push = await readIncidentSubject(
-      incident,
+      { ...incident, person: 'Ana' },
       incidents,
       {
         renderContextOf,
         identityOf: String,
-        mayAcknowledge: () => true,
+        directory: createDirectory([], [{ name: 'Ana', ids: [] }]),
       },
       { windows: async () => [], now: Date.now },
     )
-    expect((await push?.write('Ana'))?.text).toMatch(/22:13:38 GMT-5.*cluster abort/)
+    expect((await push?.write())?.text).toMatch(/22:13:38 GMT-5.*cluster abort/)
   })
 
   it('waits for the countdown if its severity was lowered, and then skips the delay of the pager', async () => {

@@ -4,9 +4,9 @@
  */
 import { UserError } from '../../../../core/errors.ts'
 import type { Locale } from '../../../../core/language.ts'
-import { isRoleAtLeast } from '../../../../core/roles.ts'
 import type { CardClicks, Click, DispatchServices } from '../../../../orders/events.ts'
 import { changeIncident } from '../../incident-commands.ts'
+import { mayRespond } from '../responders.ts'
 import { pageError } from './page-errors.ts'
 import { type PageRequest, parsePageId } from './pages.ts'
 
@@ -41,17 +41,14 @@ async function acceptHandover(
   locale: Locale,
   services: DispatchServices,
 ): Promise<void> {
-  const { access, channels, incidents } = services
+  const { incidents } = services
   const { card, identity, target } = click
   const incident = request.incident && (await incidents.get(request.incident.id))
   if (!incident) throw new UserError('nothing-waits')
 
-  // Check the role again, since the colleague may have lost it after being asked. A role in one of the incident's
-  // channels is enough.
+  // Check the role again, since the colleague may have lost it after being asked.
   const { cluster } = incident
-  const places = [target, ...channels.posts(cluster)]
-  const roles = await Promise.all(places.map((channel) => access.roleOf(identity, { cluster, channel })))
-  if (!roles.some((role) => isRoleAtLeast(role, 'operator'))) {
+  if (!(await mayRespond(identity, { cluster, target }, services))) {
     throw pageError('cannot-take-over', { person: request.personName, cluster })
   }
 

@@ -19,7 +19,7 @@ export const pageErrors = defineTexts({
       hint: 'Write one of these accounts in place of the name.',
     },
     'nobody-on-call': {
-      says: 'Nobody is on call, since there is no rotation.',
+      says: 'Nobody is on call: there is no rotation, or nobody can act on this cluster.',
       hint: 'Page somebody by name. `team list` shows the team.',
     },
     'cannot-be-paged': {
@@ -42,6 +42,10 @@ export const pageErrors = defineTexts({
       says: '{person} has no chat account with the role operator in {cluster}, and so cannot take the incident over.',
       hint: 'Choose another colleague. `team list` shows the roles.',
     },
+    'cannot-act': {
+      says: '{person} cannot acknowledge the incidents of {cluster}, and so was not paged about this one.',
+      hint: 'page oncall incident:{incident}',
+    },
     'handover-to-self': {
       says: 'You cannot hand an incident to yourself.',
       hint: 'Choose a colleague. `team list` shows the team.',
@@ -63,7 +67,7 @@ export const pageErrors = defineTexts({
       hint: 'Escribe una de estas cuentas en lugar del nombre.',
     },
     'nobody-on-call': {
-      says: 'Nadie está de guardia, porque no hay rotación.',
+      says: 'Nadie está de guardia: no hay rotación, o nadie puede actuar en este clúster.',
       hint: 'Avisa a alguien por su nombre. `team list` muestra el equipo.',
     },
     'cannot-be-paged': {
@@ -90,6 +94,7 @@ export const pageErrors = defineTexts({
       says: 'No puedes traspasarte un incidente.',
       hint: 'Elige a un colega. `team list` muestra el equipo.',
     },
+    'cannot-act': '{person} no puede reconocer los incidentes de {cluster}, así que no se le avisó de este.',
     'nothing-to-hand-over': {
       says: 'No hay incidentes abiertos, así que no hay nada que traspasar.',
       hint: 'Para pasar el turno, mira `oncall who`.',

@@ -24,6 +24,7 @@ import { acceptTimeoutMs } from '../oncall-notifier.ts'
 import { type Recipients, receiptTarget } from '../push/incident-subject.ts'
 import type { PushQueue } from '../push/push-queue.ts'
 import type { PushSubject } from '../push/push-steps.ts'
+import { isResponder, mayBeAlerted } from '../responders.ts'
 import { writeSenderNotice } from './handover-messages.ts'
 import { writeDirectMessage, writePushMessage, writeStatusCard } from './page-messages.ts'
 import type { PageStore } from './page-store.ts'
@@ -48,8 +49,6 @@ interface Options extends Recipients {
   cards: Pick<CardStore, 'get'>
   audit: WriteAudit
   strings: Record<Language, Strings>
-  /** Returns the chat accounts and push services through which the person can be reached. */
-  reachOf(person: string): Reach
   /** Returns the language and time zone in which to format messages for the person. */
   renderContextOf(person: string, account?: Identity): Promise<RenderContext>
   now(): number
@@ -63,7 +62,7 @@ export class PageService implements Pages {
   }
 
   reachOf(person: string): Reach {
-    return this.#options.reachOf(person)
+    return this.#options.directory.pages.reachOf(person)
   }
 
   get(id: string): Promise<PageState | undefined> {
@@ -124,16 +123,17 @@ export class PageService implements Pages {
   }
 
   /** Returns the callbacks through which the push queue renders this page, records results and acknowledges it. */
-  async readSubject(id: string): Promise<PushSubject | undefined> {
-    const { store, renderContextOf, identityOf, now } = this.#options
+  async readSubject(id: string, person: string): Promise<PushSubject | undefined> {
+    const { store, renderContextOf, identityOf, directory, now } = this.#options
     const page = await store.get(id)
     if (!page) return undefined
 
+    const isCurrent = needsAnswer(page) && isRecent(page, now())
     return {
-      isWaiting: needsAnswer(page) && isRecent(page, now()),
-      write: async (person) => writePushMessage(page.request, (await renderContextOf(person)).language),
+      isWaiting: isCurrent && (await isResponder(person, await this.#findCluster(page), directory)),
+      write: async () => writePushMessage(page.request, (await renderContextOf(person)).language),
       record: (notification) => store.addNotification(id, notification).then(() => this.#updateMessages(id)),
-      acknowledge: (person) => this.acknowledge(id, { by: identityOf(person), via: 'pushover' }, receiptTarget),
+      acknowledge: () => this.acknowledge(id, { by: identityOf(person), via: 'pushover' }, receiptTarget),
     }
   }
 
@@ -188,6 +188,8 @@ export class PageService implements Pages {
     const { outbox, cards, renderContextOf, now } = this.#options
     const { id, by, atMs } = page.request
     const putNotice = async (key: string): Promise<void> => {
+      if (!(await this.#mayReceive(page, by))) return
+
       const { language } = await renderContextOf(by, by)
       const message = writeSenderNotice(page, language)
       await outbox.put({ key, target: by, message, language, order: getCardOrder(page) })
@@ -200,9 +202,22 @@ export class PageService implements Pages {
     if (page.outcome === 'accepted') await putNotice(`handover.${id}.accepted`)
   }
 
+  /** Returns the cluster of the page's incident, or `undefined` if the page is about no incident. */
+  async #findCluster({ request }: PageState): Promise<string | undefined> {
+    const incident = request.incident && (await this.#options.incidents.get(request.incident.id))
+    return incident?.cluster
+  }
+
+  /** Returns whether an account may still get messages about the page. Its role may have changed since it was sent. */
+  async #mayReceive(page: PageState, account: Identity): Promise<boolean> {
+    return mayBeAlerted(account, await this.#findCluster(page), this.#options.directory)
+  }
+
   /** Queues the direct message to one account, or an edit of it if the outbox already has its key. */
   async #putDirectMessage(page: PageState, account: Identity): Promise<void> {
     const { outbox, renderContextOf } = this.#options
+    if (!(await this.#mayReceive(page, account))) return
+
     const context = await renderContextOf(page.request.person, account)
     await outbox.put({
       key: toPageCardKey(page.request.id, account),

@@ -3,8 +3,7 @@
  * whether it should still ring, and where to record the result.
  *
  * With Pushover, a user can acknowledge the notification on their phone, which we learn by polling its "receipt". That
- * also acknowledges the incident, if the user is allowed to do so. Otherwise we note in the incident's timeline why the
- * alerts continue.
+ * also acknowledges the incident. If the user has lost their role, the phone stops ringing and the receipt is ignored.
  */
 import type { Identity } from '../../../../core/roles.ts'
 import { timestampsAsText } from '../../../../core/time.ts'
@@ -14,6 +13,7 @@ import { escalationSeverity } from '../../faults/urgency.ts'
 import type { Incident, Incidents } from '../../incidents.ts'
 import { findMaintenance } from '../../maintenance.ts'
 import type { Oncall } from '../oncall.ts'
+import { type Directory, isResponder } from '../responders.ts'
 import type { PushMessage } from './push.ts'
 import type { PushSubject } from './push-steps.ts'
 
@@ -23,10 +23,7 @@ export interface Recipients {
   renderContextOf(person: string): Promise<RenderContext>
   /** Returns the identity to record when the person acknowledges in Pushover. */
   identityOf(person: string): Identity
-}
-
-interface Responders extends Recipients {
-  mayAcknowledge(person: string, cluster: string): boolean
+  directory: Directory
 }
 
 /** Shown in the audit trail in place of a chat channel when someone acknowledges through Pushover. */
@@ -39,28 +36,24 @@ export const receiptTarget = 'pushover:receipt'
  * `isWaiting` becomes false when there is a newer one, and an old receipt can't acknowledge it.
  */
 export async function readIncidentSubject(
-  { id, alerts }: Pick<Incident, 'id' | 'alerts'>,
+  { id, alerts, person }: { id: string; alerts: number; person: string },
   incidents: Incidents,
-  { renderContextOf, identityOf, mayAcknowledge }: Responders,
+  { renderContextOf, identityOf, directory }: Recipients,
   oncall: Pick<Oncall, 'windows' | 'now'>,
 ): Promise<PushSubject | undefined> {
   const incident = await incidents.get(id)
   if (!incident) return undefined
 
   const isInMaintenance = findMaintenance(incident, await oncall.windows(), oncall.now()) !== undefined
+  const isCurrent = incident.state === 'open' && incident.alerts === alerts && !isInMaintenance
   return {
-    isWaiting: incident.state === 'open' && incident.alerts === alerts && !isInMaintenance,
-    write: async (person) => writeAlert(incident, await renderContextOf(person)),
+    isWaiting: isCurrent && (await isResponder(person, incident.cluster, directory)),
+    write: async () => writeAlert(incident, await renderContextOf(person)),
     record: (notification) => incidents.recordNotification(id, notification),
-    acknowledge(person) {
+    acknowledge() {
       // `once` is a deduplication key, so that handling this receipt again after a crash records nothing new.
       const once = `receipt.${alerts}.${person}`
-      if (mayAcknowledge(person, incident.cluster)) {
-        return incidents.act(id, { kind: 'ack', by: identityOf(person), once }, { target: receiptTarget })
-      }
-
-      const problem = { fault: 'not-operator', isRetried: false } as const
-      return incidents.recordNotification(id, { how: 'pushover', to: person, result: 'failed', problem, once })
+      return incidents.act(id, { kind: 'ack', by: identityOf(person), once }, { target: receiptTarget })
     },
   }
 }

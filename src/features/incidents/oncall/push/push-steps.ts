@@ -46,12 +46,12 @@ export interface Push {
 
 /** The incident or page that a notification is about. */
 export interface PushSubject {
-  /** Whether the subject still needs to be acknowledged. */
+  /** Whether the subject still needs to be acknowledged, and the notification's recipient may be alerted about it. */
   isWaiting: boolean
-  /** Builds the message for the person. */
-  write(person: string): Promise<Omit<PushMessage, 'id'>>
+  /** Builds the message for the recipient. */
+  write(): Promise<Omit<PushMessage, 'id'>>
   record(notification: Notification): Promise<unknown>
-  acknowledge(person: string): Promise<unknown>
+  acknowledge(): Promise<unknown>
 }
 
 export interface PushContacts {
@@ -62,7 +62,7 @@ export interface PushContacts {
 export interface StepOptions {
   recordCrypto: RecordCrypto
   /** Loads the incident or page. Returns `undefined` if it no longer exists. */
-  readSubject(cause: PushCause): Promise<PushSubject | undefined>
+  readSubject(cause: PushCause, person: string): Promise<PushSubject | undefined>
   contactsOf(person: string): PushContacts
   pushover: Pushover | undefined
   now(): number
@@ -78,7 +78,7 @@ const followForMs = retryForMs + ringForSeconds * 1000
 
 /** Runs the step for the notification's current state, and returns the updated notification. */
 export async function takeStep(push: Push, options: StepOptions): Promise<Push> {
-  const subject = await options.readSubject(push.cause)
+  const subject = await options.readSubject(push.cause, push.person)
   if (!subject) return { ...push, state: 'finished' }
 
   switch (push.state) {
@@ -100,7 +100,7 @@ async function send(push: Push, subject: PushSubject, options: StepOptions): Pro
   if (!subject.isWaiting) return { ...push, state: 'reporting', problem: { fault: 'not-needed', isRetried: false } }
 
   try {
-    const message = { ...(await subject.write(push.person)), id: push.id }
+    const message = { ...(await subject.write()), id: push.id }
     const { receipt } = await sendToContact(push, message, options)
 
     const accepted: Push = { ...push, state: 'reporting' }
@@ -163,8 +163,8 @@ async function pollReceipt(push: Push, subject: PushSubject, options: StepOption
   const status = await pushover.readReceipt(receipt)
   if (status === 'acknowledged') {
     // Reload the subject. The request can take seconds, and the incident may have had a new alert in that time.
-    const latestSubject = await readSubject(push.cause)
-    if (latestSubject?.isWaiting) await latestSubject.acknowledge(push.person)
+    const latestSubject = await readSubject(push.cause, push.person)
+    if (latestSubject?.isWaiting) await latestSubject.acknowledge()
     return { ...push, state: 'cancelling' }
   }
 

@@ -33,6 +33,7 @@ export type PushFault =
   | 'refused'
   | 'no-contact'
   | 'not-needed'
+  /** Only found in the timelines that earlier releases have stored. */
   | 'not-operator'
 
 /**

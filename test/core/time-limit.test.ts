@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { withTimeLimit } from '../../src/chat/time-limit.ts'
+import { withTimeLimit } from '../../src/core/time-limit.ts'
 
 test('work that never ends is given up', async () => {
   await expect(withTimeLimit(300, new Promise(() => {}))).rejects.toThrow('no answer within 300 ms')
