@@ -85,8 +85,9 @@ export default defineCommand({
       { name: labels.role, value: role === undefined ? translate('noRole') : roleNames[role] },
     ]
     if (poolRoleLines.length > 0) fields.push({ name: translate('inPools'), value: poolRoleLines.join('\n') })
-    if (cluster || clusters.length > 0) {
-      fields.push({ name: labels.cluster, value: cluster || translate('noCluster', { clusters: clusters.join(', ') }) })
+    if (clusters.length > 0) {
+      const value = clusters.includes(cluster) ? cluster : translate('noCluster', { clusters: clusters.join(', ') })
+      fields.push({ name: labels.cluster, value })
     }
 
     const whoGivesRoles =

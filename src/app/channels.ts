@@ -7,6 +7,7 @@
 import type { GetCardStyle } from '../chat/cards.ts'
 import type { Config } from '../config.ts'
 import { steadyNow } from '../core/time.ts'
+import type { DispatchServices } from '../orders/events.ts'
 import { withCache } from '../proxmox/cache.ts'
 import { listClusterChannels } from './cluster-channels.ts'
 import type { openQuorumCheckedReaders } from './clusters.ts'
@@ -44,6 +45,8 @@ export function createCardStyleGetter(config: Config, lab: boolean): GetCardStyl
   }
 }
 
-/** Returns a client for each cluster that caches lists for 3 seconds, for use by autocompletion and forms. */
-export const withCompletionCache = (readers: Readers) =>
-  new Map(readers.names.map((name) => [name, withCache(readers.get(name), completionCaching)]))
+/** Returns the services with clients that cache lists for 3 seconds, for use by autocompletion and forms. */
+export const withCompletionCache = (services: DispatchServices): DispatchServices => ({
+  ...services,
+  clusters: services.clusters.decorate((proxmox) => withCache(proxmox, completionCaching)),
+})

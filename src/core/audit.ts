@@ -9,7 +9,7 @@
 import type { Caller } from './command.ts'
 import { isJobId } from './job-id.ts'
 import type { Field, Target } from './message.ts'
-import { type Identity, isRoleAtLeast } from './roles.ts'
+import type { Identity } from './roles.ts'
 import type { Services } from './services.ts'
 
 /**
@@ -211,14 +211,12 @@ export async function readTrail(
   { services, caller, channel }: { services: Services; caller: Caller; channel: Target },
   filter: TrailFilter,
 ): Promise<ReadEntry[]> {
-  const roles = await Promise.all(
-    services.clusterNames.map(async (cluster) => {
-      const role = await services.access.roleOf(caller.identity, { cluster, channel })
-      return isRoleAtLeast(role, 'admin') ? [cluster] : []
-    }),
+  const { access, clusterNames } = services
+  const isAdmin = await Promise.all(
+    clusterNames.map((cluster) => access.may(caller.identity, 'admin', { cluster, channel })),
   )
-  const adminClusters = new Set(roles.flat())
-  const isAdminOfAll = adminClusters.size === services.clusterNames.length
+  const adminClusters = new Set(clusterNames.filter((_, i) => isAdmin[i]))
+  const isAdminOfAll = isAdmin.every(Boolean)
   return services.trail.list((record) => {
     const { cluster } = record
     if (!isAdminOfAll && !(cluster !== undefined && adminClusters.has(cluster))) return false

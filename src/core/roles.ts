@@ -54,6 +54,21 @@ export interface RoleScope {
   everything?: boolean | undefined
 }
 
+declare const checked: unique symbol
+
+/**
+ * A user's role for a command in one scope. The type is branded, so only `Access.rightsOf` can return it, and code that
+ * holds one has checked the user. `LimitedClusters` asks for it before it hands out a Proxmox client.
+ */
+export interface Rights {
+  readonly [checked]: true
+  readonly role: Role | undefined
+  /** Undefined if the scope wasn't about one cluster. */
+  readonly cluster: string | undefined
+  /** The pools to which the role is limited. Undefined if it has no pool limit. */
+  readonly pools?: readonly string[]
+}
+
 /**
  * Assigns a role to a list of users. `clusters`, `channels` and `pools` limit where the role applies, and omitting one
  * means no limit.
@@ -252,6 +267,26 @@ export class Access {
       .filter((grant) => grant.who.some((who) => names.has(who)) && grantAppliesIn(grant, scope))
       .map(({ role }) => role)
     return roles.findLast((role) => heldRoles.includes(role))
+  }
+
+  /**
+   * Returns the user's role for a command. If their role for the whole cluster isn't sufficient and the command
+   * supports pools, falls back to a role that is limited to pools, and returns those pools as well.
+   */
+  async rightsOf(
+    identity: Identity,
+    command: { role: RequiredRole; pools?: unknown },
+    scope: RoleScope,
+  ): Promise<Rights> {
+    const cluster = scope.cluster === any ? undefined : scope.cluster
+    const role = await this.roleOf(identity, { ...scope, pools: undefined })
+    const needsPools = !isRoleAtLeast(role, command.role) && command.pools !== undefined
+    const pools = needsPools ? await this.poolsOf(identity, scope, command.role) : []
+    if (pools.length === 0) return { role, cluster } as Rights
+
+    // Until we know which pools the command acts on, the first one stands in for all of them.
+    const poolRole = await this.roleOf(identity, { ...scope, pools: scope.pools ?? pools.slice(0, 1) })
+    return { role: poolRole, cluster, pools: pools as readonly string[] } as Rights
   }
 
   /**

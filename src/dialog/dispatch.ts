@@ -231,7 +231,9 @@ async function handleSentence(
       if (message.error) await auditRefusal(sentenceRequest, { result: message.error.code }, services)
       // Record the time, because VMIDs get reused and an old button mustn't act on a newer guest with the same ID.
       const seenAtSeconds =
-        cluster === undefined ? undefined : await readButtonTimestamp(message, () => services.clusters.get(cluster))
+        cluster === undefined
+          ? undefined
+          : await readButtonTimestamp(message, () => services.clusters.withoutNames(cluster))
       return putAnswer({ message, cluster, seenAtSeconds, offer, onlyTo: typed.identity }, sentenceRequest, services)
     }
   }

@@ -13,16 +13,15 @@ import { UserError } from '../core/errors.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import { asksBack, type FormField, type Target } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
-import type { ProxmoxPort } from '../core/ports.ts'
-import { type Identity, isRoleAtLeast, roleToRequest } from '../core/roles.ts'
+import type { Identity } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
-import { buildFormFields, describeFaults, fillForm, formTitle, introduceForm, needsForm } from '../orders/form.ts'
+import { buildOrderFields, describeFaults, fillForm, formTitle, introduceForm, needsForm } from '../orders/form.ts'
 import { listObjectFaults } from '../orders/form-object.ts'
 import { createPendingOrder, savePending } from '../orders/order-card.ts'
 import { readLocale, readOrder } from '../orders/read-order.ts'
-import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
 import { findNameFault, nameField } from '../orders/typed-name.ts'
+import { openValueSources } from '../orders/value-sources.ts'
 import type { Entry } from '../syntax/catalogue.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
@@ -66,12 +65,10 @@ const autocompletedKinds = ['guest', 'node', 'storage', 'iso']
 
 export class Forms {
   readonly #services: DispatchServices
-  readonly #live: (cluster: string) => ProxmoxPort
 
-  /** @param live returns a client for a cluster, whose lists may be a few seconds old */
-  constructor(services: DispatchServices, live: (cluster: string) => ProxmoxPort) {
+  /** @param services whose Proxmox clients may return lists that are a few seconds old */
+  constructor(services: DispatchServices) {
     this.#services = services
-    this.#live = live
   }
 
   /**
@@ -141,12 +138,11 @@ export class Forms {
     const schema = findArg(command.args, field)
     if (!schema || command.cluster === false) return []
 
-    const place = { cluster: order.cluster, channel: target }
-    const { role, pools } = await rightsFor(this.#services.access, command, identity, place)
-    if (!isRoleAtLeast(role, roleToRequest(command))) return []
+    const sources = await openValueSources(command, order.cluster, { identity, target }, this.#services)
+    if (!sources) return []
 
     const search = typed.trim().toLowerCase()
-    const allChoices = await choices(describeArg(schema), limitToPools(this.#live(order.cluster), pools))
+    const allChoices = await choices(describeArg(schema), sources.proxmox)
     return allChoices.filter(({ value, label }) => [value, label].some((text) => text.toLowerCase().includes(search)))
   }
 
@@ -191,15 +187,11 @@ export class Forms {
    * Builds the form for a command's arguments. If `submittedFields` is given, those are shown instead of new fields.
    */
   async #buildArgumentForm(order: Order, submittedFields?: FormField[]): Promise<OpenForm> {
-    const { card, path, cluster, language, values } = order
+    const { card, path, language } = order
     const { actions } = this.#services.strings[language]
     const entry = this.#services.catalogue.get(path)!
 
-    const { pools } = await requesterRights(order, this.#services)
-    const live = entry.command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
-    // Users who are limited to pools aren't offered the names that Quorum itself stores, such as known hosts.
-    const fields =
-      submittedFields ?? (await buildFormFields(entry, values, language, live, pools ? undefined : this.#services))
+    const fields = submittedFields ?? (await buildOrderFields(order, this.#services))
 
     return {
       card,

@@ -204,5 +204,5 @@ export async function readPlanClock(
   { node }: RunPlan,
   services: DispatchServices,
 ): Promise<number> {
-  return node === noNode ? services.now() / 1000 : services.clusters.get(cluster).nodeTime(node)
+  return node === noNode ? services.now() / 1000 : services.clusters.withoutNames(cluster).nodeTime(node)
 }

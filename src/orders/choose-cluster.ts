@@ -2,19 +2,19 @@
  * Decides whether a channel accepts commands, and which cluster a command is meant for.
  *
  * One installation can manage several clusters, but users rarely type `cluster:NAME`. So we infer the cluster from
- * where they are writing, and ask if it is ambiguous. Anyone can send the bot a direct message, so replies there only
- * mention the clusters in which the user has a role.
+ * where they are writing, and ask if it is ambiguous. Anyone can write to the bot, so replies only mention the
+ * clusters in which the user has a role.
  */
 import { isDirectMessage, type Speaker } from '../core/direct-messages.ts'
 import { UserError } from '../core/errors.ts'
 import type { Target } from '../core/message.ts'
-import type { Access } from '../core/roles.ts'
+import { type Access, any } from '../core/roles.ts'
 import type { Conversation } from './alerts.ts'
 import type { DispatchServices } from './events.ts'
 
 /** The services needed to check the channel and choose a cluster. */
 export interface Addressing extends Pick<DispatchServices, 'alerts' | 'clusterNames'> {
-  access: Pick<Access, 'roleOf' | 'poolsOf'>
+  access: Pick<Access, 'may'>
   channels: Pick<DispatchServices['channels'], 'clusterOf' | 'taken'>
 }
 
@@ -46,24 +46,15 @@ export function requireOpenChannel(speaker: Speaker, services: Pick<Addressing, 
   throw new UserError('wrong-channel', { channels: [...new Set(suggestions)].join(', ') })
 }
 
-/**
- * Returns the clusters whose names the user may see. Anyone can send a direct message, so there the result is limited
- * to the clusters in which the user has a role.
- */
+/** Returns the clusters whose names the user may see, which are those where they have a role, if only for a pool. */
 export async function knownClusters(
-  speaker: Speaker,
+  { identity, target }: Speaker,
   { access, clusterNames }: Pick<Addressing, 'access' | 'clusterNames'>,
 ): Promise<readonly string[]> {
-  if (!isDirectMessage(speaker)) return clusterNames
-
-  const known: string[] = []
-  for (const cluster of clusterNames) {
-    const scope = { cluster, channel: speaker.target }
-    const role = await access.roleOf(speaker.identity, scope)
-    const pools = await access.poolsOf(speaker.identity, scope, 'viewer')
-    if (role !== undefined || pools.length > 0) known.push(cluster)
-  }
-  return known
+  const hasRole = await Promise.all(
+    clusterNames.map((cluster) => access.may(identity, 'viewer', { cluster, channel: target, pools: any })),
+  )
+  return clusterNames.filter((_, i) => hasRole[i])
 }
 
 /**
@@ -72,7 +63,8 @@ export async function knownClusters(
  * 1. The cluster that the user specified.
  * 2. The only configured cluster.
  * 3. The cluster of the alert in whose thread the user is writing, or else the channel's cluster.
- * 4. In a direct message, the only cluster that the user may see, or else the only one they are being alerted about.
+ * 4. The only cluster that the user may see.
+ * 5. In a direct message, the only cluster that the user is being alerted about.
  *
  * Returns `undefined` if the cluster is still ambiguous, or if the user may not see any.
  * @throws UserError `unknown-cluster`
@@ -92,8 +84,9 @@ export async function chooseCluster(
   if (clusterNames.length === 1) return clusterNames[0]
 
   const inferredCluster = (await alerts?.clusterOfThread(conversation)) ?? channels.clusterOf(conversation.target)
-  if (inferredCluster !== undefined || !isDirectMessage(conversation)) return inferredCluster
+  if (inferredCluster !== undefined) return inferredCluster
   if (known.length === 1) return known[0]
+  if (!isDirectMessage(conversation)) return undefined
 
   const alerting = (await alerts?.clustersAlerting(conversation)) ?? []
   return alerting.length === 1 ? alerting[0] : undefined

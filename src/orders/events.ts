@@ -11,11 +11,11 @@ import type { Unavailable, UserError } from '../core/errors.ts'
 import type { Language, Locale } from '../core/language.ts'
 import type { ActionId, Message, Target } from '../core/message.ts'
 import type { Enqueue, Order, PendingOrders } from '../core/order.ts'
-import type { ProxmoxPort } from '../core/ports.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
 import type { OwnErrors } from '../syntax/error-message.ts'
 import type { Alerts } from './alerts.ts'
+import type { LimitedClusters } from './limited-clusters.ts'
 
 /** A chat message or slash command that a user typed. */
 export interface TypedLine {
@@ -98,9 +98,9 @@ export interface NextSteps {
 
 /** The services that `Dispatch` needs: those available to commands, plus the stores for cards, jobs and decisions. */
 export interface DispatchServices extends Services {
-  clusters: { names: readonly string[]; get(name: string): ProxmoxPort }
+  clusters: LimitedClusters
   /** Proxmox clients that cache their responses. Only defined while `readingOnce` is running. */
-  planReaders?: { beganAtMs: number; get(cluster: string): ProxmoxPort }
+  planReaders?: { beganAtMs: number; clusters: LimitedClusters }
   channels: {
     clusterOf(target: Target): string | undefined
     languageOf(target: Target): Language | undefined

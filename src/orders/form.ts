@@ -19,6 +19,7 @@ import type { ProxmoxPort } from '../core/ports.ts'
 import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
 import type { Entry } from '../syntax/catalogue.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
+import type { ValueSources } from '../syntax/completion-values.ts'
 import { toMessageError } from '../syntax/error-message.ts'
 import { titleAct } from '../syntax/labels/act-titles.ts'
 import { hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
@@ -31,7 +32,7 @@ import type { Click, DispatchServices } from './events.ts'
 import { fixObject } from './form-object.ts'
 import { withListOptions } from './list-fields.ts'
 import { askOnCard, createPendingOrder, savePending } from './order-card.ts'
-import { limitToPools, requesterRights } from './rights.ts'
+import { openValueSources } from './value-sources.ts'
 
 const texts = defineTexts({
   en: { orHost: '{rule}, or a name: {hosts}', fillIn: 'Nothing changes until you send this form.' },
@@ -125,11 +126,7 @@ export async function formCard(
   services: DispatchServices,
   { faults }: { faults: readonly UserError[] },
 ): Promise<Message> {
-  const { path, cluster, language, values } = order
-  const entry = services.catalogue.get(path)!
-  const strings = services.strings[language]
-  const { pools } = await requesterRights(order, services)
-  const proxmox = entry.command.cluster === false ? undefined : limitToPools(services.clusters.get(cluster), pools)
+  const strings = services.strings[order.language]
 
   const card: Message = {
     title: formTitle(order, services),
@@ -137,9 +134,7 @@ export async function formCard(
     text: introduceForm(order, services),
     form: {
       id: order.card,
-      // A user whose role is limited to pools doesn't get the names that Quorum itself stores, so omit `services` for
-      // them.
-      fields: await buildFormFields(entry, values, language, proxmox, pools ? undefined : services),
+      fields: await buildOrderFields(order, services),
     },
     actions: [
       { id: 'form.submit', label: strings.actions['form.submit'], style: 'primary' },
@@ -185,19 +180,26 @@ const longListLength = 100
 /** How many fields fit in a Discord dialog. A form initially shows more only if they are required or were typed. */
 const mainFieldCount = 5
 
+/** Builds the form fields for an order, with the options that its requester may see. */
+export async function buildOrderFields(order: Order, services: DispatchServices): Promise<FormField[]> {
+  const { path, cluster, values, language, requester: identity, target } = order
+  const entry = services.catalogue.get(path)!
+  const sources = await openValueSources(entry.command, cluster, { identity, target }, services)
+  return buildFormFields(entry, values, language, sources)
+}
+
 /**
  * Builds the form fields for a command's arguments, with defaults filled in and with options fetched from the cluster
  * where possible. Required fields come first and advanced fields last.
- * @param ownNames supplies the names that Quorum itself stores, such as those of known hosts
  */
 export async function buildFormFields(
   entry: Entry,
   typedValues: Record<string, string>,
   language: Language,
-  proxmox: ProxmoxPort | undefined,
-  ownNames?: OwnNames,
+  sources: ValueSources | undefined,
 ): Promise<FormField[]> {
   const { command } = entry
+  const { proxmox, ownNames } = sources ?? {}
   // Ignore `name` when deciding which fields to hide. `vm create` hides `template` once a name makes the command
   // complete, but its form must still offer a template.
   const { name: _name, ...valuesWithoutName } = typedValues

@@ -12,11 +12,11 @@ import { UserError } from '../core/errors.ts'
 import { matchJobId, withJobPrefix } from '../core/job-id.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { Message, Target } from '../core/message.ts'
-import { isRoleAtLeast, type Role } from '../core/roles.ts'
+import type { Role } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
 import type { JobView } from '../core/worker.ts'
 import type { CardClicks, Click, DispatchServices } from './events.ts'
-import { requireRole, toRoleScope } from './rights.ts'
+import { requireAccess, toRoleScope } from './rights.ts'
 
 /** Who is looking for a job, and from which channel. Both determine the role that applies. */
 interface Lookup {
@@ -27,8 +27,10 @@ interface Lookup {
 
 /** Returns the jobs for whose cluster and pools the caller has at least the viewer role. */
 export async function visibleJobs({ services, caller, channel }: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
-  const roles = await Promise.all(jobs.map((job) => services.access.roleOf(caller.identity, toRoleScope(job, channel))))
-  return jobs.filter((_, i) => isRoleAtLeast(roles[i], 'viewer'))
+  const isVisible = await Promise.all(
+    jobs.map((job) => services.access.may(caller.identity, 'viewer', toRoleScope(job, channel))),
+  )
+  return jobs.filter((_, i) => isVisible[i])
 }
 
 /**
@@ -103,8 +105,7 @@ export async function requireJobOperator(
 ): Promise<void> {
   const place = toRoleScope(job, channel)
   const { identity, language } = caller
-  const role = await services.access.roleOf(identity, place)
-  requireRole(role, { command, needs: 'operator', identity, place, language }, services)
+  await requireAccess({ command, needs: 'operator', identity, place, language }, services)
 }
 
 /** The role required for each button on a job's card. */
@@ -125,8 +126,7 @@ export const jobClicks: CardClicks = async (clicked, { language }, services) => 
 
   const take = async (): Promise<void> => {
     const place = toRoleScope(job, target)
-    const role = await services.access.roleOf(identity, place)
-    requireRole(role, { command: `job ${action}`, needs, identity, place, language }, services)
+    await requireAccess({ command: `job ${action}`, needs, identity, place, language }, services)
 
     if (action === 'log') await showLog(job, clicked, language, services)
     else if (action === 'retry') await retryJob(job, clicked, services)

@@ -15,8 +15,9 @@ import { resolveSubjects } from '../core/work/resolve-subjects.ts'
 import { listLineSubjects, type Subjects } from '../core/work/subjects.ts'
 import { assignArguments } from '../syntax/parse.ts'
 import type { DispatchServices } from './events.ts'
-import { getPlanReader } from './read-once.ts'
+import { getPlanClusters } from './read-once.ts'
 import { readLine, tryReadLine } from './read-order.ts'
+import { openCluster } from './rights.ts'
 
 const texts = defineTexts({
   en: {
@@ -93,7 +94,8 @@ export async function listMissedPrecautions(
   )
   if (ends.every(({ result }) => result === 'ok')) return []
 
-  const resources = await readResources(getPlanReader(services, order.cluster))
+  const { proxmox } = await openCluster(order, services, getPlanClusters(services))
+  const resources = await readResources(proxmox)
   const orderVmids = listVmids({ changes, uses: [] }, resources)
   const scope = { order, orderVmids, resources }
   const readAttempt = (record: AuditRecord) =>

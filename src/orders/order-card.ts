@@ -30,7 +30,7 @@ export async function showOnCard(
   { outbox, clusters }: Pick<DispatchServices, 'outbox' | 'clusters'>,
 ): Promise<'shown' | 'outdated'> {
   const { card: key, target, thread, language, cluster } = order
-  const seenAtSeconds = await readButtonTimestamp(message, () => clusters.get(cluster))
+  const seenAtSeconds = await readButtonTimestamp(message, () => clusters.withoutNames(cluster))
 
   const card: Card = {
     key,

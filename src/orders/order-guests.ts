@@ -14,7 +14,7 @@ import type { Order, OrderedJob, SeenGuests } from '../core/order.ts'
 import { describeArg } from '../core/values/args.ts'
 import type { JobRequest, Worker } from '../core/worker.ts'
 import type { DispatchServices } from './events.ts'
-import { limitToPools, requesterRights } from './rights.ts'
+import { openCluster } from './rights.ts'
 
 /** Matches the payload of a job that acts on a single guest. */
 export const GuestPayload = z.object({ vmid: z.int(), name: z.string() })
@@ -46,8 +46,8 @@ async function readNamedGuests(order: Order, services: DispatchServices): Promis
   const references = argumentNames.flatMap((name) => order.values[name]?.trim().split(/[,; ]+/) ?? [])
   if (references.length === 0 || order.cluster === '') return []
 
-  const { pools } = await requesterRights(order, services)
-  const { guests } = await readResources(limitToPools(services.clusters.get(order.cluster), pools))
+  const { proxmox } = await openCluster(order, services, services.clusters)
+  const { guests } = await readResources(proxmox)
   return references.flatMap((reference) => {
     const guestWithId = guests.find(({ vmid }) => String(vmid) === reference.replace(/^(?:vm|ct):/i, ''))
     if (guestWithId) return [guestWithId]
@@ -119,13 +119,24 @@ export function pinGuest(order: Order, { vmids }: SeenGuests, services: Dispatch
 }
 
 /**
+ * Throws if a guest or snapshot has been replaced since users saw it, even by a guest outside the requester's pools.
+ * @throws UserError `another-guest`, `another-snapshot`
+ */
+export async function requireSeenGuests(order: Order, seen: SeenGuests, services: DispatchServices): Promise<void> {
+  if (seen.vmids.length === 0) return
+
+  const { proxmox } = await openCluster(order, services, services.clusters, 'nameless')
+  await requireSameGuests(proxmox, seen)
+}
+
+/**
  * Prepares an order for replanning after it has waited for users, by checking its guests and pinning the VMID.
  * @throws UserError if a guest or snapshot has been replaced (see `requireSameGuests`)
  */
 export async function checkWaitingOrder(order: Order, services: DispatchServices): Promise<Order> {
   if (!order.seen) return order
 
-  await requireSameGuests(services.clusters.get(order.cluster), order.seen)
+  await requireSeenGuests(order, order.seen, services)
   return pinGuest(order, order.seen, services)
 }
 
@@ -138,7 +149,7 @@ export async function bindToSeenGuests(order: Order, atSeconds: number, services
   const vmids = await readNamedVmids(order, services)
   if (vmids.length === 0) return order
 
-  const proxmox = services.clusters.get(order.cluster)
+  const { proxmox } = await openCluster(order, services, services.clusters)
   const seen = { vmids, atSeconds, snapshot: findSnapshotName(order, services) }
 
   if (order.values.vmids !== undefined) {

@@ -23,6 +23,7 @@ import { createTranslate, interpolate } from '../core/language.ts'
 import { type Message, withField } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import type { ProxmoxPort, Strings } from '../core/ports.ts'
+import type { Rights } from '../core/roles.ts'
 import { steadyNow } from '../core/time.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { refuseIfStillJoining } from '../core/work/joining.ts'
@@ -35,8 +36,8 @@ import type { DispatchServices } from './events.ts'
 import { withLead } from './lead.ts'
 import { nameClusterInFields } from './name-cluster.ts'
 import { shortTitle, showOnCard } from './order-card.ts'
-import { getPlanReader, readingOnce } from './read-once.ts'
-import { limitToPools, requesterRights, requireRequesterRole } from './rights.ts'
+import { getPlanClusters, readingOnce } from './read-once.ts'
+import { openCluster, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
 
 /** How long `withProgress` waits before it shows on the card that we're reading the cluster. */
@@ -49,7 +50,7 @@ const noCluster = ''
 interface PlanCall {
   order: Order
   command: Command
-  rights: Awaited<ReturnType<typeof requesterRights>>
+  rights: Rights
   signal: AbortSignal
   services: DispatchServices
 }
@@ -65,8 +66,7 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
   return readingOnce(allServices, async (services) => {
     const { cluster, language } = order
     const command = services.catalogue.commandAt(order.path)
-    const rights = await requesterRights(order, services)
-    const client = cluster === noCluster ? undefined : getPlanReader(services, cluster)
+    const { rights, proxmox: client } = await openForPlan(order, command, services)
     const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
 
     let { plan, hiddenLists } = await withTimeLimit(cluster, client, async (signal) => {
@@ -89,6 +89,21 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
     if (nodeWithoutQuorum === undefined) return plan
     return { ...plan, answer: withViewpoint(plan.answer, nodeWithoutQuorum, services.strings[language]) }
   })
+}
+
+/** Returns the requester's rights, and the client with which the command is planned. */
+async function openForPlan(
+  order: Order,
+  command: Command,
+  services: DispatchServices,
+): Promise<{ rights: Rights; proxmox: ProxmoxPort | undefined }> {
+  const clusters = getPlanClusters(services)
+  const otherGuests = command.pools === 'shown' ? 'omitted' : 'nameless'
+  if (command.cluster !== false) return openCluster(order, services, clusters, otherGuests)
+
+  // A command such as `help` also works without a role, and then gets no client.
+  const rights = await requesterRights(order, services)
+  return { rights, proxmox: clusters.open(rights) }
 }
 
 /**
@@ -140,8 +155,6 @@ async function planOnCluster(call: PlanCall, client: ProxmoxPort): Promise<{ pla
 async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan> {
   const { order, command, rights, signal, services } = call
   const { path, cluster, language } = order
-  // List commands are restricted to the requester's pools. Others see all guests, to detect which ones they'd affect.
-  const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, rights.pools) : proxmox
   // If there are several clusters, hide the other clusters' hosts, power devices and probes from the plan.
   const clusterServices = cluster === noCluster ? undefined : services.entriesOf?.(cluster)
 
@@ -149,7 +162,7 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
     // `pinDay` ensures that "yesterday" still means the same day if the order is planned again after midnight.
     args: convertArguments(withDefaults(pinDay(order)), command),
     // This is undefined for commands that don't involve a cluster. The cast is safe because they don't use it.
-    proxmox: visibleCluster as ProxmoxPort,
+    proxmox: proxmox as ProxmoxPort,
     cluster,
     caller: { identity: order.requester, role: rights.role, pools: rights.pools, language, tz: order.tz },
     channel: order.target,

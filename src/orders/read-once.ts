@@ -12,6 +12,7 @@ import { withCurrentGuests } from '../core/guests/current-guests.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import { steadyNow } from '../core/time.ts'
 import type { DispatchServices } from './events.ts'
+import type { LimitedClusters } from './limited-clusters.ts'
 
 /**
  * The client methods whose responses are cached. Callers share the responses and must not mutate them. Tasks, guest
@@ -60,7 +61,7 @@ interface CacheEntry {
 }
 
 /**
- * Runs `work` with caching enabled, so that `getPlanReader` returns one caching client per cluster. Nested calls share
+ * Runs `work` with caching enabled, so that `getPlanClusters` has one caching client per cluster. Nested calls share
  * the outer call's cache.
  */
 export async function readingOnce<T>(
@@ -69,14 +70,14 @@ export async function readingOnce<T>(
 ): Promise<T> {
   if (services.planReaders) return work(services)
 
-  const cacheByCluster = new Map<string, ResponseCache>()
-  const get = (cluster: string): ProxmoxPort => {
-    const cache = cacheByCluster.get(cluster) ?? new ResponseCache(getPlanReader(services, cluster))
-    cacheByCluster.set(cluster, cache)
+  const caches: ResponseCache[] = []
+  const clusters = getPlanClusters(services).decorate((proxmox) => {
+    const cache = new ResponseCache(proxmox)
+    caches.push(cache)
     return cache.client
-  }
+  })
 
-  let planReaders: DispatchServices['planReaders'] = { beganAtMs: steadyNow(), get }
+  let planReaders: DispatchServices['planReaders'] = { beganAtMs: steadyNow(), clusters }
   // Use a proxy so that `planReaders` also disappears for callbacks that keep these services after `work` ends.
   const cachingServices = new Proxy(services, {
     get: (target, name) => (name === 'planReaders' ? planReaders : Reflect.get(target, name)),
@@ -85,13 +86,13 @@ export async function readingOnce<T>(
     return await work(cachingServices)
   } finally {
     planReaders = undefined
-    for (const cache of cacheByCluster.values()) cache.end()
+    for (const cache of caches) cache.end()
   }
 }
 
-/** Returns the Proxmox client that commands use for planning. Its guest list has up-to-date power states. */
-export const getPlanReader = ({ planReaders, clusters }: DispatchServices, cluster: string): ProxmoxPort =>
-  planReaders?.get(cluster) ?? withCurrentGuests(clusters.get(cluster))
+/** Returns the Proxmox clients that commands use for planning. Their guest lists have up-to-date power states. */
+export const getPlanClusters = ({ planReaders, clusters }: DispatchServices): LimitedClusters =>
+  planReaders?.clusters ?? clusters.decorate(withCurrentGuests)
 
 /** A response cache for one cluster. `client` wraps the Proxmox client, and stops caching once `end` is called. */
 class ResponseCache {

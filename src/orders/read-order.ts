@@ -22,7 +22,7 @@ import { refuseLongLine } from '../syntax/tokenize.ts'
 import { askForCluster, chooseCluster, requireOpenChannel } from './choose-cluster.ts'
 import { readDueAtMs } from './due-order.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
-import { requireRole, rightsFor, toRoleScope } from './rights.ts'
+import { requireRole, toRoleScope } from './rights.ts'
 
 /** The maximum number of characters of an unknown command that we quote in an error message. */
 const maxQuotedLength = 80
@@ -47,7 +47,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
 
   // Check the user's role. A role that is limited to pools is checked later, once we know which guests are affected.
   const place = toRoleScope(scope, target)
-  const { role, pools } = await rightsFor(services.access, command, identity, place)
+  const { role, pools } = await services.access.rightsOf(identity, command, place)
   const request = { command: path, needs: roleToRequest(command), identity, place, language: locale.language }
   if (pools === undefined) requireRole(role, request, services)
 

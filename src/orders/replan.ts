@@ -12,7 +12,6 @@
  */
 
 import { type Answer, approvalClasses, type ChangePlan, type RunPlan } from '../core/command.ts'
-import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import { type Field, forPrograms } from '../core/message.ts'
 import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
@@ -23,7 +22,7 @@ import type { DispatchServices } from './events.ts'
 import { describeSetbacks, listMissedPrecautions } from './missed-precautions.ts'
 import { notifyOfChangedPlan } from './notify.ts'
 import { listLastingWarnings, planFields } from './order-card.ts'
-import { guestsOfJob, pinGuest } from './order-guests.ts'
+import { guestsOfJob, pinGuest, requireSeenGuests } from './order-guests.ts'
 import { listPlanChanges } from './plan-changes.ts'
 import { planOrder } from './planning.ts'
 import { dueFields } from './schedule.ts'
@@ -69,7 +68,7 @@ export async function replan(
 
   // Check that the job's guests haven't been replaced, and plan again. A single guest is looked up by its VMID.
   const seen = guestsOfJob(job, services.catalogue.worker(job.worker)!)
-  await requireSameGuests(services.clusters.get(job.cluster), seen)
+  await requireSeenGuests(job, seen, services)
 
   const plan = await planOrder(pinGuest(job, seen, services), services)
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }

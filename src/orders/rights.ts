@@ -23,6 +23,7 @@ import {
   type Identity,
   isRoleAtLeast,
   type RequiredRole,
+  type Rights,
   type Role,
   type RoleScope,
   upsRule,
@@ -30,8 +31,7 @@ import {
 import type { Services } from '../core/services.ts'
 import { describeArg } from '../core/values/args.ts'
 import type { DispatchServices } from './events.ts'
-
-type Clusters = Pick<DispatchServices['clusters'], 'get'>
+import type { LimitedClusters, OtherGuests } from './limited-clusters.ts'
 
 /**
  * Returns the scope (cluster, channel and pools) in which to look up a user's role for an order or job. A role in any
@@ -61,14 +61,28 @@ interface RoleRequirement {
  */
 export function requireRole(
   heldRole: Role | undefined,
+  requirement: RoleRequirement,
+  services: Pick<Services, 'access' | 'strings'>,
+): void {
+  if (!isRoleAtLeast(heldRole, requirement.needs)) throw refuseRole(heldRole, requirement, services)
+}
+
+/** Looks up the user's role in the requirement's scope, and throws like `requireRole` unless it is sufficient. */
+export async function requireAccess(
+  requirement: RoleRequirement,
+  services: Pick<Services, 'access' | 'strings'>,
+): Promise<void> {
+  requireRole(await services.access.roleOf(requirement.identity, requirement.place), requirement, services)
+}
+
+function refuseRole(
+  heldRole: Role | undefined,
   { command, needs, identity, place, language }: RoleRequirement,
   { access, strings }: Pick<Services, 'access' | 'strings'>,
-): void {
-  if (isRoleAtLeast(heldRole, needs)) return
-
+): UserError {
   const who = access.whoMay(needs, { ...place, caller: identity })
-  if (who.length === 0) throw new UserError('no-roles', { command, needs, identity })
-  throw new UserError('not-allowed', {
+  if (who.length === 0) return new UserError('no-roles', { command, needs, identity })
+  return new UserError('not-allowed', {
     command,
     needs,
     have: heldRole ?? strings[language].common.none,
@@ -76,17 +90,36 @@ export function requireRole(
   })
 }
 
+const toRequirement = (order: Order, { catalogue }: Services, needs?: RequiredRole): RoleRequirement => ({
+  command: order.path,
+  needs: needs ?? catalogue.commandAt(order.path).role,
+  identity: order.requester,
+  place: toRoleScope(order, order.target),
+  language: order.language,
+})
+
 /** Returns the requester's current role in the order's scope, and the pools to which that role is limited, if any. */
-export async function requesterRights(
+export const requesterRights = (
   order: Order,
   { access, catalogue }: Pick<Services, 'access' | 'catalogue'>,
-): Promise<Rights> {
-  const place = toRoleScopeWithoutPools(order, order.target)
-  const rights = await rightsFor(access, catalogue.commandAt(order.path), order.requester, place)
-  // For a role that is limited to pools, look the role up again for the pools that the order really acts on.
-  if (rights.pools === undefined || order.within === undefined) return rights
+): Promise<Rights> =>
+  access.rightsOf(order.requester, catalogue.commandAt(order.path), toRoleScope(order, order.target))
 
-  return { ...rights, role: await access.roleOf(order.requester, toRoleScope(order, order.target)) }
+/**
+ * Returns the requester's rights, and a client for the order's cluster that only names the guests that they may see.
+ * @throws UserError `not-allowed` if the requester has no role in the cluster
+ */
+export async function openCluster(
+  order: Order,
+  services: Services,
+  clusters: LimitedClusters,
+  otherGuests?: OtherGuests,
+): Promise<{ rights: Rights; proxmox: ProxmoxPort }> {
+  const rights = await requesterRights(order, services)
+  const proxmox = clusters.open(rights, otherGuests)
+  if (proxmox) return { rights, proxmox }
+
+  throw refuseRole(undefined, toRequirement(order, services), services)
 }
 
 /**
@@ -94,14 +127,7 @@ export async function requesterRights(
  */
 export async function requireRequesterRole(order: Order, services: Services, needs?: RequiredRole): Promise<void> {
   const { role } = await requesterRights(order, services)
-  const requirement = {
-    command: order.path,
-    needs: needs ?? services.catalogue.commandAt(order.path).role,
-    identity: order.requester,
-    place: toRoleScope(order, order.target),
-    language: order.language,
-  }
-  requireRole(role, requirement, services)
+  requireRole(role, toRequirement(order, services, needs), services)
 }
 
 /**
@@ -116,11 +142,8 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
   if (!services.access.knowsPools || !Array.isArray(poolArguments)) return order
 
   // Hide guests outside the requester's pools, so that they are reported as unknown.
-  const { pools: allowedPools } = await requesterRights(order, services)
-  const proxmox = limitToPools(
-    services.planReaders?.get(order.cluster) ?? services.clusters.get(order.cluster),
-    allowedPools,
-  )
+  const { rights, proxmox } = await openCluster(order, services, services.planReaders?.clusters ?? services.clusters)
+  const allowedPools = rights.pools
 
   // Each pool argument names either a pool or a guest, whose pool we look up.
   const guests: PooledGuest[] = []
@@ -183,12 +206,13 @@ export async function readCurrentRole(
     within,
   }: { identity: Identity; needs: RequiredRole; place: RoleScope; within: PoolScope | undefined },
   access: Access,
-  clusters: Clusters,
+  clusters: LimitedClusters,
 ): Promise<Role | undefined> {
   const role = await access.roleOf(identity, place)
   if (isRoleAtLeast(role, needs) || within === undefined || typeof place.cluster !== 'string') return role
 
-  return access.roleOf(identity, { ...place, pools: await readCurrentPools(within, clusters.get(place.cluster)) })
+  const guests = await clusters.readCurrentPools(place.cluster, within.guests)
+  return access.roleOf(identity, { ...place, pools: listPools({ ...within, guests }) })
 }
 
 /**
@@ -196,7 +220,7 @@ export async function readCurrentRole(
  * the channel where they made their decision. Returns the error if the job may not run, otherwise `undefined`.
  */
 export async function findJobRefusal(
-  { catalogue, access, proxmox }: Pick<Services, 'catalogue' | 'access'> & { proxmox: Clusters },
+  { catalogue, access, clusters }: Pick<DispatchServices, 'catalogue' | 'access' | 'clusters'>,
   job: OrderedJob,
 ): Promise<UserError | undefined> {
   // Jobs started by the UPS rule in quorum.yaml have no human requester, so check the rule instead of a role.
@@ -208,7 +232,7 @@ export async function findJobRefusal(
 
   for (const { identity, needs } of [requester, ...approvers]) {
     const place = toRoleScopeWithoutPools(job, job.approvedIn?.[identity] ?? job.target)
-    const role = await readCurrentRole({ identity, needs, place, within: job.within }, access, proxmox)
+    const role = await readCurrentRole({ identity, needs, place, within: job.within }, access, clusters)
     if (isRoleAtLeast(role, needs)) continue
 
     const who = access.whoMay(needs, place).join(', ')
@@ -224,54 +248,3 @@ const listPools = ({ guests, pools }: PoolScope): (string | undefined)[] => [
   ...guests.map(({ pool }) => pool),
   ...pools,
 ]
-
-/** Like `listPools`, but fetches each guest's current pool. A guest that no longer exists keeps its last known pool. */
-async function readCurrentPools(within: PoolScope, proxmox: ProxmoxPort): Promise<(string | undefined)[]> {
-  if (within.guests.length === 0) return listPools(within)
-
-  const { guests: current } = await proxmox.resources()
-  const guests = within.guests.map((guest) => current.find(({ vmid }) => vmid === guest.vmid) ?? guest)
-  return listPools({ ...within, guests })
-}
-
-/** Wraps a client so that `resources` only lists the guests in `pools`. Returns it as is if `pools` is undefined. */
-export function limitToPools(proxmox: ProxmoxPort, pools: readonly string[] | undefined): ProxmoxPort {
-  if (pools === undefined) return proxmox
-
-  const resources: ProxmoxPort['resources'] = async (...options) => {
-    const unfiltered = await proxmox.resources(...options)
-    return { ...unfiltered, guests: unfiltered.guests.filter(({ pool }) => pool !== undefined && pools.includes(pool)) }
-  }
-
-  return new Proxy(proxmox, {
-    get(target, name) {
-      const value: unknown = name === 'resources' ? resources : target[name as keyof ProxmoxPort]
-      return typeof value === 'function' ? value.bind(target) : value
-    },
-  })
-}
-
-interface Rights {
-  role: Role | undefined
-  /** The pools to which the role is limited. Undefined if it has no pool limit. */
-  pools?: string[]
-}
-
-/**
- * Returns a user's role for a command in a scope. If their unlimited role isn't sufficient and the command supports
- * pools, falls back to a role that is limited to pools, and returns those pools as well.
- */
-export async function rightsFor(
-  access: Pick<Access, 'roleOf' | 'poolsOf'>,
-  command: { role: RequiredRole; pools?: unknown },
-  identity: Identity,
-  place: RoleScope,
-): Promise<Rights> {
-  const role = await access.roleOf(identity, place)
-  if (isRoleAtLeast(role, command.role) || command.pools === undefined) return { role }
-
-  const pools = await access.poolsOf(identity, place, command.role)
-  if (pools.length === 0) return { role }
-  // The user has a sufficient role in each of these pools, so the first one stands in for all of them.
-  return { role: await access.roleOf(identity, { ...place, pools: pools.slice(0, 1) }), pools }
-}

@@ -6,7 +6,6 @@
  * time for that. The expanded command runs as if the user had typed it, so it needs the usual role.
  */
 import type { Shortcut } from '../core/command.ts'
-import { isRoleAtLeast } from '../core/roles.ts'
 import { unwrapLine } from '../syntax/pasted.ts'
 import { chooseCluster } from './choose-cluster.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
@@ -45,10 +44,8 @@ async function listShortcutLines(shortcut: Shortcut, typed: TypedLine, services:
 
   const lines: string[] = []
   for (const cluster of chosenCluster === undefined ? clusterNames : [chosenCluster]) {
-    const role = await access.roleOf(typed.identity, { cluster, channel: typed.target })
-    const line = isRoleAtLeast(role, 'viewer')
-      ? await shortcut.findLine({ cluster, incidentOfThread, services })
-      : undefined
+    const maySee = await access.may(typed.identity, 'viewer', { cluster, channel: typed.target })
+    const line = maySee ? await shortcut.findLine({ cluster, incidentOfThread, services }) : undefined
     if (line !== undefined) lines.push(clusterNames.length > 1 ? `${line} cluster:${cluster}` : line)
   }
   return lines

@@ -24,7 +24,7 @@ export interface NotePlace extends Pick<Card, 'key' | 'target'> {
 
 /** Returns whether any cluster has a request that has been open for longer than a fast response takes. */
 const isWaitingForProxmox = ({ clusters }: DispatchServices): boolean =>
-  clusters.names.some((name) => clusters.get(name).pace.isAwaited)
+  clusters.names.some((name) => clusters.withoutNames(name).pace.isAwaited)
 
 /**
  * Starts a timer that shows the note if we are still waiting for Proxmox. Returns a function to call after replying,

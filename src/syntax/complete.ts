@@ -31,11 +31,20 @@ export interface Completion {
   note?: string
 }
 
-interface CompletionOptions extends ValueSources {
+interface CompletionOptions {
   language: Language
   /** Returns whether the user may run a command. Commands that they can't run aren't suggested. */
-  may: (entry: Entry) => boolean
+  may(entry: Entry): Promise<boolean>
+  /**
+   * Returns where the values for a command come from, or `undefined` if the user may see none.
+   * @param typedCluster the line's `cluster:` argument, if it has one
+   */
+  sourcesFor(entry: Entry, typedCluster: string | undefined): Promise<ValueSources | undefined>
   limit: number
+}
+
+interface ArgumentOptions extends ValueSources {
+  language: Language
 }
 
 /** Returns up to `settings.limit` completions for a partly typed line. */
@@ -44,16 +53,17 @@ export async function complete(line: string, catalogue: Catalogue, settings: Com
   const prefix = /^\s*(?:\/?pve\s+|\/pve$|\/)/.exec(line)?.[0] ?? ''
   const words = line.slice(prefix.length).split(/\s+/)
   const found = catalogue.findExact(words.slice(0, -1).map((text) => ({ text, quoted: false, endsQuoted: false })))
-  if (!found)
-    return completeCommand(prefix.replace(/pve$/, 'pve '), words, catalogue, settings).slice(0, settings.limit)
+  if (!found) {
+    const commands = await completeCommand(prefix.replace(/pve$/, 'pve '), words, catalogue, settings)
+    return commands.slice(0, settings.limit)
+  }
 
   const typed = words.at(-1) ?? ''
   const before = line.slice(0, line.length - typed.length)
-  // Only reveal Quorum's own lists, such as jobs and incidents, to users who may run the command.
-  const lists = settings.may(found.entry) ? settings.lists : undefined
+  const { cluster } = readArguments(found.rest, found.entry.command).given
+  const sources = (await settings.sourcesFor(found.entry, cluster)) ?? { proxmox: undefined }
   const completions = await completeArgument(found, typed, {
-    ...settings,
-    lists,
+    ...sources,
     language: found.language ?? settings.language,
   })
   return completions.slice(0, settings.limit).map((completion) => ({ ...completion, value: before + completion.value }))
@@ -63,7 +73,7 @@ export async function complete(line: string, catalogue: Catalogue, settings: Com
 async function completeArgument(
   { entry, rest }: { entry: Entry; rest: readonly Token[] },
   typed: string,
-  settings: CompletionOptions,
+  settings: ArgumentOptions,
 ): Promise<Completion[]> {
   const { args, positionals = [], text } = entry.command
   const keys = Object.keys(args.shape)
@@ -108,7 +118,7 @@ async function completeValues(
   entry: Entry,
   key: string,
   typed: string,
-  settings: CompletionOptions,
+  settings: ArgumentOptions,
 ): Promise<Completion[]> {
   const schema = findArg(entry.command.args, key)
   if (!schema) return completeTime(typed, settings.language).map(({ value, label }) => ({ value: `${value} `, label }))
@@ -129,26 +139,25 @@ async function completeValues(
 
 const quote = (value: string) => (/\s/.test(value) ? `"${value}"` : value)
 
-function completeCommand(
+async function completeCommand(
   prefix: string,
   words: string[],
   catalogue: Catalogue,
-  settings: CompletionOptions,
-): Completion[] {
+  { language, may }: CompletionOptions,
+): Promise<Completion[]> {
   const start = normalizeWord(words.join(' '))
-  return catalogue.entries
-    .filter(settings.may)
-    .sort((a, b) => byFrequencyOfUse(a.path, b.path))
+  const matches = catalogue.entries
+    .toSorted((a, b) => byFrequencyOfUse(a.path, b.path))
     .flatMap((entry) => {
       // Use the first of its names that matches, preferring the user's language. For example, `est` completes to
       // `estado`.
-      const names = [spellPath(entry, settings.language, catalogue), ...catalogue.namesOf(entry)]
+      const names = [spellPath(entry, language, catalogue), ...catalogue.namesOf(entry)]
       const name = names.find((candidate) => normalizeWord(candidate).startsWith(start))
       return name === undefined ? [] : { entry, name }
     })
-    .map(({ entry, name }) => ({
-      value: `${prefix}${name} `,
-      label: name,
-      note: entry.command.text[settings.language].summary,
-    }))
+
+  const isAllowed = await Promise.all(matches.map(({ entry }) => may(entry)))
+  return matches
+    .filter((_, i) => isAllowed[i])
+    .map(({ entry, name }) => ({ value: `${prefix}${name} `, label: name, note: entry.command.text[language].summary }))
 }

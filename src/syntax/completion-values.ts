@@ -15,17 +15,13 @@ import { parseLaterTime } from '../core/values/later-time.ts'
 import { atStrings } from './at-texts.ts'
 import type { Entry } from './catalogue.ts'
 
-/** The values that Quorum itself knows, as opposed to those from Proxmox. */
-export type OwnLists = OwnNames & {
-  jobs: Pick<Services['jobs'], 'list'>
-  incidents: Pick<Services['incidents'], 'list'>
-}
-
+/** Where a user's values come from. Each source only returns what their role covers. See orders/value-sources.ts. */
 export interface ValueSources {
   proxmox: ProxmoxPort | undefined
   cluster?: string | undefined
-  /** Omitted for users whose role is limited to pools. */
-  lists?: OwnLists | undefined
+  ownNames?: OwnNames | undefined
+  listJobs?: Services['jobs']['list']
+  listIncidents?: Services['incidents']['list']
 }
 
 /** The arguments that hold a list, and the kind of their items. An argument's name means the same in every command. */
@@ -91,23 +87,20 @@ function filterByText(typed: string, all: readonly Choice[]): Choice[] {
 }
 
 async function listValues(entry: Entry, name: string, facts: ArgFacts, sources: ValueSources): Promise<Choice[]> {
-  if (name === 'host' && sources.lists) {
-    const hosts = sources.lists.hosts.filter(({ cluster }) => cluster === undefined || cluster === sources.cluster)
-    return choices({ ...facts, names: 'host' }, sources.proxmox, { hosts, drafts: sources.lists.drafts })
+  if (name === 'host' && sources.ownNames) {
+    const hosts = sources.ownNames.hosts.filter(({ cluster }) => cluster === undefined || cluster === sources.cluster)
+    return choices({ ...facts, names: 'host' }, sources.proxmox, { hosts, drafts: sources.ownNames.drafts })
   }
-  if (facts.kind === 'job') return listJobs(sources)
-  if (facts.kind === 'incident') return listIncidents(entry, sources)
-  return choices(facts, sources.proxmox, sources.lists)
+  if (facts.kind === 'job') return listJobChoices(sources)
+  if (facts.kind === 'incident') return listIncidentChoices(entry, sources)
+  return choices(facts, sources.proxmox, sources.ownNames)
 }
 
-async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {
-  if (!lists) return []
+async function listJobChoices({ listJobs, cluster }: ValueSources): Promise<Choice[]> {
+  if (!listJobs) return []
 
   const filter = toListFilter(cluster)
-  const [recent, scheduled] = await Promise.all([
-    lists.jobs.list(filter),
-    lists.jobs.list({ ...filter, scheduled: true }),
-  ])
+  const [recent, scheduled] = await Promise.all([listJobs(filter), listJobs({ ...filter, scheduled: true })])
 
   // Only the first few choices are visible, so don't let scheduled jobs crowd out recent ones, or vice versa.
   const jobs = [...scheduled.slice(0, maxScheduledFirst), ...recent, ...scheduled.slice(maxScheduledFirst)]
@@ -115,8 +108,8 @@ async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {
 }
 
 /** Lists the incidents to suggest. Resolved ones are only included for read-only commands. */
-async function listIncidents({ command }: Entry, { lists, cluster }: ValueSources): Promise<Choice[]> {
-  const incidents = (await lists?.incidents.list({ ...toListFilter(cluster), live: command.risk !== 'reads' })) ?? []
+async function listIncidentChoices({ command }: Entry, { listIncidents, cluster }: ValueSources): Promise<Choice[]> {
+  const incidents = (await listIncidents?.({ ...toListFilter(cluster), live: command.risk !== 'reads' })) ?? []
   return incidents.map(({ id, subject }) => ({ value: id, label: `${id} ${subject}` }))
 }
 

@@ -1,7 +1,9 @@
 /** The note that Quorum waits for Proxmox is public, whereas the answer that replaces it may be for one person. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
+import { readerOf } from '../fixtures/readers.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
@@ -82,7 +84,7 @@ test('a confirmation that is slow after its decision leaves no second card', asy
   expect(question.state).toBe('waiting')
 
   const { services, outbox } = harness
-  vi.spyOn(services.clusters.get('main').pace, 'isAwaited', 'get').mockReturnValue(true)
+  vi.spyOn(readerOf(services).pace, 'isAwaited', 'get').mockReturnValue(true)
   const remove = services.pendingOrders.remove.bind(services.pendingOrders)
   vi.spyOn(services.pendingOrders, 'remove').mockImplementation(async (...args) => sleep(2000, await remove(...args)))
   await harness.click(question.key, 'confirm', 'admin')

@@ -1,6 +1,7 @@
 /**
  * The questions about a cluster agree with each other. web, db and files run under HA on pve1, pve2 and pve3, on Ceph.
  */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { forPeople, type State } from '../../src/core/message.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
@@ -11,6 +12,7 @@ import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { vanishGuest } from '../../src/simulator/faults/guest-faults.ts'
 import type { Intercept } from '../../src/simulator/model/intercept.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
+import { setReader } from '../fixtures/readers.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 type Row = Record<string, unknown>
@@ -174,7 +176,7 @@ test.for(['7.2', '8.4', '9.2'] as const)('a healthy Proxmox VE %s gets short gre
   const { endpoints, readToken, ca } = harness.sim
   const reader = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token: readToken }, tls: { ca } })
   context.onTestFinished(() => reader.close().then(() => harness.close()))
-  harness.services.clusters.get = () => reader
+  setReader(harness.services, () => reader)
 
   for (const line of ['status', 'down', 'ha status', 'quorum', 'node status pve1', 'impact']) {
     const { state, all } = await say(line)

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { completeLine } from '../../src/app/bot/web-completion.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -115,7 +116,7 @@ test('it is decided anew at the click: by whom, and where the guest lies then', 
 test('and once more when the job runs', async () => {
   await harness.say('vm start web1', 'pat')
   const [job] = harness.enqueued
-  const parts = { catalogue, access: harness.access, proxmox: { get: () => harness.proxmox } }
+  const parts = { catalogue, access: harness.access, clusters: harness.services.clusters }
   expect(await findJobRefusal(parts, job!)).toBeUndefined()
   pools().get('web')!.vmids.clear()
   expect((await findJobRefusal(parts, job!))?.code).toBe('not-allowed')
@@ -150,4 +151,55 @@ test('jobs are seen and changed by the pools in which they work', async () => {
   await harness.say('job cancel j-web', 'pat')
   expect(harness.jobs.asked).toEqual(['cancel j-web by web:pat'])
   expect(await code('job cancel j-web', 'vic')).toBe('not-allowed')
+})
+
+const rightsOf = (who: string, path: string) =>
+  harness.access.rightsOf(`web:${who}`, catalogue.commandAt(path), { cluster: 'main', channel: 'web:general' })
+
+test.each([
+  ['nobody', 'vm list'],
+  ['far', 'vm list'],
+  ['pat', 'node list'],
+  ['vic', 'vm start'],
+])('%s gets no Proxmox client for %s', async (who, path) => {
+  expect(harness.services.clusters.open(await rightsOf(who, path))).toBeUndefined()
+})
+
+test('the client for a change lists the other guests, but neither list names them', async () => {
+  const proxmox = harness.services.clusters.open(await rightsOf('pat', 'vm start'), 'nameless')!
+  const lists = [(await proxmox.resources()).guests, await proxmox.nodeGuests('pve1', 'qemu')]
+
+  for (const guests of lists) {
+    expect(guests.map(({ vmid }) => vmid).sort()).toEqual([100, 200, 300])
+    expect(guests.map(({ name }) => name)).toContain('web1')
+    expect(JSON.stringify(guests)).not.toMatch(/db|lone/)
+  }
+})
+
+test.each([
+  ['operator', 'vm start ', ['web1', 'db1', 'lone']],
+  ['pat', 'vm start ', ['web1']],
+  ['vic', 'vm show ', ['web1', 'db1']],
+  ['vic', 'vm start ', []],
+  ['far', 'vm start ', []],
+  ['nobody', 'vm start ', []],
+  ['nobody', 'vm show cluster:main ', []],
+  ['pat', 'vm migrate ', []],
+])('completion offers %s after "%s" the guests %j', async (who, text, guests) => {
+  const request = { identity: `web:${who}`, channel: 'web:general', text, locales: [] }
+  const offered = await completeLine(request, harness.services)
+  expect(offered.map(({ value }) => value.slice(text.length).trim()).filter((word) => !word.endsWith(':'))).toEqual(
+    guests,
+  )
+})
+
+test('completion offers a job only to those whose role covers its guest', async () => {
+  const within = { guests: [{ vmid: 200, pool: 'db' }], pools: [] }
+  harness.jobs.views = [{ id: 'j-db', title: 'Start db1', cluster: 'main', state: 'running', within } as never]
+  const countJobs = async (who: string) => {
+    const request = { identity: `web:${who}`, channel: 'web:general', text: 'job show ', locales: [] }
+    return (await completeLine(request, harness.services)).filter(({ label }) => label.includes('db1')).length
+  }
+
+  expect(await Promise.all(['dan', 'viewer', 'pat', 'far', 'nobody'].map(countJobs))).toEqual([1, 1, 0, 0, 0])
 })

@@ -423,7 +423,7 @@ describe.concurrent('a requester whom nobody else can approve', () => {
 
     test('closing the dialog leaves the question, and the form can cancel it', async () => {
       const { toy, card, type } = await askForName()
-      expect(await new Forms(toy.services, toy.services.clusters.get).waits(card)).toBe(false)
+      expect(await new Forms(toy.services).waits(card)).toBe(false)
       await toy.click('web:ana', card, 'form.cancel')
       expect(await type('100')).toBe('already-decided')
     })

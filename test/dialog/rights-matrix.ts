@@ -30,6 +30,7 @@ import type { HealthStore } from '../../src/features/health/health-store.ts'
 import { incidentClicks } from '../../src/features/incidents/cards/incident-clicks.ts'
 import type { Oncall } from '../../src/features/incidents/oncall/oncall.ts'
 import type { Click, DispatchServices, TypedLine } from '../../src/orders/events.ts'
+import { LimitedClusters } from '../../src/orders/limited-clusters.ts'
 import { Pace } from '../../src/proxmox/http/pace.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
 import { MemoryConversations } from '../commands/fixtures/memory-conversations.ts'
@@ -112,7 +113,7 @@ export function startDispatch() {
     searchAccounts: async () => [],
     access: new Access(grants, people, { groupsOf: async () => [] }),
     strings,
-    clusters: { names: ['main'], get: () => proxmox },
+    clusters: new LimitedClusters({ names: ['main'], get: () => proxmox }),
     hosts: [],
     channels: { clusterOf: () => 'main', languageOf: () => 'en', taken: () => undefined, posts: () => [] },
     preferences: {

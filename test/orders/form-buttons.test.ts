@@ -52,7 +52,7 @@ test('the form of one HA group cannot change another', async () => {
   const card = opened.form!.id
   const values = { name: 'db', nodes: 'pve1:2,pve2', guests: '100' }
   // Slack and Discord show the result of this check in their dialogs.
-  expect(await new Forms(harness.services, () => harness.proxmox).check(card, values)).toHaveProperty('name')
+  expect(await new Forms(harness.services).check(card, values)).toHaveProperty('name')
   for (const _attempt of [1, 2]) {
     await harness.click(card, 'form.submit', 'admin', values)
     const { message } = (await harness.outbox.find(card))!

@@ -3,6 +3,7 @@ import type { OrderedJob } from '../../src/core/order.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { withSharedResources } from '../../src/proxmox/cache.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
+import { setReader } from '../fixtures/readers.ts'
 
 let harness: CommandHarness
 
@@ -19,7 +20,7 @@ afterAll(() => harness.close())
 async function countHaReads(jobCount: number) {
   const managerStatus = vi.fn(harness.proxmox.managerStatus)
   const reader = withSharedResources({ ...harness.reader, managerStatus })
-  harness.services.clusters.get = () => reader
+  setReader(harness.services, () => reader)
 
   await Promise.all(Array.from({ length: jobCount }, (_, i) => harness.say(`vm create many${i} disk:1G memory:64M`)))
   const whenOrdered = managerStatus.mock.calls.length

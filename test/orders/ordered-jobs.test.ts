@@ -1,4 +1,5 @@
 /** Tests what a typed line hands to its command, and what the command's plan hands to its job. */
+
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { answer, type Command, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -7,6 +8,7 @@ import type { GuestPlacement } from '../../src/core/order.ts'
 import { bindToSeenGuests } from '../../src/orders/order-guests.ts'
 import { readLine, readOrder } from '../../src/orders/read-order.ts'
 import { replan } from '../../src/orders/replan.ts'
+import { setReader } from '../fixtures/readers.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { withNewcomer } from '../fixtures/toy-cluster.ts'
 import { until } from '../until.ts'
@@ -85,7 +87,7 @@ describe('a command', () => {
   ])('that is refused with %s for %s names the unfinished job on guest 100: %s', async (code, given, isNamed) => {
     const { say, message, changeCommand, services, cluster } = changedToy(testRedis)
     const permissions = async () => ({ '/vms': { 'VM.Audit': true } })
-    services.clusters.get = () => Object.assign(cluster.port(), { permissions, clusterTasks: async () => [] })
+    setReader(services, () => Object.assign(cluster.port(), { permissions, clusterTasks: async () => [] }))
     await say('web:rosa', 'toy change 100')
     changeCommand('toy read', { plan: () => Promise.reject(UserError.unchecked(code, { given, cluster: 'main' })) })
 
@@ -102,7 +104,7 @@ describe('a command', () => {
     vi.spyOn(proxmox.pace, 'startSeries').mockImplementation((wait) =>
       startSeries.call(proxmox.pace, wait, wait === 'plan' ? AbortSignal.abort(new Error('time is up')) : undefined),
     )
-    services.clusters.get = () => proxmox
+    setReader(services, () => proxmox)
     changeCommand('toy read', { plan: async ({ signal }) => Promise.reject(signal.reason) })
 
     expect((await message(await say('web:ana', 'toy read')))?.error?.code).toBe('proxmox-slow')
@@ -110,7 +112,7 @@ describe('a command', () => {
 
   test('whose answer came from a node without quorum says so', async () => {
     const { say, message, services, cluster } = changedToy(testRedis)
-    services.clusters.get = () => Object.assign(cluster.port(), { nodeReadWithoutQuorum: () => 'pve3' })
+    setReader(services, () => Object.assign(cluster.port(), { nodeReadWithoutQuorum: () => 'pve3' }))
 
     expect((await message(await say('web:ana', 'toy read')))?.fields).toMatchObject([
       { name: 'Seen from', value: expect.stringContaining('pve3, which has no quorum') },
@@ -252,7 +254,7 @@ describe('a job', () => {
       job: { worker: services.catalogue.worker('start')!, payload: { vmid: 100, name: 'web1' } },
     })
     const card = await say('web:ana', 'toy risk 100')
-    services.clusters.get = () => withNewcomer(cluster, cluster.now + 1)
+    setReader(services, () => withNewcomer(cluster, cluster.now + 1))
 
     expect((await click('web:ana', card, 'confirm'))?.error?.code).toBe('another-guest')
     expect(await recordOf(card)).toBeUndefined()
@@ -352,7 +354,7 @@ describe('a button with a command', () => {
     for (const type of ['qmdestroy', 'qmcreate']) cluster.end(cluster.begin(type, '100', 'pve1'))
     const resources = await proxmox.resources()
     const guests = [...resources.guests, { ...resources.guests[0]!, vmid: 101, name: 'old' }]
-    services.clusters.get = () => Object.assign(proxmox, { resources: async () => ({ ...resources, guests }) })
+    setReader(services, () => Object.assign(proxmox, { resources: async () => ({ ...resources, guests }) }))
     const typed = { event: 'e1', identity: 'web:ana', target: 'web:room', text: 'toy read', locales: [] }
     const order = await readOrder(typed, { language: 'en', tz: 'UTC' }, services)
     const bind = (vmids: string) => bindToSeenGuests({ ...order, values: { vmids } }, cluster.now, services)

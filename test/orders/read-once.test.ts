@@ -1,6 +1,8 @@
 import { expect, test, vi } from 'vitest'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
-import { getPlanReader, readingOnce } from '../../src/orders/read-once.ts'
+import { LimitedClusters } from '../../src/orders/limited-clusters.ts'
+import { getPlanClusters, readingOnce } from '../../src/orders/read-once.ts'
+import { readerOf } from '../fixtures/readers.ts'
 
 const web = { node: 'pve1', kind: 'qemu', vmid: 100 } as const
 
@@ -8,9 +10,11 @@ const web = { node: 'pve1', kind: 'qemu', vmid: 100 } as const
 function openCluster() {
   let requestCount = 0
   const guestConfig = vi.fn(async () => ++requestCount)
-  const services = { clusters: { get: () => ({ guestConfig }) } } as never
+  const services = {
+    clusters: new LimitedClusters({ names: ['main'], get: () => ({ guestConfig }) as never }),
+  } as never
   const plan = <T>(work: (proxmox: ProxmoxPort) => Promise<T>) =>
-    readingOnce(services, (shared) => work(getPlanReader(shared, 'main')))
+    readingOnce(services, (shared) => work(readerOf({ clusters: getPlanClusters(shared) })))
   return { guestConfig, plan }
 }
 

@@ -5,10 +5,12 @@
  * Each such wave is one round, so five parallel requests followed by one that depends on them count as two. The client
  * and simulator communicate through pipes in one process, so the count is the same on a busy machine.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { openQuorumCheckedReaders } from '../../src/app/clusters.ts'
 import type { Config } from '../../src/config.ts'
 import type { CommandHarness } from '../commands/fixtures/harness.ts'
+import { setReader } from '../fixtures/readers.ts'
 import { createPipedNodes } from '../simulator/piped-nodes.ts'
 
 /**
@@ -27,8 +29,8 @@ export async function recordRounds(
   const cluster = { name: 'main', endpoints: sim.endpoints, tokens: { read: sim.readToken }, tls: {} }
   const config = { clusters: [cluster] } as unknown as Config
   const readers = openQuorumCheckedReaders({ config, nodes: new Map([['main', createPipedNodes(sim)]]) })
-  const getUsualReader = services.clusters.get
-  services.clusters.get = readers.get
+  const usualClusters = services.clusters
+  setReader(services, readers.get)
 
   const held: { request: string; release(): void }[] = []
   sim.cluster.intercept = async ({ path, params }, carryOut) => {
@@ -59,6 +61,6 @@ export async function recordRounds(
     await answering
     for (const { release } of held) release()
     delete sim.cluster.intercept
-    services.clusters.get = getUsualReader
+    services.clusters = usualClusters
   }
 }

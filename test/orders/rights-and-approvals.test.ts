@@ -26,7 +26,7 @@ async function confirmDestroy({ say, click }: Toy): Promise<string> {
 }
 
 async function readJobRefusal({ services, recordOf }: Toy, card: string): Promise<string | undefined> {
-  return (await findJobRefusal({ ...services, proxmox: services.clusters }, (await recordOf(card))!))?.code
+  return (await findJobRefusal(services, (await recordOf(card))!))?.code
 }
 
 describe('a role', () => {

@@ -1,9 +1,11 @@
 /** Tests how a line's wait for earlier work ends: the line runs, asks its user again, or is dropped. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Command } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { watchWaitingOrders } from '../../src/orders/waiting/wait.ts'
 import { visibleText } from '../card-text.ts'
+import { setReader } from '../fixtures/readers.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { withNewcomer } from '../fixtures/toy-cluster.ts'
 import { changedToy, minuteMs } from './changed-toy.ts'
@@ -20,7 +22,7 @@ const dayMs = 24 * 60 * minuteMs
 function waitingToy() {
   const toy = changedToy(testRedis)
   const { services, runs, time, cluster } = toy
-  services.clusters.get = () => Object.assign(cluster.port(), { clusterTasks: async () => [] })
+  setReader(services, () => Object.assign(cluster.port(), { clusterTasks: async () => [] }))
 
   return {
     ...toy,
@@ -185,7 +187,7 @@ test('a confirmed line whose VMID goes to another guest while it waits is refuse
   const other = await type('web:rosa', 'toy change 100')
   await click('web:ana', card, 'confirm')
   expect(await statusOf(card)).toBe('wait')
-  services.clusters.get = () => withNewcomer(cluster, cluster.now + 1)
+  setReader(services, () => withNewcomer(cluster, cluster.now + 1))
 
   await endJob(other, 'ok')
   await look()

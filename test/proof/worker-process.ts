@@ -26,6 +26,7 @@ import { JobRunner } from '../../src/engine/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../../src/engine/jobs/task-board.ts'
 import type { ShutdownRecord } from '../../src/features/power/shutdown-record.ts'
 import type { UpsState } from '../../src/features/power/ups/outage.ts'
+import { LimitedClusters } from '../../src/orders/limited-clusters.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { OutcomeUnknown, PveError } from '../../src/proxmox/errors/errors.ts'
@@ -122,7 +123,7 @@ export async function startWorkerProcess(options: {
         drafts: planning.services.drafts,
         drains: planning.services.drains,
         power: planning.services.power,
-        ...restoreTestsFeature.jobServices({ runtime, environment, lab: false, services: planning.services }),
+        ...restoreTestsFeature.jobServices({ runtime, environment, lab: false, ...planning }),
         expiries: new ExpiryStore({ ...runtime, redis: queueRedis }),
       },
       strings,
@@ -137,7 +138,7 @@ export async function startWorkerProcess(options: {
     proxmox: (cluster) => writers.get(cluster),
     board: (cluster) => boards.get(cluster)!,
     replan: (record, mayGoOn) => replan(record, planning.services, mayGoOn),
-    whyNotAllowed: (record) => findJobRefusal({ ...runtime, proxmox: writers }, record),
+    whyNotAllowed: (record) => findJobRefusal({ ...runtime, clusters: new LimitedClusters(writers) }, record),
     report,
     endedJobs: runtime.ended,
     auditedEnds,

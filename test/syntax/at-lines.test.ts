@@ -80,7 +80,7 @@ test('a Spanish reader is shown the Spanish key', () => {
 })
 
 test('the key and some times are completed where a command takes them', async () => {
-  const ask = { language: 'en', may: () => true, limit: 10, proxmox: undefined } as const
+  const ask = { language: 'en', may: async () => true, limit: 10, sourcesFor: async () => undefined } as const
   const listLabels = async (line: string) => (await complete(line, catalogue, ask)).map(({ label }) => label)
 
   expect(await listLabels('vm reboot web1 at')).toEqual(['at:'])

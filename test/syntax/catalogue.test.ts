@@ -94,21 +94,21 @@ describe('readLine', () => {
 })
 
 describe('complete', () => {
-  const ask = { language: 'en' as const, proxmox: undefined, limit: 20 }
+  const ask = { language: 'en' as const, sourcesFor: async () => undefined, limit: 20 }
 
   test('offers only what the asker may run', async () => {
-    const all = await complete('/pve vm ', catalogue, { ...ask, may: () => true })
+    const all = await complete('/pve vm ', catalogue, { ...ask, may: async () => true })
     expect(all.map(({ label }) => label)).toContain('vm delete')
     const few = await complete('/pve vm ', catalogue, {
       ...ask,
-      may: ({ command }) => isRoleAtLeast('viewer', command.role),
+      may: async ({ command }) => isRoleAtLeast('viewer', command.role),
     })
     expect(few.map(({ label }) => label)).toEqual(['vm list', 'vm show', 'vm console', 'vm snapshots'])
   })
 
   test('a slash alone offers what people do most, and is kept', async () => {
     const values = async (line: string) =>
-      (await complete(line, catalogue, { ...ask, may: () => true })).map(({ value }) => value)
+      (await complete(line, catalogue, { ...ask, may: async () => true })).map(({ value }) => value)
     expect((await values('/')).slice(0, 3)).toEqual(['/status ', '/vm list ', '/vm create '])
     expect((await values('/pve'))[0]).toBe('/pve status ')
     expect(await values('/vm cr')).toEqual(['/vm create '])
@@ -116,7 +116,7 @@ describe('complete', () => {
 
   test('completes to the Spanish names too, once one is begun', async () => {
     const labels = async (line: string) =>
-      (await complete(line, catalogue, { ...ask, may: () => true })).map(({ label }) => label)
+      (await complete(line, catalogue, { ...ask, may: async () => true })).map(({ label }) => label)
     expect(await labels('esta')).toEqual(['estado'])
     expect(await labels('vm cre')).toEqual(['vm create'])
     expect(await labels('vm crea')).toEqual(['vm create'])
@@ -125,13 +125,13 @@ describe('complete', () => {
 
   test('a group can still be typed by its alias', async () => {
     const labels = async (line: string) =>
-      (await complete(line, catalogue, { ...ask, may: () => true })).map(({ label }) => label)
+      (await complete(line, catalogue, { ...ask, may: async () => true })).map(({ label }) => label)
     expect(await labels('node wa')).toEqual(['node wake'])
     expect(await labels('host wa')).toEqual(['host wake'])
   })
 
   test('offers the arguments that are not given yet', async () => {
-    const offered = await complete('vm create web1 cores:2 ', catalogue, { ...ask, may: () => true })
+    const offered = await complete('vm create web1 cores:2 ', catalogue, { ...ask, may: async () => true })
     const labels = offered.map(({ label }) => label)
     expect(labels).toContain('memory:')
     expect(labels).not.toContain('cores:')

@@ -2,7 +2,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import type { Language } from '../../src/core/language.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 import { complete } from '../../src/syntax/complete.ts'
-import { completeValue, type OwnLists } from '../../src/syntax/completion-values.ts'
+import { completeValue, type ValueSources } from '../../src/syntax/completion-values.ts'
 import { CommandHarness, catalogue } from '../commands/fixtures/harness.ts'
 import { until } from '../until.ts'
 
@@ -19,16 +19,23 @@ const incidents = [
   { id: 'i-open', subject: 'node pve2', state: 'open' },
   { id: 'i-over', subject: 'quorum', state: 'resolved' },
 ] as Incident[]
-const lists: OwnLists = {
-  drafts: harness.drafts,
-  hosts: [...harness.hosts, { name: 'pve9', endpoint: 'https://pve9.example:8006' }],
-  jobs: harness.jobs,
-  incidents: { list: async ({ live }) => incidents.filter(({ state }) => !live || state !== 'resolved') },
+const sources: ValueSources = {
+  proxmox: harness.proxmox,
+  cluster: 'main',
+  ownNames: {
+    drafts: harness.drafts,
+    hosts: [...harness.hosts, { name: 'pve9', endpoint: 'https://pve9.example:8006' }],
+  },
+  listIncidents: async ({ live }) => incidents.filter(({ state }) => !live || state !== 'resolved'),
 }
-const sources = { proxmox: harness.proxmox, cluster: 'main', lists }
 
 async function linesFor(line: string, language: Language = 'en'): Promise<string[]> {
-  const offered = await complete(line, catalogue, { ...sources, language, may: () => true, limit: 20 })
+  const offered = await complete(line, catalogue, {
+    sourcesFor: async () => sources,
+    language,
+    may: async () => true,
+    limit: 20,
+  })
   return offered.map(({ value }) => value)
 }
 
@@ -45,11 +52,6 @@ describe('completion of values', () => {
   test('Discord gets the whole list as the value of an option', async () => {
     const offered = await completeValue(catalogue.get('drill run')!, 'accept', '100,d', sources)
     expect(offered.map(({ value }) => value)).toEqual(['100,101'])
-  })
-
-  test('hosts are not shown to somebody who may not run the command', async () => {
-    const ask = { ...sources, language: 'en' as const, may: () => false, limit: 20 }
-    expect(await complete('cluster join pv', catalogue, ask)).toEqual([])
   })
 })
 

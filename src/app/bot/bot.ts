@@ -187,7 +187,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     ends: jobEnds,
   })
   services.clickLater = inbox.clickLater.bind(inbox)
-  const context = { runtime, environment, lab, services }
+  const context = { runtime, environment, lab, services, clusters: readers }
   // Let the features add their bot-only services to `services`. They return their own senders, and a wrapper for all
   // senders.
   const extensions = extendBot(context)
@@ -250,6 +250,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
 
   for (const sender of extensions.senders) deliver(sender)
   // Connect the chats.
+  const completionServices = withCompletionCache(services)
   const web = await openWeb({
     config,
     environment,
@@ -262,19 +263,19 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     lab,
     registry,
     classKeys,
-    services,
+    services: completionServices,
   })
   if (web) closers.push(web.close)
 
-  const cachedReaders = withCompletionCache(readers)
   // Dialogs bypass the inbox, so they need their own routing between real clusters and students' labs.
   const note = routeNoteForm(services, router)
-  const forms = routeForms(new Forms(services, (cluster) => cachedReaders.get(cluster)!), services, router)
+  const forms = routeForms(new Forms(completionServices), services, router)
   const chat = { services, config, inbox, runtime, deliver, forms, note, lab, router }
 
   const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))
   if (slack) closers.push(() => slack.close())
-  const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, account: discordAccess }))
+  const discord =
+    discordAccess && (await openDiscord({ ...chat, services: completionServices, preferences, account: discordAccess }))
   if (discord) closers.push(() => discord.close())
 
   // Start the features and the HTTP listeners.

@@ -31,7 +31,7 @@ interface Snapshot {
 
 interface OverviewOptions {
   clusters: { names: readonly string[]; get(name: string): Proxmox }
-  access: Pick<Access, 'roleOf' | 'poolsOf'>
+  access: Pick<Access, 'may' | 'poolsOf'>
   /** Returns the cluster that a channel is assigned to in the configuration, if any. */
   clusterOf(target: string): string | undefined
   oncall?: WindowSource | undefined
@@ -60,7 +60,7 @@ export class ClusterOverviews {
   async #describe(name: string, identity: Identity, target: string): Promise<ClusterOverview | undefined> {
     const { access } = this.#options
     const scope = { cluster: name, channel: target }
-    const seesWholeCluster = (await access.roleOf(identity, scope)) !== undefined
+    const seesWholeCluster = await access.may(identity, 'viewer', scope)
     const pools = seesWholeCluster ? [] : await access.poolsOf(identity, scope, 'viewer')
     if (!seesWholeCluster && pools.length === 0) return undefined
 

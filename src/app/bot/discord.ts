@@ -17,7 +17,7 @@ import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { createCardStyleGetter, type Readers, withCompletionCache } from '../channels.ts'
+import { createCardStyleGetter } from '../channels.ts'
 import { type DialogForms, type DialogNoteForm, routeArgumentHelp } from '../classroom/dialogs.ts'
 import type { Router } from '../classroom/router.ts'
 import type { Runtime } from '../runtime.ts'
@@ -53,7 +53,6 @@ interface Dependencies {
   config: Config
   inbox: Inbox
   runtime: Runtime
-  readers: Readers
   preferences: RedisPreferences
   services: DispatchServices
   deliver: (sender: ChatSender) => void
@@ -118,15 +117,13 @@ export async function openDiscord(
 }
 
 async function connect(parts: Dependencies): Promise<DiscordConnection> {
-  const { inbox, runtime, readers, preferences, account, note } = parts
+  const { inbox, runtime, preferences, account, note } = parts
   const { connectDiscord } = await import('../../chat/discord/discord.ts')
   const { catalogue, access, recordCrypto, cards, log } = runtime
 
-  const cachedReaders = withCompletionCache(readers)
-  const clusters = readers.names
+  const clusters = parts.services.clusterNames
   const help = argumentHelp({
     ...parts.services,
-    proxmox: (cluster) => cachedReaders.get(cluster),
     languageOf: async (identity, locales) =>
       (await preferences.language(identity)) ?? access.person(identity)?.language ?? pickLanguage(...locales) ?? 'en',
   })

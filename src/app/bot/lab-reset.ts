@@ -25,7 +25,7 @@ const openStates: readonly Message['state'][] = ['waiting', 'queued', 'running']
 const maxIncidents = 500
 
 /** Resolves the open incidents, deletes the cluster's records, closes open chat messages and resets the known nodes. */
-export async function forgetLab({ runtime, services }: ProcessContext): Promise<void> {
+export async function forgetLab({ runtime, services, clusters }: ProcessContext): Promise<void> {
   const text = strings[runtime.labLanguage?.read() ?? 'en'].common.labReset
   for (const { id } of await services.incidents.list({ live: true, limit: maxIncidents })) {
     await services.incidents.act(id, { kind: 'resolve', by: 'web:lab', text }, {})
@@ -38,7 +38,7 @@ export async function forgetLab({ runtime, services }: ProcessContext): Promise<
   // report on themselves.
   for (const [cluster, known] of runtime.nodes) {
     known.learn([])
-    const status = services.clusters.get(cluster).clusterStatus({ prefer: services.hosts[0]!.name })
+    const status = clusters.get(cluster).clusterStatus({ prefer: services.hosts[0]!.name })
     await bestEffort(status, 'the next command reports a host that does not answer')
   }
 }

@@ -10,11 +10,9 @@ import { type HttpServer, serveHttp } from '../../chat/http/serve.ts'
 import { webSender } from '../../chat/web/sender.ts'
 import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
-import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Config, Environment } from '../../config.ts'
 import { orderCardKey } from '../../core/cards/card-keys.ts'
-import { pickLanguage } from '../../core/language.ts'
-import { any, isRoleAtLeast, type RoleScope, roleToRequest } from '../../core/roles.ts'
+import { any, type RoleScope } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
@@ -22,22 +20,19 @@ import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import { CardStore } from '../../engine/messaging/outbox.ts'
-import { RedisPreferences } from '../../engine/messaging/preferences.ts'
-import { limitToPools } from '../../orders/rights.ts'
-import { complete } from '../../syntax/complete.ts'
-import type { OwnLists } from '../../syntax/completion-values.ts'
-import { describeChannels, type Readers, withCompletionCache } from '../channels.ts'
+import type { DispatchServices } from '../../orders/events.ts'
+import { describeChannels, type Readers } from '../channels.ts'
 import type { ClassKeys } from '../classroom/admission.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { createErrorExplainer } from '../explain-error.ts'
 import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
+import { completeLine } from './web-completion.ts'
 
 /** How often we try to store the messages that were held in memory while Redis wasn't accepting writes. */
 const storeHeldIntervalMs = 1000
 const maxExtraPorts = 20
-const maxCompletions = 20
 
 /** Starts the web chat's server and the delivery of messages to it. Returns `undefined` if it isn't configured. */
 export async function openWeb(parts: {
@@ -45,8 +40,8 @@ export async function openWeb(parts: {
   environment: Environment
   runtime: Runtime
   readers: Readers
-  /** The hosts, jobs and incidents for autocompletion, and the maintenance windows for the side panel. */
-  services?: OwnLists & { oncall?: WindowSource }
+  /** The services for autocompletion and the side panel. */
+  services: DispatchServices
   inbox: Inbox
   ends: AuditedJobEnds
   deliver: (sender: ChatSender) => void
@@ -121,7 +116,7 @@ function createPorts({
     clusters: readers,
     access,
     clusterOf,
-    oncall: services?.oncall,
+    oncall: services.oncall,
     now: steadyNow,
   })
   return {
@@ -142,7 +137,7 @@ function createPorts({
       const stored = await cards.get(card)
       return stored?.target.startsWith('web:') ? stored.target.slice('web:'.length) : undefined
     },
-    complete: createCompleter({ runtime, config, readers, services }),
+    complete: (request) => completeLine(request, services),
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
@@ -176,48 +171,5 @@ async function listenFrom(
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
       if (!isTaken || !tryNext || port >= address.port + maxExtraPorts) throw error
     }
-  }
-}
-
-/**
- * Returns the autocompletion function, which suggests the commands that the user may run and names from the cluster.
- */
-function createCompleter({
-  runtime,
-  config,
-  readers,
-  services,
-}: {
-  runtime: Runtime
-  config: Config
-  readers: Readers
-  services: OwnLists | undefined
-}) {
-  const preferences = new RedisPreferences(runtime.requestRedis, runtime.prefix, runtime.access)
-  const cachedReaders = withCompletionCache(readers)
-  const channels = describeChannels(config)
-  return async (request: { identity: string; channel: string; text: string; locales: string[] }) => {
-    const cluster = channels.clusterOf(request.channel) ?? (readers.names.length === 1 ? readers.names[0] : undefined)
-    const scope: RoleScope = { cluster: cluster ?? any, channel: request.channel }
-    const role = await runtime.access.roleOf(request.identity, scope)
-    // A user without a cluster-wide role may still have one in some pools, and then only sees those pools' guests.
-    const pools = isRoleAtLeast(role, 'viewer') ? [] : await runtime.access.poolsOf(request.identity, scope, 'viewer')
-    const poolRole = await runtime.access.roleOf(request.identity, { ...scope, pools })
-    const proxmox = cluster === undefined ? undefined : cachedReaders.get(cluster)
-    const language =
-      (await preferences.language(request.identity)) ??
-      runtime.access.person(request.identity)?.language ??
-      pickLanguage(...request.locales) ??
-      channels.languageOf(request.channel) ??
-      'en'
-    return complete(request.text, runtime.catalogue, {
-      language,
-      cluster,
-      lists: isRoleAtLeast(role, 'viewer') ? services : undefined,
-      proxmox: proxmox && (pools.length > 0 ? limitToPools(proxmox, pools) : proxmox),
-      // A role that is limited to pools only counts for commands that support pools.
-      may: ({ command }) => isRoleAtLeast(command.pools === undefined ? role : poolRole, roleToRequest(command)),
-      limit: maxCompletions,
-    })
   }
 }

@@ -23,7 +23,7 @@ const inConversation = <T extends LineOrigin>(caller: T): T => ({ ...caller, tar
 export function routeForms(forms: Forms, services: DispatchServices, router: Router): DialogForms {
   async function findStudentForms(student: string): Promise<Forms | undefined> {
     const studentServices = await router.servicesOf(student)
-    return studentServices && new Forms(studentServices, studentServices.clusters.get)
+    return studentServices && new Forms(studentServices)
   }
 
   async function findCardForms(key: string): Promise<Forms | undefined> {
@@ -73,7 +73,6 @@ export function routeArgumentHelp(help: ArgumentHelp, router: Router): ArgumentH
     if (!studentServices) return undefined
     return argumentHelp({
       ...studentServices,
-      proxmox: studentServices.clusters.get,
       languageOf: async (identity) => (await studentServices.preferences.language(identity)) ?? 'en',
     })
   }

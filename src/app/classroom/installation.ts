@@ -26,6 +26,7 @@ import type { DrillServices } from '../../features/drills/drills.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { waitLoop, watchWaitingOrders } from '../../orders/waiting/wait.ts'
 import { KnownNodes } from '../../proxmox/http/known-nodes.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 import { openWriters } from '../clusters.ts'
 import { localMembership } from '../membership.ts'
@@ -46,6 +47,8 @@ export interface Host {
 
 export interface StudentInstallation {
   services: DispatchServices
+  /** The client with which the course checks the student's cluster. */
+  proxmox: Proxmox
   /** The language in which its incidents are posted. */
   language: Language
   /**
@@ -99,6 +102,7 @@ export async function startInstallation(options: Options): Promise<StudentInstal
   )
   return {
     services,
+    proxmox: worker.clusters.get(practiceCluster),
     language,
     stopWorker: worker.close,
     endCards: (reason) => endCards(runtime, services, record, reason),

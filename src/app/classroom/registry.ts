@@ -13,7 +13,7 @@ import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { requestEach } from '../../core/parallel.ts'
-import { Access, type Identity, isRoleAtLeast, type Membership } from '../../core/roles.ts'
+import { Access, type Identity, type Membership } from '../../core/roles.ts'
 import { hasClassList } from '../../features/course/class-list/listing.ts'
 import { addCutNode, isBeingGraded, judgeRecovery } from '../../features/course/classroom/class-cut.ts'
 import { conversationOf } from '../../features/course/classroom/conversation.ts'
@@ -121,16 +121,16 @@ export class Registry implements Teaching {
   /** Returns whether the user is listed as a teacher or is an admin of the whole installation. */
   async isTeacher(identity: Identity): Promise<boolean> {
     const scope = { channel: identity, everything: true }
-    if (isRoleAtLeast(await this.#courseAccess.roleOf(identity, scope), 'admin')) return true
-    return isRoleAtLeast(await this.#host.runtime.access.roleOf(identity, scope), 'admin')
+    if (await this.#courseAccess.may(identity, 'admin', scope)) return true
+    return this.#host.runtime.access.may(identity, 'admin', scope)
   }
 
   async mayStudy(identity: Identity): Promise<boolean> {
     const hasJoinedByPin = this.seatOf(identity)?.record.personalPin !== undefined
     if (hasJoinedByPin) return true
 
-    const courseRole = await this.#courseAccess.roleOf(identity, { channel: identity })
-    return isRoleAtLeast(courseRole, 'viewer') || this.isTeacher(identity)
+    const isStudent = await this.#courseAccess.may(identity, 'viewer', { channel: identity })
+    return isStudent || this.isTeacher(identity)
   }
 
   /**

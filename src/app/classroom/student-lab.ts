@@ -19,7 +19,7 @@ import { steadyNow } from '../../core/time.ts'
 import { addActiveTime } from '../../features/course/classroom/effort.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
-import { practiceCluster, type Student } from '../../features/course/classroom/student.ts'
+import type { Student } from '../../features/course/classroom/student.ts'
 import {
   languageOf,
   newClusterId,
@@ -116,7 +116,7 @@ export class StudentLab {
       saveProgress: (progress) => this.#update({ progress }),
       examState: () => readExamState(this.#host.folder),
       cluster: {
-        proxmox: () => this.services.clusters.get(practiceCluster),
+        proxmox: () => this.#installation.proxmox,
         reset: (startingState) => this.#update({ startingState, clusterId: newClusterId(), changes: [] }),
         changes: () => this.#record.changes ?? [],
         history: () => readHistory(this.#sim.cluster),

@@ -22,7 +22,7 @@ import {
 import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
 import { isPassing, passMark } from '../../features/course/grades.ts'
 import { viewOpenPart } from '../../features/course/parts/open-part.ts'
-import { complete } from '../../syntax/complete.ts'
+import { completeLine } from '../bot/web-completion.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
@@ -51,17 +51,7 @@ export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { cl
       if (!isCourseChannel(request.channel)) return ports.complete(request)
 
       const lab = await registry.seatOf(request.identity)?.open()
-      if (!lab) return []
-
-      const language = (await lab.services.preferences.language(request.identity)) ?? 'en'
-      const proxmox = lab.student.cluster.proxmox()
-      return complete(request.text, lab.services.catalogue, {
-        language,
-        proxmox,
-        lists: lab.services,
-        may: () => true,
-        limit: 20,
-      })
+      return lab ? completeLine({ ...request, channel: conversationOf(request.identity) }, lab.services) : []
     },
   }
 }

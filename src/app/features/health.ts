@@ -16,8 +16,6 @@ import { type Job, startQueueWorker, type Worker } from '../../engine/store/queu
 import { checkInBackground, requestPauseMs } from '../../features/health/background.ts'
 import { postBrief } from '../../features/health/brief.ts'
 import { briefId, briefQueue, type HealthStore, RedisHealthStore } from '../../features/health/health-store.ts'
-import type { DispatchServices } from '../../orders/events.ts'
-import type { Runtime } from '../runtime.ts'
 import { openIncidents } from './incidents/incidents.ts'
 import type { Feature, ProcessContext, Running } from './types.ts'
 
@@ -31,7 +29,7 @@ export const healthFeature = {
   services: ({ runtime: { queueRedis, prefix, recordCrypto, now } }) => ({
     health: new RedisHealthStore({ redis: queueRedis, prefix, recordCrypto, now }),
   }),
-  startInWorker: ({ runtime, services }) => startBriefs(runtime, services),
+  startInWorker: startBriefs,
   startInWorkerProcess: startHealthChecks,
 } satisfies Feature
 
@@ -40,7 +38,7 @@ const briefPollIntervalMs = 15_000
 const leaseMs = 90_000
 
 /** Starts one loop per cluster that checks it periodically. The first check runs one interval after startup. */
-function startHealthChecks({ runtime, services, lab, tempo = 1 }: ProcessContext): Running {
+function startHealthChecks({ runtime, services, clusters, lab, tempo = 1 }: ProcessContext): Running {
   const { config, queueRedis: redis, prefix, loops } = runtime
   const { isInBackground, intervalMs } = config.health
   const { posts } = openIncidents(runtime, lab)
@@ -62,7 +60,7 @@ function startHealthChecks({ runtime, services, lab, tempo = 1 }: ProcessContext
     }
 
     const channels = posts(cluster).map(({ target, renderContext: { language, tz } }) => ({ target, language, tz }))
-    await checkInBackground(services, { cluster, channels, signal, wait })
+    await checkInBackground(services, { cluster, proxmox: clusters.get(cluster), channels, signal, wait })
     await redis.pexpire(key, intervalMs)
   }
 
@@ -80,7 +78,7 @@ function startHealthChecks({ runtime, services, lab, tempo = 1 }: ProcessContext
  * Posts each brief when its BullMQ job scheduler fires. Consuming the queue takes an extra Redis connection, so we poll
  * and only start the queue worker once a brief exists.
  */
-function startBriefs(runtime: Runtime, services: DispatchServices): { close(): Promise<void> } {
+function startBriefs({ runtime, services, clusters }: ProcessContext): { close(): Promise<void> } {
   const onError = (error: Error): void => runtime.log.warn({ error: error.message }, 'health briefs')
 
   // Failed posts, by brief ID. The loop below retries them, so a post that keeps failing is reported in the chat as a
@@ -90,7 +88,8 @@ function startBriefs(runtime: Runtime, services: DispatchServices): { close(): P
     failedPosts.delete(job.name)
     try {
       const brief = (await services.health.briefs()).find((candidate) => briefId(candidate) === job.name)
-      if (brief && services.clusterNames.includes(brief.cluster)) await postBrief(services, brief, job.id!)
+      if (brief && services.clusterNames.includes(brief.cluster))
+        await postBrief(services, clusters.get(brief.cluster), brief, job.id!)
     } catch (error) {
       failedPosts.set(job.name, job)
       throw error

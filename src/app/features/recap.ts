@@ -10,7 +10,7 @@ export const recapFeature = {
   startInWorkerProcess: startHandovers,
 } satisfies Feature
 
-function startHandovers({ runtime, services, lab }: ProcessContext): Running {
+function startHandovers({ runtime, services, clusters, lab }: ProcessContext): Running {
   const { queueRedis, prefix, recordCrypto, loops } = runtime
   const { reachOf, renderContextOf } = openRecipients(runtime)
   const handovers = new Handovers({
@@ -18,6 +18,7 @@ function startHandovers({ runtime, services, lab }: ProcessContext): Running {
     prefix,
     recordCrypto,
     services,
+    clusters,
     posts: openIncidents(runtime, lab).posts,
     accountsOf: (person) => reachOf(person).accounts,
     renderContextOf,

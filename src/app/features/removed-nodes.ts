@@ -30,7 +30,7 @@ interface NodeReference {
 
 const maxIncidents = 500
 
-async function forgetRemovedNodes({ runtime, services }: ProcessContext, cluster: string): Promise<void> {
+async function forgetRemovedNodes({ runtime, services, clusters }: ProcessContext, cluster: string): Promise<void> {
   const references = await listNodeReferences(services, cluster)
   // Skip the request to Proxmox if every referenced node is in our cached list of members.
   const knownNames = runtime.nodes.get(cluster)?.names ?? 'unknown'
@@ -38,7 +38,7 @@ async function forgetRemovedNodes({ runtime, services }: ProcessContext, cluster
 
   // Read the members after the records, so that the list includes every node that had joined when the records were
   // written.
-  const status = await services.clusters.get(cluster).clusterStatus()
+  const status = await clusters.get(cluster).clusterStatus()
   if (!status.cluster?.quorate) return
 
   const members = status.members.map(({ name }) => name)

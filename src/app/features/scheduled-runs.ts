@@ -33,6 +33,7 @@ import {
 } from '../../features/schedules/schedule.ts'
 import { type ScheduleActions, ScheduleManager } from '../../features/schedules/schedule-manager.ts'
 import { ScheduleStore } from '../../features/schedules/schedule-store.ts'
+import { LimitedClusters } from '../../orders/limited-clusters.ts'
 import { nameClusterInFields } from '../../orders/name-cluster.ts'
 import { findJobRefusal } from '../../orders/rights.ts'
 import { describeQueuedJob } from '../../orders/schedule.ts'
@@ -189,7 +190,7 @@ export function startScheduler<S extends Schedule>(
     job.shows = nameClusterInFields([scheduleField, ...planned.shows], job, { clusterNames: views.names, strings })
 
     // Check that the requester and the approvers still have their roles.
-    const refusal = await findJobRefusal({ ...runtime, proxmox: views }, job)
+    const refusal = await findJobRefusal({ ...runtime, clusters: new LimitedClusters(views) }, job)
     return refusal ? skipped('rights-removed') : { type: 'started', job }
   }
 }

@@ -105,6 +105,8 @@ export interface ServiceContext extends BaseContext {
 
 export interface ProcessContext extends BaseContext {
   services: DispatchServices
+  /** The clients behind `services.clusters`, without a role's limits. Only for background work that answers nobody. */
+  clusters: Clusters
   /** Divides the pauses between requests by this factor, for tests on a fast simulator. Defaults to 1. */
   tempo?: number | undefined
 }

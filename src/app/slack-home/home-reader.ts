@@ -17,7 +17,7 @@ import { forPeople, type Message, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
-import { type Identity, isRoleAtLeast } from '../../core/roles.ts'
+import type { Identity } from '../../core/roles.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { scanKeys } from '../../engine/store/scan.ts'
 import { describeState, isOffOnPurpose } from '../../features/incidents/cards/incident-card.ts'
@@ -75,10 +75,9 @@ export class HomeReader {
   constructor(services: DispatchServices, runtime: Runtime, getCardStyle: GetCardStyle) {
     const { clusters, now, report } = services
     const caching = { maxAgeMs: statusFreshMs, staleAfterMs: waitLimitsMs.routine, now }
-    const cached = new Map(clusters.names.map((name) => [name, withCache(clusters.get(name), caching)]))
 
     this.#services = services
-    this.#cachedServices = { ...services, clusters: { names: clusters.names, get: (name) => cached.get(name)! } }
+    this.#cachedServices = { ...services, clusters: clusters.decorate((proxmox) => withCache(proxmox, caching)) }
     this.#runtime = runtime
     this.#getCardStyle = getCardStyle
     this.#statuses = new AnswerCache({
@@ -144,7 +143,7 @@ export class HomeReader {
     const key = JSON.stringify([cluster, locale, rights])
     const statusPromise = this.#statuses.get(key, () => this.#runStatusCommand(order))
     const status = await bestEffort(
-      services.clusters.get(cluster).pace.within('routine', () => statusPromise),
+      services.clusters.withoutNames(cluster).pace.within('routine', () => statusPromise),
       'the tab says that the cluster does not answer',
     )
     if (status && !isNoAnswer(status.message.error?.code)) return status
@@ -184,8 +183,8 @@ export class HomeReader {
 
     for (const { name: cluster } of clusters) {
       // Find a Slack channel of this cluster in which the user has at least the viewer role.
-      const channel = await findAsync(channels.posts(cluster).filter(isInSlack), async (channel) =>
-        isRoleAtLeast(await access.roleOf(person.identity, { cluster, channel }), 'viewer'),
+      const channel = await findAsync(channels.posts(cluster).filter(isInSlack), (channel) =>
+        access.may(person.identity, 'viewer', { cluster, channel }),
       )
       for (const incident of await incidents.list({ cluster, live: true, limit: maxIncidents })) {
         const card = channel === undefined ? undefined : await this.#runtime.cards.get(cardKey(incident.id, channel))

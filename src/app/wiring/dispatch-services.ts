@@ -19,6 +19,7 @@ import { RedisConversations } from '../../engine/messaging/conversations.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { withWaitingOrders } from '../../orders/flow/waiting-jobs.ts'
+import { LimitedClusters } from '../../orders/limited-clusters.ts'
 import { explainLine } from '../../proxmox/explain.ts'
 import { describeChannels, type Readers } from '../channels.ts'
 import { limitHostsTo } from '../cluster-entries.ts'
@@ -63,7 +64,7 @@ export function createDispatchServices(parts: {
     team: runtime.team,
     searchAccounts: createAccountSearch(config, runtime.log),
     strings,
-    clusters: readers,
+    clusters: new LimitedClusters(readers),
     clusterNames: readers.names,
     clustersWithRootEntry: config.clusters.filter(({ root }) => root !== undefined).map(({ name }) => name),
     isSimulated: environment.labControl !== undefined,

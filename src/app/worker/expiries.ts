@@ -3,15 +3,14 @@
  */
 import { checkExpiries } from '../../cluster/guests/expiry/expiry-check.ts'
 import { ExpiryStore } from '../../cluster/guests/expiry/expiry-store.ts'
-import type { DispatchServices } from '../../orders/events.ts'
-import type { Runtime } from '../runtime.ts'
+import type { ProcessContext } from '../features/types.ts'
 
 const checkIntervalMs = 5000
 
-export function startExpiryChecks(runtime: Runtime, services: DispatchServices): ExpiryStore {
+export function startExpiryChecks({ runtime, services, clusters }: ProcessContext): ExpiryStore {
   const store = new ExpiryStore({ ...runtime, redis: runtime.queueRedis })
   runtime.loops.start({ name: 'expiries', intervalMs: checkIntervalMs }, () =>
-    checkExpiries(store, services, runtime.now() / 1000),
+    checkExpiries(store, services, clusters, runtime.now() / 1000),
   )
   return store
 }

@@ -30,7 +30,7 @@ export function openPlanning(
     writers: Pick<Clusters, 'get'>
     lab?: boolean
   },
-): { services: DispatchServices; close(): Promise<void> } {
+): { services: DispatchServices; clusters: Clusters; close(): Promise<void> } {
   const { config, environment, jobs, ends, lab = false } = parts
   const { queueRedis, prefix, access } = runtime
 
@@ -39,10 +39,11 @@ export function openPlanning(
   const chat = { slack: 'off', discord: 'off' } as const
   const features = openFeatureServices({ runtime, config, environment, lab, commandRedis: queueRedis, chat })
 
+  const clusters = wrapReaders(runtime, openQuorumCheckedReaders(runtime))
   const services = createDispatchServices({
     runtime,
     environment,
-    readers: wrapReaders(runtime, openQuorumCheckedReaders(runtime)),
+    readers: clusters,
     jobs,
     featureServices: features.services,
     preferences: new RedisPreferences(queueRedis, prefix, access),
@@ -54,6 +55,7 @@ export function openPlanning(
 
   return {
     services,
+    clusters,
     async close() {
       await Promise.all([hostMeasurer.close(), rootChecks.close(), features.close()])
     },

@@ -21,10 +21,12 @@ import type { RunServices } from '../../core/worker.ts'
 import { JobRunner } from '../../engine/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../../engine/jobs/task-board.ts'
 import type { DispatchServices } from '../../orders/events.ts'
+import { LimitedClusters } from '../../orders/limited-clusters.ts'
 import { replan } from '../../orders/replan.ts'
 import { findJobRefusal } from '../../orders/rights.ts'
 import { OutcomeUnknown, PveError } from '../../proxmox/errors/errors.ts'
 import { explainLine } from '../../proxmox/explain.ts'
+import type { Clusters } from '../../proxmox/port.ts'
 import { TaskPoller, type TaskPollerOptions } from '../../proxmox/tasks/task-poller.ts'
 import { openAuditedJobEnds, startAuditUpkeep } from '../audit.ts'
 import { nameOnlyCluster } from '../cluster-entries.ts'
@@ -86,6 +88,7 @@ export async function startWorker(
     environment: options.environment,
     lab,
     services: worker.services,
+    clusters: worker.clusters,
     tempo: options.tempo,
   })
   // Respond to the bot's requests for the contents of storages.
@@ -115,6 +118,7 @@ type Writers = ReturnType<typeof openWriters>
 interface RunningWorker {
   /** The services with which the worker plans a job again before running it. */
   services: DispatchServices
+  clusters: Clusters
   jobServices: RunServices
   hasRunningJobs(): boolean
   close(): Promise<void>
@@ -151,12 +155,11 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   await auditedEnds.catchUp()
 
   const planning = openPlanning(runtime, { ...options, jobs: jobService, ends: auditedEnds, writers })
-  const { services } = planning
+  const { services, clusters } = planning
   if (isAlone) rootAnswers?.startWithFirstQuestionOf(services)
 
-  const expiries = startExpiryChecks(runtime, services)
-
-  const context = { runtime, environment, lab, services }
+  const context = { runtime, environment, lab, services, clusters }
+  const expiries = startExpiryChecks(context)
   const jobServices: RunServices = {
     ...openFeatureJobServices(context),
     drafts: services.drafts,
@@ -205,7 +208,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     proxmox: (cluster) => writers.get(cluster),
     board: (cluster) => tasks.boards.get(cluster)!,
     replan: (record, mayGoOn, history) => replan(record, services, mayGoOn, history),
-    whyNotAllowed: (record) => findJobRefusal({ ...runtime, proxmox: writers }, record),
+    whyNotAllowed: (record) => findJobRefusal({ ...runtime, clusters: new LimitedClusters(writers) }, record),
     report: runtime.report,
     log: runtime.log,
     endedJobs: runtime.ended,
@@ -226,6 +229,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
 
   runtime.log.info({ clusters: writers.names, root: options.root === true }, 'worker ready')
   return {
+    clusters,
     services,
     jobServices,
     hasRunningJobs: () => runner.hasRunningJobs(),

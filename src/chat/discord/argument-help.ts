@@ -2,35 +2,31 @@
  * Provides autocomplete for Discord slash commands, and the form fields for arguments that are still missing.
  *
  * Discord requests suggestions while the user is typing, before any command is sent and so before Quorum's usual role
- * check. Suggestions reveal the names of guests, nodes and jobs, so we check the role here too. For example, a user
- * whose role is limited to the pool `web` is only offered the guests in that pool.
+ * check. Suggestions reveal the names of guests, nodes and jobs, so they come from `openValueSources`, which checks the
+ * role too. For example, a user whose role is limited to the pool `web` is only offered the guests in that pool.
  */
 import type { Choice } from '../../core/cards/choices.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
-import type { ProxmoxPort } from '../../core/ports.ts'
-import { any, type Identity, isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
+import type { Identity } from '../../core/roles.ts'
 import { describeArg, findArg } from '../../core/values/args.ts'
 import { type Addressing, chooseCluster, takesCommands } from '../../orders/choose-cluster.ts'
 import { buildFormFields } from '../../orders/form.ts'
-import { limitToPools, rightsFor } from '../../orders/rights.ts'
+import { openValueSources, type ValueServices } from '../../orders/value-sources.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
-import { completeTime, completeValue, type OwnLists } from '../../syntax/completion-values.ts'
+import { completeTime, completeValue, type ValueSources } from '../../syntax/completion-values.ts'
 import { titleAct } from '../../syntax/labels/act-titles.ts'
 
-interface Options extends Addressing, OwnLists {
+interface Options extends Addressing, ValueServices {
+  access: ValueServices['access']
   catalogue: Catalogue
-  /** Returns a client for the cluster. Its lists may be a few seconds old. */
-  proxmox(cluster: string): ProxmoxPort | undefined
   languageOf(identity: Identity, locales: readonly string[]): Promise<Language>
 }
 
 interface AllowedCommand {
   entry: Entry
-  cluster: string | undefined
-  /** The pools that the user's role is limited to. If omitted, there is no limit. */
-  pools?: string[] | undefined
+  sources: ValueSources
 }
 
 interface HelpRequest {
@@ -71,34 +67,13 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     if (values.cluster !== undefined && !ports.clusterNames.includes(values.cluster)) return undefined
 
     const cluster = await chooseCluster(values.cluster, { identity, target }, ports)
-    const { role, pools } = await rightsFor(ports.access, entry.command, identity, {
-      cluster: cluster ?? any,
-      channel: target,
-    })
-    return isRoleAtLeast(role, roleToRequest(entry.command)) ? { entry, cluster, pools } : undefined
-  }
-
-  /** Returns a client that only shows the user's pools, or `undefined` if the command involves no cluster. */
-  function findVisibleCluster({ entry, cluster, pools }: AllowedCommand): ProxmoxPort | undefined {
-    if (cluster === undefined || entry.command.cluster === false) return undefined
-    const proxmox = ports.proxmox(cluster)
-    return proxmox && limitToPools(proxmox, pools)
-  }
-
-  /** Restricts the job and incident lists to `clusters`. A command without a cluster would otherwise list all. */
-  function limitLists(clusters: readonly string[]): OwnLists {
-    const isVisible = ({ cluster }: { cluster: string }): boolean => clusters.includes(cluster)
-    return {
-      hosts: ports.hosts,
-      drafts: ports.drafts,
-      jobs: { list: async (filter) => (await ports.jobs.list(filter)).filter(isVisible) },
-      incidents: { list: async (filter) => (await ports.incidents.list(filter)).filter(isVisible) },
-    }
+    const sources = await openValueSources(entry.command, cluster, { identity, target }, ports)
+    return sources && { entry, sources }
   }
 
   async function listValues(allowed: AllowedCommand, request: HelpRequest & TypedArgument): Promise<Choice[]> {
     const { argument, typed } = request
-    const { entry, cluster, pools } = allowed
+    const { entry, sources } = allowed
 
     // `at` is the time for which to schedule the command. Other arguments, as in `help`, may name a command.
     if (argument === 'at' && takesAt(entry.command)) {
@@ -111,9 +86,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
       return filterNames(typed, paths)
     }
 
-    // A user who is limited to pools gets no suggestions from Quorum's own lists, such as jobs and incidents.
-    const lists = pools === undefined ? limitLists(await listAllowedClusters(request)) : undefined
-    return completeValue(entry, argument, typed, { proxmox: findVisibleCluster(allowed), cluster, lists })
+    return completeValue(entry, argument, typed, sources)
   }
 
   async function listAllowedClusters(request: HelpRequest): Promise<string[]> {
@@ -136,17 +109,11 @@ export function argumentHelp(ports: Options): ArgumentHelp {
       const allowed = await checkAllowed(request)
       if (!allowed) return undefined
 
-      const lacksCluster = allowed.cluster === undefined && allowed.entry.command.cluster !== false
+      const lacksCluster = allowed.sources.cluster === undefined && allowed.entry.command.cluster !== false
       if (lacksCluster) return undefined
 
       const language = await ports.languageOf(request.identity, request.locales)
-      const fields = await buildFormFields(
-        allowed.entry,
-        { ...request.values },
-        language,
-        findVisibleCluster(allowed),
-        allowed.pools ? undefined : ports,
-      )
+      const fields = await buildFormFields(allowed.entry, { ...request.values }, language, allowed.sources)
       return {
         title: titleAct(allowed.entry, language),
         fields: fields.filter(({ name }) => !(name in request.values)),

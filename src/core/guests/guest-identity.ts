@@ -60,7 +60,7 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
     const needsConfig = events.length === 0 && guests.length === 1 && !isOffline
     const createdAtSeconds = needsConfig ? readCreationTime(await proxmox.guestConfig(guest)) : 0
     if (!isSameGuestSince(events, atSeconds) || createdAtSeconds > atSeconds) {
-      return [new UserError('another-guest', { vmid, now: name })]
+      return [new UserError('another-guest', { vmid, now: name || vmid })]
     }
 
     if (snapshot === undefined || isOffline) return []
@@ -96,7 +96,10 @@ const guestlessCommandPattern = /^(?:drill plan \S+ kind:\w+|capacity|node list|
  * Fetches the cluster's current time, to be stored as a card's `seenAtSeconds`. Returns `undefined` if no button can
  * refer to a guest or if the cluster doesn't respond. The card is then shown without a timestamp.
  */
-export async function readButtonTimestamp(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
+export async function readButtonTimestamp(
+  message: Message,
+  proxmox: () => Pick<ProxmoxPort, 'nodeTime'>,
+): Promise<number | undefined> {
   const mayNameGuest = message.actions?.some(({ line }) => line !== undefined && !guestlessCommandPattern.test(line))
   if (!mayNameGuest) return undefined
   try {

@@ -19,6 +19,7 @@ import type { CardClick, CardClicks, Click, DispatchServices, TypedLine } from '
 import { executeOrder } from '../../orders/flow/execute.ts'
 import { readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder } from '../../orders/read-order.ts'
+import { openCluster } from '../../orders/rights.ts'
 import { hasEndedBadly, readOutcome } from '../../orders/waiting/order-outcome.ts'
 import { answerError } from '../conversation/answers.ts'
 import { beginTurn, rememberOrder } from '../conversation/history.ts'
@@ -159,7 +160,7 @@ async function refuseReplacedGuests(orders: readonly Order[], card: Card, servic
   const vmids = (await Promise.all(inCluster.map((order) => readNamedVmids(order, services)))).flat()
   if (vmids.length === 0) return
 
-  const proxmox = services.clusters.get(cluster)
+  const { proxmox } = await openCluster(inCluster[0]!, services, services.clusters)
   const resources = await readResources(proxmox)
   const eventsByVmid = await readVmidEvents(proxmox, resources, [...new Set(vmids)])
   const successor = resources.guests.find(({ vmid }) =>

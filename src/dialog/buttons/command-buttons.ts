@@ -20,6 +20,7 @@ import { executeOrder } from '../../orders/flow/execute.ts'
 import { needsForm, showForm } from '../../orders/form.ts'
 import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder, tryReadLine } from '../../orders/read-order.ts'
+import { openCluster } from '../../orders/rights.ts'
 import { listMissingArguments, readArguments } from '../../syntax/parse.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 
@@ -113,7 +114,7 @@ async function estimateSeenAt(card: string, order: Order, services: DispatchServ
   const vmids = await readNamedVmids(order, services)
   if (vmids.length === 0) return services.now() / 1000
 
-  const proxmox = services.clusters.get(order.cluster)
+  const { proxmox } = await openCluster(order, services, services.clusters)
   const upids = (await services.jobs.ofCard(card))?.upids ?? []
   return (await findLastTaskEnd(proxmox, upids)) ?? findTimeBeforeDeletions(proxmox, vmids)
 }

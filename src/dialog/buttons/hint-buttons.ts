@@ -14,7 +14,7 @@ import type { Conversation } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import type { ReadLine } from '../../orders/read-order.ts'
-import { rightsFor, toRoleScope } from '../../orders/rights.ts'
+import { toRoleScope } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import type { OwnErrors } from '../../syntax/error-message.ts'
 import { fixButtons } from '../../syntax/labels/fix-buttons.ts'
@@ -70,7 +70,7 @@ export async function withHintButtons(
     message: messageWithButtons,
     cluster,
     seenAtSeconds: needsTimestamp
-      ? await readButtonTimestamp(messageWithButtons, () => services.clusters.get(cluster))
+      ? await readButtonTimestamp(messageWithButtons, () => services.clusters.withoutNames(cluster))
       : undefined,
   }
 }
@@ -94,6 +94,6 @@ async function canRun(
   if (command.role === 'anyone') return true
 
   const place = toRoleScope({ ...command, cluster: cluster ?? '' }, target)
-  const rights = await bestEffort(rightsFor(access, command, identity, place), 'only a button is lost')
+  const rights = await bestEffort(access.rightsOf(identity, command, place), 'only a button is lost')
   return isRoleAtLeast(rights?.role, roleToRequest(command))
 }

@@ -108,7 +108,11 @@ export async function findSubject(
       const source = [newest, listed, alertMention].find(isAbout)
       if (!source) return false
 
-      const proxmox = services.clusters.get(cluster)
+      const scope = { cluster, channel: typed.target }
+      const rights = await services.access.rightsOf(typed.identity, services.catalogue.commandAt('vm list'), scope)
+      const proxmox = services.clusters.open(rights)
+      if (!proxmox) return false
+
       // Without a timestamp from the cluster, convert the time of the mention to the cluster's clock.
       const atSeconds =
         source.seenAtSeconds ?? (await proxmox.nodeTime('localhost')) - (services.now() - source.atMs) / 1000

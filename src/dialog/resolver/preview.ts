@@ -16,7 +16,7 @@ import type { Order } from '../../core/order.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { planOrder } from '../../orders/planning.ts'
 import { readOrder } from '../../orders/read-order.ts'
-import { limitToPools, locateOrder, requesterRights } from '../../orders/rights.ts'
+import { locateOrder, openCluster } from '../../orders/rights.ts'
 import { findDependencies } from '../../orders/waiting/dependencies.ts'
 import { refuseMistypedName } from '../../orders/waiting/needed-work.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -52,14 +52,13 @@ export async function readInventory(
   const { services } = inexactLine
   try {
     const order = await orderOf('vm list', inexactLine)
-    const { pools } = await requesterRights(order, services)
-    const proxmox = limitToPools(services.clusters.get(order.cluster), pools)
+    const { rights, proxmox } = await openCluster(order, services, services.clusters)
 
     // Planning will need the guests' current states too. Start fetching them now, without waiting.
-    const planReader = services.planReaders?.get(order.cluster)
+    const planReader = services.planReaders?.clusters.open(rights)
     planReader?.memo?.readAhead(planReader.resources())
     // Passing `undefined` skips the HA groups, which a role that is limited to pools never gets.
-    const names = await readNames(proxmox, pools || !mayNameGroup ? undefined : services)
+    const names = await readNames(proxmox, rights.pools || !mayNameGroup ? undefined : services)
     return mayNameIso ? await withIsoImages(names, proxmox) : names
   } catch {
     // Many messages need no names. For the others, the command will report the underlying error itself.

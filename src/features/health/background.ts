@@ -7,6 +7,7 @@
  * next round reads everything again.
  */
 
+import type { ProxmoxPort } from '../../core/ports.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { listNodeWindows } from '../incidents/maintenance.ts'
 import { isPowerJob, isUnfinished } from '../power/planned-outage.ts'
@@ -24,6 +25,7 @@ export const requestPauseMs = 1400
 
 interface Round {
   cluster: string
+  proxmox: ProxmoxPort
   channels: readonly Channel[]
   signal: AbortSignal
   /** Awaited before each request, to limit the request rate. */
@@ -32,10 +34,9 @@ interface Round {
 
 export async function checkInBackground(
   services: DispatchServices,
-  { cluster, channels, signal, wait }: Round,
+  { cluster, proxmox, channels, signal, wait }: Round,
 ): Promise<void> {
   const wasBeingMaintained = await isBeingMaintained(services, cluster)
-  const proxmox = services.clusters.get(cluster)
   const agents = { maxCount: maxAgentsPerRound, signal }
   const runRound = (): Promise<Report> =>
     runChecks(

@@ -12,7 +12,7 @@ import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { isRoleAtLeast } from '../../core/roles.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { isOnlyAboutNodes } from '../incidents/maintenance.ts'
 import { leadWithUps } from '../power/answers/power-lead.ts'
@@ -25,11 +25,16 @@ import { texts } from './texts.ts'
 type Content = Pick<Card, 'message' | 'seenAtSeconds'>
 
 /** Runs the checks and posts the brief. Calling it again with the same `runId` updates the same message. */
-export async function postBrief(services: DispatchServices, brief: Brief, runId: string): Promise<void> {
+export async function postBrief(
+  services: DispatchServices,
+  proxmox: ProxmoxPort,
+  brief: Brief,
+  runId: string,
+): Promise<void> {
   const { cluster, target, language } = brief
   if (!(await mayBePosted(services, brief))) return
 
-  const content = await readBrief(services, brief).catch((error): Promise<Content> => {
+  const content = await readBrief(services, proxmox, brief).catch((error): Promise<Content> => {
     const isKnownError = Boolean(services.explain(error))
     if (!isKnownError) services.report(error, { cluster })
     return describeUnreadCluster(services, brief)
@@ -45,9 +50,7 @@ export async function postBrief(services: DispatchServices, brief: Brief, runId:
  * Returns `false` for a brief in the direct messages of a user who has lost their role. No one else could turn it off.
  */
 async function mayBePosted({ access }: DispatchServices, { cluster, target, reader }: Brief): Promise<boolean> {
-  if (reader === undefined) return true
-  const role = await access.roleOf(reader, { cluster, channel: target })
-  return isRoleAtLeast(role, 'viewer')
+  return reader === undefined || access.may(reader, 'viewer', { cluster, channel: target })
 }
 
 /** Builds the message for a cluster that couldn't be read. If Quorum has shut it down, the message says so. */
@@ -62,12 +65,11 @@ async function describeUnreadCluster({ power }: DispatchServices, brief: Brief):
   return { message: { title, state: 'stale', text: strings.unreadNext } }
 }
 
-async function readBrief(services: DispatchServices, brief: Brief): Promise<Content> {
+async function readBrief(services: DispatchServices, proxmox: ProxmoxPort, brief: Brief): Promise<Content> {
   const { cluster } = brief
-  const proxmox = services.clusters.get(cluster)
   const report = await checkNow({ proxmox, services, cluster })
   const summary = await summarize(services.health, cluster, report)
-  const counts = await countCluster(services, cluster)
+  const counts = await countCluster(services, proxmox, cluster)
   return { message: buildBriefCard(summary, counts, brief), seenAtSeconds: report.seenAtSeconds }
 }
 
@@ -77,8 +79,7 @@ type ClusterCounts = Record<
   number
 >
 
-async function countCluster(services: DispatchServices, cluster: string): Promise<ClusterCounts> {
-  const proxmox = services.clusters.get(cluster)
+async function countCluster(services: DispatchServices, proxmox: ProxmoxPort, cluster: string): Promise<ClusterCounts> {
   const [{ nodes, guests }, spares] = await Promise.all([
     proxmox.resources(),
     readSpareNodes({ proxmox, services, cluster }),

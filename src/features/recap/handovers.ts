@@ -10,6 +10,7 @@
 import { CardStage } from '../../core/cards/outbox.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
@@ -33,6 +34,7 @@ interface Options {
   prefix: string
   recordCrypto: RecordCrypto
   services: DispatchServices
+  clusters: { get(cluster: string): ProxmoxPort }
   /** Returns the chat channels in which this cluster's handovers are posted. */
   posts(cluster: string): readonly IncidentChannel[]
   /** Returns a user's chat accounts. The first is the one that receives direct messages. */
@@ -124,8 +126,8 @@ export class Handovers {
 
   /** Builds the recap of the finished shift, going back at most `maxDays`. */
   async #readRecap(cluster: string, { shiftSinceMs }: Handover): Promise<Recap> {
-    const { services } = this.#options
-    const context = { proxmox: services.clusters.get(cluster), services, cluster }
+    const { services, clusters } = this.#options
+    const context = { proxmox: clusters.get(cluster), services, cluster }
     const clusterNow = await readClusterNow(context)
 
     const lengthMs = Math.min(services.oncall.now() - shiftSinceMs, maxDays * 86_400_000)

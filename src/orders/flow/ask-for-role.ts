@@ -18,7 +18,7 @@ import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { type ActionId, type Message, runAction, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
-import { type Identity, isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
+import { type Identity, roles, roleToRequest } from '../../core/roles.ts'
 import { assignArguments } from '../../syntax/parse.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { isComplete } from '../../syntax/repair-hint.ts'
@@ -206,8 +206,8 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
   // No channel has a holder of the role, so look for a person who has it in their own direct messages.
   for (const account of access.people.flatMap(({ name }) => pages.reachOf(name).accounts)) {
     if (access.samePerson(account, asker.identity)) continue
-    const heldRole = await access.roleOf(account, toRoleScope({ ...command, cluster }, account))
-    if (isRoleAtLeast(heldRole, role)) return { kind: 'direct', target: account, accounts: [account] }
+    const hasRole = await access.may(account, role, toRoleScope({ ...command, cluster }, account))
+    if (hasRole) return { kind: 'direct', target: account, accounts: [account] }
   }
   return undefined
 }
@@ -283,7 +283,8 @@ async function postRequest(
     request: { by: asker, line },
     actions: [{ id: takeAction, label: labels.run, line, style: 'primary' }],
   }
-  const seenAtSeconds = refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.get(cluster ?? '')))
+  const seenAtSeconds =
+    refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.withoutNames(cluster ?? '')))
   const mentions = accounts.filter((account) => canMention(account, target))
   if (isNew)
     await outbox.put({ key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting })

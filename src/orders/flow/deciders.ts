@@ -13,7 +13,7 @@ import type { Order, PendingOrder } from '../../core/order.ts'
 import { type Identity, isRoleAtLeast, type Role } from '../../core/roles.ts'
 import { nameApprovers } from '../approvals.ts'
 import type { Click, DispatchServices } from '../events.ts'
-import { readCurrentRole, requireRole, rightsFor, toRoleScopeWithoutPools } from '../rights.ts'
+import { readCurrentRole, requireRole, toRoleScopeWithoutPools } from '../rights.ts'
 import { runNowAction } from '../waiting/wait-card.ts'
 
 type Decider = 'requester' | 'requester or admin' | 'requester or operator' | 'anybody' | 'anybody else'
@@ -94,7 +94,7 @@ async function findClickersRole(
 
   // We don't know which pool a form will affect until it is submitted, so the requester's role in any pool is enough.
   const isOwnForm = kind === 'form' && access.samePerson(identity, order.requester)
-  if (isOwnForm) return (await rightsFor(access, command, identity, place)).role
+  if (isOwnForm) return (await access.rightsOf(identity, command, place)).role
 
   return readCurrentRole({ identity, needs: command.role, place, within: order.within }, access, clusters)
 }

@@ -14,7 +14,6 @@ import type { AuditEntry } from '../../core/audit.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { approvalClasses, type ChangePlan, type Plan } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
-import { requireSameGuests } from '../../core/guests/guest-identity.ts'
 import type { Locale } from '../../core/language.ts'
 import { lineOfAction, type Message } from '../../core/message.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
@@ -27,7 +26,7 @@ import { showForm } from '../form.ts'
 import { withLead } from '../lead.ts'
 import { hasTriedPrecaution } from '../missed-precautions.ts'
 import { explainedCard, isInDirectMessage, showOnCard, toRequesterOnly } from '../order-card.ts'
-import { bindToSeenGuests, readPlannedGuests } from '../order-guests.ts'
+import { bindToSeenGuests, readPlannedGuests, requireSeenGuests } from '../order-guests.ts'
 import { type AgreedPlan, listPlanChanges } from '../plan-changes.ts'
 import { auditOrder, planForReaders, withProgress } from '../planning.ts'
 import { readingOnce } from '../read-once.ts'
@@ -146,7 +145,7 @@ function chooseStage({ state }: Message, before: PendingOrder | undefined): numb
 async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchServices, before?: PendingOrder) {
   const { order, plan, agreedPlan } = planned
   // Reject the order if its guest was deleted during the wait and the VMID now belongs to a different guest.
-  if (before && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
+  if (before && order.seen) await requireSeenGuests(order, order.seen, services)
 
   const details: Partial<AuditEntry> = {}
   if (before?.kind === 'form') details.action = 'form.submit'
@@ -211,7 +210,7 @@ async function withSeenGuests(order: Order, plan: ChangePlan, services: Dispatch
   const plannedGuests = await readPlannedGuests(order, plan.job, services)
   if (plannedGuests.vmids.length === 0) return order
 
-  const atSeconds = await services.clusters.get(order.cluster).nodeTime(plan.node)
+  const atSeconds = await services.clusters.withoutNames(order.cluster).nodeTime(plan.node)
   return { ...order, seen: { ...plannedGuests, atSeconds } }
 }
 

@@ -8,7 +8,7 @@ import { defineTexts, interpolate } from '../../core/language.ts'
 import { type Action, type ActionId, type Message, opensForm, runAction } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
-import { type Identity, isRoleAtLeast, type Role, roles, roleToRequest } from '../../core/roles.ts'
+import { type Identity, type Role, roles, roleToRequest } from '../../core/roles.ts'
 import { isComplete } from '../../syntax/repair-hint.ts'
 import type { Conversation } from '../alerts.ts'
 import type { DispatchServices } from '../events.ts'
@@ -64,8 +64,11 @@ export async function findRolePage(
   const incident = await findOpenIncident(wish.cluster, asker, services)
   if (!incident) return undefined
 
-  const askerRole = await access.roleOf(asker.identity, { cluster: incident.cluster, channel: asker.target })
-  if (!isRoleAtLeast(askerRole, pageCommand.role)) return undefined
+  const mayPage = await access.may(asker.identity, pageCommand.role, {
+    cluster: incident.cluster,
+    channel: asker.target,
+  })
+  if (!mayPage) return undefined
 
   const person = await findHolder(wish, asker, services)
   return person === undefined ? undefined : { person, incident: incident.id }
@@ -98,7 +101,7 @@ async function findHolder(wish: Wish, asker: Conversation, services: DispatchSer
 
   const holdsRole = async (account: Identity): Promise<boolean> => {
     for (const channel of [asker.target, account, ...channels.posts(cluster)]) {
-      if (isRoleAtLeast(await access.roleOf(account, toRoleScope({ ...command, cluster }, channel)), role)) return true
+      if (await access.may(account, role, toRoleScope({ ...command, cluster }, channel))) return true
     }
     return false
   }
@@ -137,7 +140,7 @@ async function createPageButton(step: Action, order: Order, services: DispatchSe
   const command = tryReadLine(step.line, catalogue)?.entry.command
   const role = command && roles.find((candidate) => candidate === roleToRequest(command))
   if (!role || !isComplete(step.line, catalogue)) return undefined
-  if (isRoleAtLeast(await access.roleOf(identity, toRoleScope({ ...command, cluster }, target)), role)) return undefined
+  if (await access.may(identity, role, toRoleScope({ ...command, cluster }, target))) return undefined
 
   const needsCluster = clusterNames.length > 1 && !/\bcluster:/.test(step.line)
   const line = needsCluster ? `${step.line} cluster:${cluster}` : step.line

@@ -30,8 +30,8 @@ import {
   withoutWildcards,
 } from '../../core/work/subjects.ts'
 import type { DispatchServices } from '../events.ts'
-import { getPlanReader } from '../read-once.ts'
-import { limitToPools, requesterRights } from '../rights.ts'
+import { getPlanClusters } from '../read-once.ts'
+import { openCluster, requesterRights } from '../rights.ts'
 import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 
 type Resources = Awaited<ReturnType<typeof readResources>>
@@ -99,7 +99,7 @@ export async function findDependencies(order: Order, services: DispatchServices)
   const blockers = (await Promise.all(open.map((outcome) => narrowToHeldGuests(outcome, order, services)))).flat()
 
   // The related work has just finished, so discard the cached cluster state, which may be from before its changes.
-  if (blockers.length === 0 && outcomes.length > 0) getPlanReader(services, order.cluster).memo?.forget()
+  if (blockers.length === 0 && outcomes.length > 0) getPlanClusters(services).withoutNames(order.cluster).memo?.forget()
   return { blockers, overtaken, earlier }
 }
 
@@ -268,8 +268,7 @@ export async function readPoolLimit(order: Order, services: DispatchServices): P
 
 /** Returns the cluster resources that the requester may see, or `undefined` if they couldn't be read. */
 export async function readVisibleResources(order: Order, services: DispatchServices): Promise<Resources | undefined> {
-  const pools = await readPoolLimit(order, services)
-  const proxmox = limitToPools(getPlanReader(services, order.cluster), pools)
+  const { proxmox } = await openCluster(order, services, getPlanClusters(services))
   const reading = proxmox.pace.within('plan', (signal) => readResources(proxmox, signal))
   return bestEffort(reading, 'the names are then compared as they were typed')
 }
@@ -291,7 +290,10 @@ export async function listComingGuests(
   const unknownVmids = references.map(Number).filter((vmid) => vmid > 0 && !isCreated(vmid))
   if (creationCount === 0 || unknownVmids.length === 0) return []
 
-  const next = await bestEffort(services.clusters.get(order.cluster).nextId(), 'the plan then reports the cause')
+  const next = await bestEffort(
+    services.clusters.withoutNames(order.cluster).nextId(),
+    'the plan then reports the cause',
+  )
   if (!next) return []
 
   // New guests take low free VMIDs. So a VMID may be assigned unless more are free below it than they take or skip.

@@ -2,6 +2,7 @@
  * A fixture for testing the Discord adapter on its own. The adapter uses the real discord.js to talk to a local fake
  * Discord server, while Redis and Proxmox are replaced by in-memory stubs.
  */
+
 import { expect, onTestFinished } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { argumentHelp } from '../../../src/chat/discord/argument-help.ts'
@@ -12,6 +13,7 @@ import type { ProxmoxPort } from '../../../src/core/ports.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import type { Click, TypedLine } from '../../../src/orders/events.ts'
+import { LimitedClusters } from '../../../src/orders/limited-clusters.ts'
 import { Pace } from '../../../src/proxmox/http/pace.ts'
 import { type DiscordStandIn, type DiscordStandInOptions, startDiscord } from '../../stand-ins/discord/index.ts'
 
@@ -135,7 +137,7 @@ export async function connect(
       clusterNames: ['main'],
       access: rights,
       channels: { clusterOf: () => undefined, taken: () => undefined },
-      proxmox: () => (cluster.hangs ? hangingProxmox : proxmox),
+      clusters: new LimitedClusters({ names: ['main'], get: () => (cluster.hangs ? hangingProxmox : proxmox) }),
       languageOf: async (_, locales) => (locales[0]?.startsWith('es') ? 'es' : 'en'),
       jobs: { list: async () => [] },
       incidents: { list: async () => [] },

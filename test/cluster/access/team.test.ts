@@ -166,7 +166,7 @@ describe('team remove', () => {
   test("the person's queued job may not start", async () => {
     await approved('team add rosa operator')
     await harness.say('vm create web9', 'rosa')
-    const check = () => findJobRefusal({ ...services, proxmox: services.clusters }, harness.enqueued.at(-1)!)
+    const check = () => findJobRefusal(services, harness.enqueued.at(-1)!)
     expect(await check()).toBeUndefined()
     await harness.say('team remove rosa', 'admin')
     expect((await check())?.code).toBe('not-allowed')

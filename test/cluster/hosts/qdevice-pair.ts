@@ -2,6 +2,7 @@
  * A fixture for tests on two simulated nodes with a QDevice, which is an external tie-breaking vote. Whether the
  * cluster survives the loss of a node depends on the QDevice's server and on its service on the surviving node.
  */
+
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest'
 import { createProxmox, type ProxmoxOptions } from '../../../src/proxmox/client.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
@@ -11,6 +12,7 @@ import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { setReader } from '../../fixtures/readers.ts'
 
 export let harness: CommandHarness
 /** A snapshot of the healthy cluster, which is restored before each test. */
@@ -24,7 +26,7 @@ export const textOf = async (line: string): Promise<string> => visibleText(await
 export function startProcess(options: Partial<ProxmoxOptions> = {}): Proxmox {
   const { endpoints, readToken: token, ca } = harness.sim
   const client = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca }, ...options })
-  harness.services.clusters.get = () => client
+  setReader(harness.services, () => client)
   onTestFinished(() => client.close())
   return client
 }

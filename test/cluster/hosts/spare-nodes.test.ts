@@ -78,7 +78,11 @@ test('no card warns of nodes that are off on purpose', async () => {
     'pass',
   ])
 
-  const panel = new ClusterOverviews({ ...harness.services, clusterOf: () => undefined })
+  const panel = new ClusterOverviews({
+    ...harness.services,
+    clusters: { names: ['main'], get: () => harness.reader },
+    clusterOf: () => undefined,
+  })
   expect(JSON.stringify(await panel.list('web:admin', 'web:general')).match(/isOffOnPurpose/g)).toHaveLength(2)
 })
 
@@ -109,6 +113,7 @@ test('health misses no check of such a node', async () => {
   const cardCount = harness.outbox.keys.length
   await postBrief(
     harness.services,
+    harness.reader,
     { cluster: 'main', target: 'web:general', language: 'en', tz: 'UTC' } as never,
     'run',
   )

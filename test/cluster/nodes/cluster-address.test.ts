@@ -109,7 +109,12 @@ test('a form that is sent after its requester has lost the role makes no connect
 })
 
 test('completion makes no connection', async () => {
-  const ask = { language: 'en', proxmox: harness.proxmox, may: () => true, limit: 20 } as const
+  const ask = {
+    language: 'en',
+    sourcesFor: async () => ({ proxmox: harness.proxmox }),
+    may: async () => true,
+    limit: 20,
+  } as const
 
   await complete(`cluster join ${host.address} fingerprint:`, catalogue, ask)
 

@@ -1,4 +1,5 @@
 /** What a typed `drill run` refuses, what it warns of, and what it asks people to approve. */
+
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { OwnJob } from '../../../src/core/work/own-work.ts'
 import type { JobView } from '../../../src/core/worker.ts'
@@ -11,6 +12,7 @@ import type { CephPool } from '../../../src/simulator/model/ceph.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
 import drillWorker from '../../../workers/drills/drill.ts'
 import { visibleText } from '../../card-text.ts'
+import { setReader } from '../../fixtures/readers.ts'
 import { SteppedDrill } from './stepped-drill.ts'
 
 type Change = (drill: SteppedDrill) => unknown
@@ -74,7 +76,7 @@ const connectToPve2Only: Change = ({ site: { harness } }) => {
   const nodes = Object.assign(new KnownNodes(), { connectInProcess: connect, learn: () => {} })
   const client = createProxmox({ cluster: 'main', endpoints: [endpoints[1]!], nodes, auth: { token }, tls: { ca } })
   onTestFinished(() => client.close())
-  harness.services.clusters.get = () => client
+  setReader(harness.services, () => client)
 }
 
 /** Lets the cluster settle for a minute after the change. */

@@ -2,10 +2,12 @@
  * While nodes lack a storage, `impact` says what the simulator then does, and no drill is accepted that leaves a guest
  * down.
  */
+
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import { isBlockedByStorage } from '../../../src/simulator/model/storages.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { setReader } from '../../fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
@@ -31,7 +33,7 @@ test.each(cases)('$node fails while $lostBy lack the $way', async ({ way, node, 
   const sim = cluster.lab.sim.cluster
   const harness = new CommandHarness(cluster.lab.sim)
   onTestFinished(() => harness.closeClients())
-  harness.services.clusters.get = () => cluster.wrapReader(harness.reader)
+  setReader(harness.services, () => cluster.wrapReader(harness.reader))
 
   let backing = addArray(sim, way === 'array with base' ? 'with base' : 'without base')
   if (way === 'volume group') backing = sim.shared.get('lvm:vg_array')!

@@ -1,9 +1,11 @@
 /** Shared setup for tests that run the health check against a simulated cluster. */
+
 import { onTestFinished } from 'vitest'
 import { checkInBackground } from '../../../src/features/health/background.ts'
 import { listFindings } from '../../../src/features/health/report.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { readerOf } from '../../fixtures/readers.ts'
 import { makeHealthy } from './healthy-cluster.ts'
 
 /** Opens a healthy simulated cluster, and returns helpers for checking it. It is closed when the test finishes. */
@@ -25,7 +27,13 @@ export async function open(options: SimOptions = {}) {
     await sim.clock.advance(40)
     const existingKeys = new Set(harness.outbox.cards.keys())
     const channels = [{ target: 'web:general', language: 'en', tz: 'UTC' } as const]
-    await checkInBackground(services, { cluster: 'main', channels, signal: new AbortController().signal, wait })
+    await checkInBackground(services, {
+      cluster: 'main',
+      proxmox: readerOf(services),
+      channels,
+      signal: new AbortController().signal,
+      wait,
+    })
     return [...harness.outbox.cards.values()].filter(({ key }) => key.startsWith('h-') && !existingKeys.has(key))
   }
   const kinds = async () => listFindings(await report()).map(({ kind }) => kind.id)

@@ -8,6 +8,7 @@ import { listReadings } from '../../../src/features/health/report.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { Channel } from '../../cluster/guests/installation.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { readerOf } from '../../fixtures/readers.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { isWholeRun } from '../../sample.ts'
@@ -32,6 +33,7 @@ test(`${dayCount} healthy days with nightly backups, a snapshot and replication 
     await sim.clock.advance(seconds)
     await checkInBackground(services, {
       cluster: 'main',
+      proxmox: readerOf(services),
       channels,
       signal: new AbortController().signal,
       wait: async () => {},

@@ -3,6 +3,7 @@ import { splitTimestamps } from '../../../src/core/time.ts'
 import { postBrief } from '../../../src/features/health/brief.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { readerOf } from '../../fixtures/readers.ts'
 import { makeShutdownRecord } from './shutdown-records.ts'
 
 const atMs = Date.parse('2026-03-02T03:12:00Z')
@@ -57,7 +58,7 @@ test('the brief of a cluster that was shut down says so, and sends nobody to che
   await harness.power.saveShutdown('main', makeShutdownRecord(atMs))
   switchOff()
 
-  await postBrief(harness.services, brief!, 'monday')
+  await postBrief(harness.services, readerOf(harness.services), brief!, 'monday')
 
   const { message } = [...harness.outbox.cards.values()].at(-1)!
   expect(message).toMatchObject({ title: 'Cluster main is shut down', text: expect.stringContaining('cluster start') })

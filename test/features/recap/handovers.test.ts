@@ -37,7 +37,6 @@ function startTeam(changes: Partial<OncallPlan> = {}) {
   const services = {
     oncall,
     clusterNames: ['main'],
-    clusters: { get: () => ({ resources: refuse, nodeTime: refuse }) },
     trail: new Trail(chain, new MemoryLog(chain), () => []),
     incidents: { list: async () => [] },
     health: { unwatched: async () => [] },
@@ -50,6 +49,7 @@ function startTeam(changes: Partial<OncallPlan> = {}) {
     prefix: 'test',
     recordCrypto: new RecordCrypto(randomBytes(32)),
     services: services as unknown as DispatchServices,
+    clusters: { get: () => ({ resources: refuse, nodeTime: refuse }) as never },
     posts: () => [{ target: 'slack:C1', renderContext: readerIn('en') }],
     accountsOf: (person: string) => [`slack:${person}`],
     renderContextOf: async () => readerIn('en'),

@@ -1,4 +1,5 @@
 /** pve1 has been dead for six minutes, so Proxmox lists its guests without names. The bot has started only since. */
+
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { choices } from '../../../src/core/cards/choices.ts'
 import { arg, describeArg } from '../../../src/core/values/args.ts'
@@ -8,6 +9,7 @@ import { titleForPager } from '../../../src/features/incidents/cards/incident-ti
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
+import { readerOf, setReader } from '../../fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 
@@ -26,7 +28,7 @@ beforeAll(async () => {
   await watched.pass(360, 20)
 
   harness = new CommandHarness(watched.lab.sim)
-  harness.services.clusters.get = () => watched.wrapReader(harness.reader)
+  setReader(harness.services, () => watched.wrapReader(harness.reader))
   harness.services.incidents = watched.incidents
 })
 afterAll(async () => {
@@ -56,7 +58,7 @@ test.each(['vm list', 'node status pve1', 'node rescue pve1'])('%s names its gue
 })
 
 test('forms and completion offer their names', async () => {
-  const offered = await choices(describeArg(arg.guest()), harness.services.clusters.get('main'))
+  const offered = await choices(describeArg(arg.guest()), readerOf(harness.services))
   expect(offered.map(({ typed }) => typed)).toEqual(expect.arrayContaining(['archive', 'db1']))
 })
 

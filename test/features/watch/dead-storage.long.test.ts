@@ -1,10 +1,12 @@
 /** How the watcher finds a lost storage, and what its incident says. */
+
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { setReader } from '../../fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
@@ -58,7 +60,7 @@ test.each([
 function openChat(cluster: WatchedCluster): (line: string) => Promise<string> {
   const harness = new CommandHarness(cluster.lab.sim)
   onTestFinished(() => harness.closeClients())
-  harness.services.clusters.get = () => cluster.wrapReader(harness.reader)
+  setReader(harness.services, () => cluster.wrapReader(harness.reader))
   return async (line) => visibleText(await harness.say(line, 'admin'))
 }
 

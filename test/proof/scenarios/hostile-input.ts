@@ -83,8 +83,8 @@ export const hostileInput: Scenario = {
         input = { ...from, text: hostileLine(random, entry, catalogue).slice(0, 4000) }
         return void (await complete(input.text, catalogue, {
           language: 'en',
-          proxmox: undefined,
-          may: () => true,
+          sourcesFor: async () => undefined,
+          may: async () => true,
           limit: 20,
         }))
       }

@@ -59,9 +59,9 @@ export const doctorFeature = {
     }
   },
 
-  startInWorker({ runtime, config, services, writers, accessTokens, lab, isAlone }) {
+  startInWorker({ runtime, config, services, clusters, writers, accessTokens, lab, isAlone }) {
     reportRights({
-      testTokens: isAlone ? undefined : openTokenTest(runtime, services, { writers, lab }),
+      testTokens: isAlone ? undefined : openTokenTest(runtime, services, { clusters, writers, lab }),
       config,
       nodes: runtime.nodes,
       board: new RightsReportStore(runtime.queueRedis, runtime.prefix, runtime.recordCrypto),

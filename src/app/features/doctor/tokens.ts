@@ -6,9 +6,9 @@
 import { pause } from '../../../core/pause.ts'
 import { checkTokens } from '../../../features/doctor/token-watch.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
-import type { Proxmox } from '../../../proxmox/port.ts'
 import type { Runtime } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
+import type { WorkerContext } from '../types.ts'
 
 export const testTokensIntervalMs = 30_000
 /** How long to wait before repeating a test to confirm that a token's state has changed. */
@@ -25,7 +25,7 @@ export type TokenTest = (cluster: string, signal: AbortSignal) => ReturnType<typ
 export function openTokenTest(
   runtime: Runtime,
   services: DispatchServices,
-  { writers, lab }: { writers: { get(name: string): Proxmox }; lab: boolean },
+  { clusters, writers, lab }: Pick<WorkerContext, 'clusters' | 'writers' | 'lab'>,
 ): TokenTest {
   const { queueRedis: redis, prefix, process: holder } = runtime
   const { posts } = openIncidents(runtime, lab)
@@ -40,7 +40,7 @@ export function openTokenTest(
     return checkTokens({
       cluster,
       services,
-      clients: { read: services.clusters.get(cluster), act: writers.get(cluster) },
+      clients: { read: clusters.get(cluster), act: writers.get(cluster) },
       channels: posts(cluster).map(({ target, renderContext: { language } }) => ({ target, language })),
       async wait() {
         await pause(confirmAfterMs, signal)

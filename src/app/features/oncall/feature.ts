@@ -42,11 +42,11 @@ export const oncallFeature = {
     return { addWebhooks: (app) => pagerHook(app, hookSecret, onAction, runtime.log) }
   },
 
-  startInWorker({ runtime, services }) {
+  startInWorker({ runtime, services, clusters }) {
     // Maintain the maintenance windows that last until their node is back online.
     for (const cluster of services.clusterNames) {
       runtime.loops.start({ name: 'maintenance', cluster, intervalMs: followWindowsIntervalMs }, () =>
-        followWindows(services.clusters.get(cluster), services, cluster),
+        followWindows(clusters.get(cluster), services, cluster),
       )
     }
     return {}

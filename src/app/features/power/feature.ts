@@ -52,11 +52,11 @@ export const powerFeature = {
   jobServices: ({ services }) => ({ power: services.power }),
   clicks: () => abortClicks,
 
-  startInWorker({ runtime, services, jobs, lab }) {
+  startInWorker({ runtime, services, clusters, jobs, lab }) {
     for (const { name: cluster } of runtime.config.clusters) {
       const eventLog = openEventLog(runtime, cluster)
       runtime.loops.start({ name: 'start-offers', cluster, intervalMs: startOfferIntervalMs }, () =>
-        suggestStart(cluster, eventLog, services),
+        suggestStart(cluster, clusters.get(cluster), eventLog, services),
       )
     }
     return startUpsMonitors(runtime, { enqueue: jobs.enqueue, lab })

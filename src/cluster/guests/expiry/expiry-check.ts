@@ -25,6 +25,7 @@ import { carryOutPlan } from '../../../orders/carry-out.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import { planOrder } from '../../../orders/planning.ts'
 import { locateOrder, requireRequesterRole } from '../../../orders/rights.ts'
+import type { Clusters } from '../../../proxmox/port.ts'
 import { toMessageError } from '../../../syntax/error-message.ts'
 import { isOwnGuest } from '../../hosts/own-place.ts'
 import { guestTitle } from '../guest.ts'
@@ -45,7 +46,12 @@ const maxDelaySeconds = 3600
  * resulting messages and jobs are derived from the reminder, so each is only created once.
  * @param nowSeconds the current Unix time
  */
-export async function checkExpiries(store: ExpiryStore, services: DispatchServices, nowSeconds: number): Promise<void> {
+export async function checkExpiries(
+  store: ExpiryStore,
+  services: DispatchServices,
+  clusters: Pick<Clusters, 'get'>,
+  nowSeconds: number,
+): Promise<void> {
   const due = (await store.list()).filter(
     ({ dueAt, order }) => dueAt <= nowSeconds && services.clusterNames.includes(order.cluster),
   )
@@ -55,7 +61,7 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
   for (const card of new Set(due.map(({ order }) => order.card))) {
     try {
       const dueForCard = due.filter(({ order }) => order.card === card)
-      const expiries = await dropOutdated(dueForCard, store, services)
+      const expiries = await dropOutdated(dueForCard, store, clusters)
 
       const isReadyToShutDown = ({ next, dueAt }: ScheduledExpiry) =>
         next === 'shut-down' && nowSeconds - dueAt < maxDelaySeconds
@@ -76,7 +82,7 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
  * Proxmox has changed. Reminders for guests on offline nodes are neither returned nor deleted, so they are retried
  * later.
  */
-async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { clusters }: DispatchServices) {
+async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, clusters: Pick<Clusters, 'get'>) {
   const proxmox = clusters.get(expiries[0]!.order.cluster)
   const { guests, nodes } = await proxmox.resources()
 
@@ -210,7 +216,7 @@ async function postCard({ order, vmid, dueAt }: ScheduledExpiry, message: Messag
   const key = `e-${services.hash([order.card, vmid, dueAt])}`
   const fields = [{ name: services.strings[language].common.asker, value: services.access.nameOf(requester) }]
   // Record the time, so that a button isn't later applied to another guest that has taken over the VMID.
-  const seenAtSeconds = await readButtonTimestamp(message, () => services.clusters.get(cluster))
+  const seenAtSeconds = await readButtonTimestamp(message, () => services.clusters.withoutNames(cluster))
 
   await services.outbox.put({
     key,

@@ -11,7 +11,7 @@ import { interpolate } from '../../../core/language.ts'
 import type { Field, Message } from '../../../core/message.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { CardClicks } from '../../../orders/events.ts'
-import { requireRole } from '../../../orders/rights.ts'
+import { requireAccess } from '../../../orders/rights.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import { describeOutcome, describeReasons, formatRunTime } from '../../schedules/describe-run.ts'
 import { nextOpenRun, type RunOutcome, type SkipReason } from '../../schedules/schedule.ts'
@@ -148,7 +148,7 @@ export const drillClicks: CardClicks = async (clicked, caller, services) => {
   const run = announcedRun(clicked.card)
   if (!run) return undefined
 
-  const { access, clusters, drills } = services
+  const { clusters, drills } = services
   return {
     // `line` is the equivalent command, which the error message quotes if the click is rejected. `take` performs the
     // click.
@@ -161,9 +161,8 @@ export const drillClicks: CardClicks = async (clicked, caller, services) => {
       if (clicked.action !== 'reject') throw new UserError('not-a-decision')
 
       const place = { cluster: schedule.cluster, channel: clicked.target }
-      const role = await access.roleOf(clicked.identity, place)
       const wanted = { identity: clicked.identity, place, language: caller.language }
-      requireRole(role, { command: 'drill skip', needs: 'operator', ...wanted }, services)
+      await requireAccess({ command: 'drill skip', needs: 'operator', ...wanted }, services)
 
       const result = await drills.cancelRun(schedule, run.at, clicked.identity)
       if (result === 'too-late') throw new UserError('drill-decided')

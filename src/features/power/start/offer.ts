@@ -9,6 +9,7 @@
 import { type Card, CardStage } from '../../../core/cards/outbox.ts'
 import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton } from '../../../core/message.ts'
+import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import type { EventLog } from '../../watch/event-log.ts'
 import type { WatchState } from '../../watch/state.ts'
@@ -31,11 +32,16 @@ const offerTexts = defineTexts({
   },
 })
 
-type Services = Pick<DispatchServices, 'power' | 'jobs' | 'work' | 'outbox' | 'clusters' | 'hash'>
+type Services = Pick<DispatchServices, 'power' | 'jobs' | 'work' | 'outbox' | 'hash'>
 type Watch = Pick<EventLog<WatchState>, 'view' | 'loadState'>
 
 /** Posts the suggestion if it is due. Only queries Proxmox if the cluster watcher sees a node that we shut down. */
-export async function suggestStart(cluster: string, watch: Watch, services: Services): Promise<void> {
+export async function suggestStart(
+  cluster: string,
+  proxmox: ProxmoxPort,
+  watch: Watch,
+  services: Services,
+): Promise<void> {
   const record = await services.power.readShutdown(cluster)
   if (!record || record.phase === 'started') return
 
@@ -48,7 +54,7 @@ export async function suggestStart(cluster: string, watch: Watch, services: Serv
   if (!(await isAnySeen(shutDown, watch))) return
   if (await isSomebodyElseStarting(cluster, record, services)) return
 
-  const { nodes } = await readClusterReturn(services.clusters.get(cluster), record)
+  const { nodes } = await readClusterReturn(proxmox, record)
   const returned = nodes.filter(({ state, commandedAtMs }) => state === 'back' && commandedAtMs !== undefined)
   if (returned.length === 0 || nodes.some(({ state }) => state === 'going-down')) return
 

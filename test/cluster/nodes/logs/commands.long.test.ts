@@ -1,4 +1,5 @@
 /** `why NODE` and `node log` on the simulator, whose clock moves only when a test lets it. */
+
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { render as renderForDiscord } from '../../../../src/chat/discord/render.ts'
 import { render as renderForSlack } from '../../../../src/chat/slack/render.ts'
@@ -17,13 +18,14 @@ import { appendLog, type LogMessage } from '../../../../src/simulator/logs/journ
 import type { SchemaVersion } from '../../../../src/simulator/schema/load.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
 import { Shell } from '../../../fixtures/pveum.ts'
+import { setReader } from '../../../fixtures/readers.ts'
 
 /** Commands read with the token `read`, as in a bot. */
 async function openSite(pve: SchemaVersion = '9.2') {
   const harness = await CommandHarness.open({ pve, speed: 0 })
   const { endpoints, readToken, ca, cluster: sim } = harness.sim
   const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token: readToken }, tls: { ca } })
-  harness.services.clusters.get = () => proxmox
+  setReader(harness.services, () => proxmox)
   onTestFinished(() => proxmox.close().then(() => harness.close()))
 
   const node = sim.nodes[2]!

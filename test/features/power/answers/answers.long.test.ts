@@ -1,9 +1,11 @@
 /** How the answers to other questions mention a power cut or a UPS. */
+
 import { describe, expect, test } from 'vitest'
 import { Unavailable } from '../../../../src/core/errors.ts'
 import { forPeople, type Message } from '../../../../src/core/message.ts'
 import { postBrief } from '../../../../src/features/health/brief.ts'
 import { visibleText } from '../../../card-text.ts'
+import { readerOf, setReader } from '../../../fixtures/readers.ts'
 import { until } from '../../../until.ts'
 import { beginCountdown, harness, onBattery, onMains, useSiteOnBattery } from './site-on-battery.ts'
 
@@ -28,7 +30,7 @@ describe('on battery', () => {
 
   test('the brief leads with the cut', async () => {
     const brief = { cluster: 'main', target: 'web:ops', when: '', cronPattern: '', language: 'en', tz: 'UTC' } as const
-    await postBrief(harness.services, brief, 'run')
+    await postBrief(harness.services, readerOf(harness.services), brief, 'run')
 
     expect([...harness.outbox.cards.values()].at(-1)?.message).toMatchObject({ title: cutTitle, state: 'failed' })
   })
@@ -39,7 +41,7 @@ describe('on battery', () => {
     const waiting = until(async () => harness.outbox.findCardAfter(cardCount), 'the card that waits')
     const resources = () =>
       waiting.then(() => Promise.reject(new Unavailable('proxmox-slow', { service: 'Proxmox main' })))
-    harness.services.clusters.get = () => ({ ...harness.reader, resources })
+    setReader(harness.services, () => ({ ...harness.reader, resources }))
 
     const card = await harness.say('status')
     expect(card).toMatchObject({ title: cutTitle, error: { code: 'proxmox-slow' } })

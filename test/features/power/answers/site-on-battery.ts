@@ -1,6 +1,8 @@
 /** Shared setup for tests that need a cluster whose UPS is on battery at the start of each test. */
+
 import { afterAll, beforeAll, beforeEach } from 'vitest'
 import type { Outage } from '../../../../src/features/power/ups/outage.ts'
+import { LimitedClusters } from '../../../../src/orders/limited-clusters.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
 
 export const onMains = { state: 'read', source: 'mains', isBatteryLow: false, runtimeSeconds: 540 } as const
@@ -27,6 +29,9 @@ export function useSiteOnBattery(): void {
     power.ups = onBattery
     power.upsState = { version: 0 }
     power.readUps = async () => power.ups
-    Object.assign(services, { clusterNames: ['main'], clusters: { names: ['main'], get: () => proxmox } })
+    Object.assign(services, {
+      clusterNames: ['main'],
+      clusters: new LimitedClusters({ names: ['main'], get: () => proxmox }),
+    })
   })
 }

@@ -1,10 +1,12 @@
 /** The offer to start a cluster whose nodes have come back. */
+
 import { expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../../../src/config.ts'
 import { connect } from '../../../../src/engine/store/redis.ts'
 import { ShutdownStore } from '../../../../src/features/power/shutdown-store.ts'
 import { suggestStart } from '../../../../src/features/power/start/offer.ts'
 import type { ClusterView } from '../../../../src/features/watch/freshness.ts'
+import { readerOf } from '../../../fixtures/readers.ts'
 import { TestInstallation } from '../../../fixtures/test-installation.ts'
 import { makeShutdownRecord } from '../shutdown-records.ts'
 import { StoppedSite } from './stopped-site.ts'
@@ -14,7 +16,7 @@ const answering: ClusterView = { state: 'fresh', since: '', answeredBy: 'pve1' }
 /** Returns all cards that are posted by then. */
 async function checkForOffer({ harness }: StoppedSite, view: ClusterView) {
   const watch = { view: async () => view, loadState: async () => ({ revision: 0, lastCursor: 0 }) }
-  await suggestStart('main', watch, harness.services)
+  await suggestStart('main', readerOf(harness.services), watch, harness.services)
   return [...harness.outbox.cards.values()]
 }
 
