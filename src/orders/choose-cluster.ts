@@ -76,11 +76,14 @@ export async function chooseCluster(
 ): Promise<string | undefined> {
   const { alerts, channels, clusterNames } = services
   const known = await knownClusters(conversation, services)
-  // A user who may not see any cluster gets none, even if they typed its name.
-  if (known.length === 0 && clusterNames.length > 0) return undefined
+  // In a direct message, a user who may not see any cluster gets none, even if they typed its name.
+  const seesNone = known.length === 0 && clusterNames.length > 0
+  if (seesNone && isDirectMessage(conversation)) return undefined
 
-  if (typedName !== undefined)
-    return clusterNames.includes(typedName) ? typedName : findClusterIgnoringCase(typedName, known)
+  if (typedName !== undefined) {
+    if (clusterNames.includes(typedName)) return typedName
+    return seesNone ? undefined : findClusterIgnoringCase(typedName, known)
+  }
   if (clusterNames.length === 1) return clusterNames[0]
 
   const inferredCluster = (await alerts?.clusterOfThread(conversation)) ?? channels.clusterOf(conversation.target)

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
-import { readerOf } from '../fixtures/readers.ts'
+import { readerOf } from '../commands/fixtures/readers.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'

@@ -12,8 +12,8 @@ import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { vanishGuest } from '../../src/simulator/faults/guest-faults.ts'
 import type { Intercept } from '../../src/simulator/model/intercept.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
-import { setReader } from '../fixtures/readers.ts'
 import { CommandHarness } from './fixtures/harness.ts'
+import { setReader } from './fixtures/readers.ts'
 
 type Row = Record<string, unknown>
 /** By line: the state of its card, and what the English card says. */

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { completeLine } from '../../src/app/bot/web-completion.ts'
+import { autocomplete } from '../../src/dialog/autocomplete.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -170,14 +170,14 @@ test('the client for a change lists the other guests, but neither list names the
   const lists = [(await proxmox.resources()).guests, await proxmox.nodeGuests('pve1', 'qemu')]
 
   for (const guests of lists) {
-    expect(guests.map(({ vmid }) => vmid).sort()).toEqual([100, 200, 300])
+    expect(guests.map(({ vmid }) => vmid).sort()).toEqual([100, 200, 300, 9000])
     expect(guests.map(({ name }) => name)).toContain('web1')
     expect(JSON.stringify(guests)).not.toMatch(/db|lone/)
   }
 })
 
 test.each([
-  ['operator', 'vm start ', ['web1', 'db1', 'lone']],
+  ['operator', 'vm start ', ['web1', 'db1', 'lone', 'debian-12-template']],
   ['pat', 'vm start ', ['web1']],
   ['vic', 'vm show ', ['web1', 'db1']],
   ['vic', 'vm start ', []],
@@ -187,7 +187,7 @@ test.each([
   ['pat', 'vm migrate ', []],
 ])('completion offers %s after "%s" the guests %j', async (who, text, guests) => {
   const request = { identity: `web:${who}`, channel: 'web:general', text, locales: [] }
-  const offered = await completeLine(request, harness.services)
+  const offered = await autocomplete(request, harness.services)
   expect(offered.map(({ value }) => value.slice(text.length).trim()).filter((word) => !word.endsWith(':'))).toEqual(
     guests,
   )
@@ -198,7 +198,7 @@ test('completion offers a job only to those whose role covers its guest', async 
   harness.jobs.views = [{ id: 'j-db', title: 'Start db1', cluster: 'main', state: 'running', within } as never]
   const countJobs = async (who: string) => {
     const request = { identity: `web:${who}`, channel: 'web:general', text: 'job show ', locales: [] }
-    return (await completeLine(request, harness.services)).filter(({ label }) => label.includes('db1')).length
+    return (await autocomplete(request, harness.services)).filter(({ label }) => label.includes('db1')).length
   }
 
   expect(await Promise.all(['dan', 'viewer', 'pat', 'far', 'nobody'].map(countJobs))).toEqual([1, 1, 0, 0, 0])

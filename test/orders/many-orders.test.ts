@@ -3,7 +3,7 @@ import type { OrderedJob } from '../../src/core/order.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { withSharedResources } from '../../src/proxmox/cache.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
-import { setReader } from '../fixtures/readers.ts'
+import { setReader } from '../commands/fixtures/readers.ts'
 
 let harness: CommandHarness
 

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { LimitedClusters } from '../../src/orders/limited-clusters.ts'
 import { getPlanClusters, readingOnce } from '../../src/orders/read-once.ts'
-import { readerOf } from '../fixtures/readers.ts'
+import { readerOf } from '../commands/fixtures/readers.ts'
 
 const web = { node: 'pve1', kind: 'qemu', vmid: 100 } as const
 

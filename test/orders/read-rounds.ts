@@ -10,7 +10,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { openQuorumCheckedReaders } from '../../src/app/clusters.ts'
 import type { Config } from '../../src/config.ts'
 import type { CommandHarness } from '../commands/fixtures/harness.ts'
-import { setReader } from '../fixtures/readers.ts'
+import { setReader } from '../commands/fixtures/readers.ts'
 import { createPipedNodes } from '../simulator/piped-nodes.ts'
 
 /**

@@ -14,6 +14,7 @@ import type { Config, Environment } from '../../config.ts'
 import { orderCardKey } from '../../core/cards/card-keys.ts'
 import { any, type RoleScope } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
+import { autocomplete } from '../../dialog/autocomplete.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
@@ -28,7 +29,6 @@ import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { createErrorExplainer } from '../explain-error.ts'
 import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
-import { completeLine } from './web-completion.ts'
 
 /** How often we try to store the messages that were held in memory while Redis wasn't accepting writes. */
 const storeHeldIntervalMs = 1000
@@ -137,7 +137,7 @@ function createPorts({
       const stored = await cards.get(card)
       return stored?.target.startsWith('web:') ? stored.target.slice('web:'.length) : undefined
     },
-    complete: (request) => completeLine(request, services),
+    complete: (request) => autocomplete(request, services),
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),

@@ -10,6 +10,7 @@ import type { ClassroomPorts } from '../../chat/web/classroom.ts'
 import type { Gradebook, GradebookEntry } from '../../chat/web/page/wire.ts'
 import type { WebPorts } from '../../chat/web/server.ts'
 import type { Language } from '../../core/language.ts'
+import { autocomplete } from '../../dialog/autocomplete.ts'
 import { conversationOf, isCourseChannel } from '../../features/course/classroom/conversation.ts'
 import {
   abbreviateEntry,
@@ -22,7 +23,6 @@ import {
 import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
 import { isPassing, passMark } from '../../features/course/grades.ts'
 import { viewOpenPart } from '../../features/course/parts/open-part.ts'
-import { completeLine } from '../bot/web-completion.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
@@ -51,7 +51,7 @@ export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { cl
       if (!isCourseChannel(request.channel)) return ports.complete(request)
 
       const lab = await registry.seatOf(request.identity)?.open()
-      return lab ? completeLine({ ...request, channel: conversationOf(request.identity) }, lab.services) : []
+      return lab ? autocomplete({ ...request, channel: conversationOf(request.identity) }, lab.services) : []
     },
   }
 }

@@ -12,7 +12,7 @@ import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { setReader } from '../../fixtures/readers.ts'
+import { setReader } from '../../commands/fixtures/readers.ts'
 
 export let harness: CommandHarness
 /** A snapshot of the healthy cluster, which is restored before each test. */

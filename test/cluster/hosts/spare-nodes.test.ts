@@ -167,7 +167,11 @@ test('a window that was opened before the shutdown lasts until the node is back'
   shutDown(cluster, cluster.nodes[3]!, 'shutdown')
   await cluster.clock.advance(300)
   const loops = createLoops()
-  oncallFeature.startInWorker({ runtime: { loops }, services: harness.services } as never)
+  oncallFeature.startInWorker({
+    runtime: { loops },
+    services: harness.services,
+    clusters: { get: () => harness.reader },
+  } as never)
   await until(() => isOpenEnded(harness.oncall.kept.windows.at(-1)!), 'the worker to see the node off').finally(() =>
     loops.abort(),
   )

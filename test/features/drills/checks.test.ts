@@ -12,7 +12,7 @@ import type { CephPool } from '../../../src/simulator/model/ceph.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
 import drillWorker from '../../../workers/drills/drill.ts'
 import { visibleText } from '../../card-text.ts'
-import { setReader } from '../../fixtures/readers.ts'
+import { setReader } from '../../commands/fixtures/readers.ts'
 import { SteppedDrill } from './stepped-drill.ts'
 
 type Change = (drill: SteppedDrill) => unknown

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Dispatch } from '../../../src/dialog/dispatch.ts'
 import { postBrief } from '../../../src/features/health/brief.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { readerOf } from '../../fixtures/readers.ts'
+import { readerOf } from '../../commands/fixtures/readers.ts'
 
 test('a brief in direct messages ends with the role of its reader', async () => {
   const harness = await CommandHarness.open()

@@ -5,7 +5,7 @@ import { checkInBackground } from '../../../src/features/health/background.ts'
 import { listFindings } from '../../../src/features/health/report.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { readerOf } from '../../fixtures/readers.ts'
+import { readerOf } from '../../commands/fixtures/readers.ts'
 import { makeHealthy } from './healthy-cluster.ts'
 
 /** Opens a healthy simulated cluster, and returns helpers for checking it. It is closed when the test finishes. */

@@ -3,7 +3,7 @@ import { splitTimestamps } from '../../../src/core/time.ts'
 import { postBrief } from '../../../src/features/health/brief.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { readerOf } from '../../fixtures/readers.ts'
+import { readerOf } from '../../commands/fixtures/readers.ts'
 import { makeShutdownRecord } from './shutdown-records.ts'
 
 const atMs = Date.parse('2026-03-02T03:12:00Z')

@@ -9,7 +9,7 @@ import { titleForPager } from '../../../src/features/incidents/cards/incident-ti
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
-import { readerOf, setReader } from '../../fixtures/readers.ts'
+import { readerOf, setReader } from '../../commands/fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 

@@ -6,7 +6,7 @@ import { setStorageNetwork } from '../../../src/simulator/faults/storage-network
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { setReader } from '../../fixtures/readers.ts'
+import { setReader } from '../../commands/fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 import { nasOf } from '../health/healthy-cluster.ts'

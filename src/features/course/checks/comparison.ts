@@ -9,7 +9,7 @@
 import type { LessonFacts } from '../lesson.ts'
 import { criteria, findWinners, type Weights } from '../platforms.ts'
 import { type GoalFinding, missing } from './finding.ts'
-import { any, type CheckOf } from './schema.ts'
+import { anyValue, type CheckOf } from './schema.ts'
 
 type Comparison = CheckOf<'comparison'>
 
@@ -30,7 +30,7 @@ function meetsGoal(weights: Weights, { comparison: winners, weights: required, o
   const isInOrder = order.slice(1).every((name, index) => weights[order[index]!] > weights[name])
   if (!hasRequiredWeights || !isInOrder) return false
   // `any` means that the lesson doesn't care which platform wins.
-  if (winners === any) return true
+  if (winners === anyValue) return true
 
   const actualWinners = findWinners(weights).map(({ name }) => name)
   return actualWinners.length === winners.length && actualWinners.every((name) => winners.includes(name))

@@ -16,7 +16,7 @@ import type { Guest } from '../../../proxmox/port.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
 import { type GoalFinding, missing } from './finding.ts'
-import { any, type CheckOf } from './schema.ts'
+import { anyValue, type CheckOf } from './schema.ts'
 import { listStoragesMeantBy } from './storage.ts'
 
 type GuestCheck = CheckOf<'guest'>
@@ -83,7 +83,7 @@ function checkPriorities(
   { name }: Guest,
   group: NodeGroup | undefined,
 ): GoalFinding[] {
-  const order = prefers === any ? nodeNames : prefers
+  const order = prefers === anyValue ? nodeNames : prefers
   // Priorities for the suggested command, such as `pve2:2,pve1:1`.
   const suggestedPriorities = order.map((node, index) => `${node}:${order.length - index}`).join(',')
   if (!group)
@@ -95,7 +95,7 @@ function checkPriorities(
   const fixCommand = `ha group set ${group.name} nodes:${suggestedPriorities}`
   // A rule that avoids nodes can't have priorities, so suggest taking the guest out of it.
   if (group.avoidsNodes) return [missing('noOrder', { group: group.name }, `ha set ${name} group:none`)]
-  if (prefers === any) {
+  if (prefers === anyValue) {
     const priorityCount = new Set(ranked.map(({ priority }) => priority)).size
     return priorityCount === nodeNames.length ? [] : [missing('noOrder', { group: group.name }, fixCommand)]
   }

@@ -14,7 +14,7 @@ import { formatSize, parseSize } from '../../../core/values/args.ts'
 import type { Guest, GuestConfig } from '../../../proxmox/port.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { type GoalFinding, missing } from './finding.ts'
-import { any, type CheckOf } from './schema.ts'
+import { anyValue, type CheckOf } from './schema.ts'
 import { listStoragesMeantBy } from './storage.ts'
 
 type GuestCheck = CheckOf<'guest'>
@@ -110,7 +110,7 @@ function checkIso({ iso }: GuestCheck, name: string, { cdroms }: ParsedConfig): 
 
   const inserted = cdroms.filter(({ storage }) => storage !== undefined).map(({ disc }) => disc)
   if (iso === 'none') return inserted.length === 0 ? [] : [missing('hasIso', { name }, `vm cdrom ${name} eject`)]
-  if (iso === any) return inserted.length > 0 ? [] : [missing('noIso', { name }, `vm cdrom ${name} debian-12.iso`)]
+  if (iso === anyValue) return inserted.length > 0 ? [] : [missing('noIso', { name }, `vm cdrom ${name} debian-12.iso`)]
 
   const hasIso = inserted.some((volid) => volid === iso || volid.endsWith(`/${iso}`))
   return hasIso ? [] : [missing('otherIso', { name, iso }, `vm cdrom ${name} ${iso}`)]
@@ -139,7 +139,7 @@ async function checkSnapshot(
 
   const { name } = guest
   const snapshots = await proxmox.snapshots(guest, { signal })
-  if (snapshot === any)
+  if (snapshot === anyValue)
     return snapshots.length > 0 ? [] : [missing('noSnapshot', { name }, `vm snapshot ${name} before`)]
 
   const exists = snapshots.some((existing) => existing.name === snapshot)

@@ -9,7 +9,7 @@ import type { Guest } from '../../../proxmox/port.ts'
 import type { StudentClusterEvent } from '../classroom/student.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { type GoalFinding, missing } from './finding.ts'
-import { any, type CheckOf } from './schema.ts'
+import { anyValue, type CheckOf } from './schema.ts'
 
 /**
  * Returns a finding for each of these goals that the lesson sets and the guest doesn't meet:
@@ -46,7 +46,7 @@ export function checkHistory(check: CheckOf<'guest'>, guest: Guest, { history }:
 function wasStartedWithout(node: string, events: readonly StudentClusterEvent[]): boolean {
   const lastStart = events.findLast((event) => event.kind === 'guest-started')
   const offlineNodes = lastStart?.offlineNodes ?? []
-  return node === any ? offlineNodes.length > 0 : offlineNodes.includes(node)
+  return node === anyValue ? offlineNodes.length > 0 : offlineNodes.includes(node)
 }
 
 /** Returns whether the guest stopped in one of these ways and then started elsewhere while its node was offline. */

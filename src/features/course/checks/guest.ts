@@ -17,7 +17,7 @@ import { type GoalFinding, missing } from './finding.ts'
 import { checkHa } from './guest-ha.ts'
 import { checkHardware } from './guest-hardware.ts'
 import { checkHistory } from './guest-history.ts'
-import { any, type CheckOf } from './schema.ts'
+import { anyValue, type CheckOf } from './schema.ts'
 
 type GuestCheck = CheckOf<'guest'>
 
@@ -53,7 +53,7 @@ async function findCandidates(
   startingVmid: number | undefined,
 ): Promise<Guest[]> {
   const guests = await listGuestsOfKind(check, facts)
-  if (check.guest === any) return guests
+  if (check.guest === anyValue) return guests
 
   const named = guests.filter(({ name }) => name.toLowerCase() === check.guest.toLowerCase())
   if (named.length > 0) return named
@@ -92,7 +92,7 @@ async function readClones({ guests, onlineNodes, proxmox, signal }: LessonFacts)
 
 /** Reports that the guest doesn't exist yet, with commands that create it. Makes up a name if any will do. */
 function describeAbsent(check: GuestCheck, { guests }: LessonFacts): GoalFinding {
-  const isNamed = check.guest !== any
+  const isNamed = check.guest !== anyValue
 
   if (check.is === 'clone') {
     const template = guests.find((guest) => guest.template)
@@ -117,7 +117,7 @@ function describeAbsent(check: GuestCheck, { guests }: LessonFacts): GoalFinding
   }
 
   const name = isNamed ? check.guest : 'shop'
-  const iso = check.iso === undefined || [any, 'none'].includes(check.iso) ? 'debian-12.iso' : check.iso
+  const iso = check.iso === undefined || [anyValue, 'none'].includes(check.iso) ? 'debian-12.iso' : check.iso
   const create = `vm create ${name} iso:${iso}${formatCreateOptions(check)}`
   return missing(isNamed ? 'noNamedVm' : 'noVm', { name }, create, `vm start ${name}`)
 }

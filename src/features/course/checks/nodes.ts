@@ -13,7 +13,7 @@ import type { HostInterface } from '../../../proxmox/port.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
 import { type GoalFinding, missing } from './finding.ts'
-import { any, type CheckOf } from './schema.ts'
+import { anyValue, type CheckOf } from './schema.ts'
 
 export function checkOnline(nodes: readonly string[], { onlineNodes }: LessonFacts): GoalFinding[] {
   const offline = nodes.filter((node) => !onlineNodes.includes(node))
@@ -24,7 +24,8 @@ export function checkOnline(nodes: readonly string[], { onlineNodes }: LessonFac
 /** Checks that the given node (or any node) is offline while the other two are online, and so keep quorum. */
 export function checkOffline({ offline: node }: CheckOf<'offline'>, { onlineNodes }: LessonFacts): GoalFinding[] {
   if (onlineNodes.length < 2) return [missing('noQuorum', {}, 'learn restore')]
-  if (node !== any) return onlineNodes.includes(node) ? [missing('stillOnline', { node }, `learn cut ${node}`)] : []
+  if (node !== anyValue)
+    return onlineNodes.includes(node) ? [missing('stillOnline', { node }, `learn cut ${node}`)] : []
   return onlineNodes.length === nodeNames.length ? [missing('allOnline', {}, 'learn cut pve3')] : []
 }
 
@@ -36,10 +37,10 @@ export async function checkCluster(
   const { cluster, members } = await facts.proxmox.clusterStatus({ signal: facts.signal })
   if (!cluster) {
     const joins = nodes.filter((node) => node !== 'pve1').map((node) => `cluster join ${node}`)
-    return [missing('noCluster', {}, `cluster create ${name === any ? 'shop' : name}`, ...joins)]
+    return [missing('noCluster', {}, `cluster create ${name === anyValue ? 'shop' : name}`, ...joins)]
   }
 
-  const hasOtherName = name !== any && cluster.name.toLowerCase() !== name.toLowerCase()
+  const hasOtherName = name !== anyValue && cluster.name.toLowerCase() !== name.toLowerCase()
   if (hasOtherName) return [missing('otherCluster', { name, has: cluster.name }, 'learn reset')]
 
   const memberNames = members.map((member) => member.name)
@@ -72,7 +73,8 @@ export async function checkBridge(check: CheckOf<'bridge'>, facts: LessonFacts):
     names: await readBridges(node, card, facts),
   }))
   // If the student may choose the name, expect the one that most nodes already use.
-  const bridge = check.bridge === any ? findMostCommonName(bridgesByNode.flatMap(({ names }) => names)) : check.bridge
+  const bridge =
+    check.bridge === anyValue ? findMostCommonName(bridgesByNode.flatMap(({ names }) => names)) : check.bridge
 
   return (
     bridgesByNode

@@ -26,12 +26,12 @@ import { type Criterion, criteria, hypervisors } from '../platforms.ts'
 import { nodeNames } from '../starting-steps.ts'
 
 /** The wildcard that a lesson can use instead of a name, to leave the choice to the student. */
-export const any = 'any'
+export const anyValue = 'any'
 
 const flag = scalar('boolean').optional()
 
-const anyOr = <T>(schema: z.ZodType<T>): z.ZodType<T | typeof any> =>
-  z.unknown().transform((value, context) => (value === any ? any : parseWith(schema, value, context)))
+const anyOr = <T>(schema: z.ZodType<T>): z.ZodType<T | typeof anyValue> =>
+  z.unknown().transform((value, context) => (value === anyValue ? anyValue : parseWith(schema, value, context)))
 
 /**
  * Optional overrides that every check accepts. `says` replaces the messages of a failed check, so that they don't give

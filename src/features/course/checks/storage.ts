@@ -11,7 +11,7 @@ import type { LessonFacts } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
 import { type GoalFinding, missing } from './finding.ts'
 import { checkOnline } from './nodes.ts'
-import { any, type CheckOf } from './schema.ts'
+import { anyValue, type CheckOf } from './schema.ts'
 
 /** The `storage add` options for the simulated NAS, used in the suggested command. */
 const nasOptions = 'type:nfs server:172.16.1.20 export:/volume1/NASAccess'
@@ -39,14 +39,14 @@ export function listStoragesMeantBy(word: string, facts: LessonFacts): string[] 
 }
 
 export function checkStorage({ storage: name, content }: CheckOf<'storage'>, facts: LessonFacts): GoalFinding[] {
-  const matchesName = (storage: string): boolean => name === any || storage === name
+  const matchesName = (storage: string): boolean => name === anyValue || storage === name
   if (listSuitable(content, facts).some(matchesName)) return []
 
   const existing = listShared(facts).find(({ storage }) => matchesName(storage))
   if (!existing) {
-    const storage = name === any ? 'nas' : name
+    const storage = name === anyValue ? 'nas' : name
     const add = `storage add ${storage} ${nasOptions} content:${content.join(',')}`
-    return [missing(name === any ? 'noSharedStorage' : 'noStorage', { storage }, add)]
+    return [missing(name === anyValue ? 'noSharedStorage' : 'noStorage', { storage }, add)]
   }
 
   const { storage } = existing

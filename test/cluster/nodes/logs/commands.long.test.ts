@@ -17,8 +17,8 @@ import { exhaustMemory, hangNetworkCard } from '../../../../src/simulator/faults
 import { appendLog, type LogMessage } from '../../../../src/simulator/logs/journal.ts'
 import type { SchemaVersion } from '../../../../src/simulator/schema/load.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
+import { setReader } from '../../../commands/fixtures/readers.ts'
 import { Shell } from '../../../fixtures/pveum.ts'
-import { setReader } from '../../../fixtures/readers.ts'
 
 /** Commands read with the token `read`, as in a bot. */
 async function openSite(pve: SchemaVersion = '9.2') {

@@ -5,7 +5,7 @@ import { Unavailable } from '../../../../src/core/errors.ts'
 import { forPeople, type Message } from '../../../../src/core/message.ts'
 import { postBrief } from '../../../../src/features/health/brief.ts'
 import { visibleText } from '../../../card-text.ts'
-import { readerOf, setReader } from '../../../fixtures/readers.ts'
+import { readerOf, setReader } from '../../../commands/fixtures/readers.ts'
 import { until } from '../../../until.ts'
 import { beginCountdown, harness, onBattery, onMains, useSiteOnBattery } from './site-on-battery.ts'
 

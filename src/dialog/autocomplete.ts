@@ -1,16 +1,16 @@
 /** Autocompletes a line in the web chat, with the commands that the user may run and the names that they may see. */
-import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
-import { chooseCluster } from '../../orders/choose-cluster.ts'
-import type { DispatchServices } from '../../orders/events.ts'
-import { readLocale } from '../../orders/read-order.ts'
-import { toRoleScope } from '../../orders/rights.ts'
-import { openValueSources } from '../../orders/value-sources.ts'
-import type { Entry } from '../../syntax/catalogue.ts'
-import { type Completion, complete } from '../../syntax/complete.ts'
+import { isRoleAtLeast, roleToRequest } from '../core/roles.ts'
+import { chooseCluster } from '../orders/choose-cluster.ts'
+import type { DispatchServices } from '../orders/events.ts'
+import { readLocale } from '../orders/read-order.ts'
+import { toRoleScope } from '../orders/rights.ts'
+import { openValueSources } from '../orders/value-sources.ts'
+import type { Entry } from '../syntax/catalogue.ts'
+import { type Completion, complete } from '../syntax/complete.ts'
 
 const maxCompletions = 20
 
-export async function completeLine(
+export async function autocomplete(
   { identity, channel, text, locales }: { identity: string; channel: string; text: string; locales: string[] },
   services: DispatchServices,
 ): Promise<Completion[]> {
