@@ -43,7 +43,6 @@ function startTeam(changes: Partial<OncallPlan> = {}, grants: Grant[] = [{ role:
     ...createDirectory(grants, people),
     oncall,
     clusterNames: ['main'],
-    clusters: { get: () => ({ resources: refuse, nodeTime: refuse }) },
     trail: new Trail(chain, new MemoryLog(chain), () => []),
     incidents: { list: async () => [] },
     health: { unwatched: async () => [] },
@@ -56,6 +55,7 @@ function startTeam(changes: Partial<OncallPlan> = {}, grants: Grant[] = [{ role:
     prefix: 'test',
     recordCrypto: new RecordCrypto(randomBytes(32)),
     services: services as unknown as DispatchServices,
+    clusters: { get: () => ({ resources: refuse, nodeTime: refuse }) as never },
     posts: () => [{ target: 'slack:C1', renderContext: readerIn('en') }],
     renderContextOf: async () => readerIn('en'),
   }

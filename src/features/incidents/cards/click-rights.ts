@@ -2,7 +2,7 @@
 import type { Language } from '../../../core/language.ts'
 import type { Click, DispatchServices } from '../../../orders/events.ts'
 import { requireRole } from '../../../orders/rights.ts'
-import { mayRespond, type Rights } from '../oncall/responders.ts'
+import { mayRespond, type RoleSource } from '../oncall/responders.ts'
 import { parseIncidentId } from './post-incident.ts'
 
 type CardClick = Pick<Click, 'card' | 'identity' | 'target'>
@@ -11,7 +11,7 @@ type CardClick = Pick<Click, 'card' | 'identity' | 'target'>
  * Returns whether the user is an operator of the cluster where they clicked. For a click on their own alert, the role
  * may also come from one of the cluster's channels.
  */
-export function mayClick({ card, identity, target }: CardClick, cluster: string, rights: Rights): Promise<boolean> {
+export function mayClick({ card, identity, target }: CardClick, cluster: string, rights: RoleSource): Promise<boolean> {
   // The key of a direct message begins with the incident's ID and ends with its recipient, such as `.slack.U123`.
   const isOwnAlert = parseIncidentId(card) !== undefined && card.endsWith(`.${identity.replace(':', '.')}`)
   if (isOwnAlert) return mayRespond(identity, { cluster, target }, rights)

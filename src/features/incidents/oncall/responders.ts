@@ -13,13 +13,13 @@ import { withTimeLimit } from '../../../core/time-limit.ts'
 import { isReachable, type Reach } from './pages/pages.ts'
 
 /** The roles, and the channels that receive each cluster's incidents. A command's `services` has this shape. */
-export interface Rights {
+export interface RoleSource {
   access: Access
   channels: { posts(cluster: string): readonly Target[] }
 }
 
-/** `Rights`, and the ways to reach people. */
-export interface Directory extends Rights {
+/** `RoleSource`, and the ways to reach people. */
+export interface Directory extends RoleSource {
   pages: { reachOf(person: string): Reach }
 }
 
@@ -42,7 +42,7 @@ const groupLookupMs = 3000
 export async function mayRespond(
   account: Identity,
   { cluster, target = account }: { cluster: string; target?: Target },
-  { access, channels }: Rights,
+  { access, channels }: RoleSource,
 ): Promise<boolean> {
   const places = [target, ...channels.posts(cluster)]
   const verdicts = await Promise.all(places.map((channel) => access.may(account, 'operator', { cluster, channel })))
@@ -57,7 +57,11 @@ export async function mayRespond(
  * depend on the bot. If the lookup gets no answer, we assume that the account is in the group: otherwise a team whose
  * roles all come from a group would get no push notifications while the chat is down.
  */
-export async function mayBeAlerted(account: Identity, cluster: string | undefined, rights: Rights): Promise<boolean> {
+export async function mayBeAlerted(
+  account: Identity,
+  cluster: string | undefined,
+  rights: RoleSource,
+): Promise<boolean> {
   const verdict = judgeByGrants(account, cluster, rights)
   if (verdict !== 'depends-on-groups') return verdict === 'named'
 
@@ -72,7 +76,7 @@ export async function mayBeAlerted(account: Identity, cluster: string | undefine
 export function judgeByGrants(
   account: Identity,
   cluster: string | undefined,
-  rights: Rights,
+  rights: RoleSource,
 ): 'named' | 'depends-on-groups' | 'excluded' {
   const holders = listHolders(account, cluster, rights)
   const name = rights.access.person(account)?.name
@@ -84,7 +88,7 @@ export function judgeByGrants(
 }
 
 /** Returns the names, accounts and groups whose grants would allow an alert in the direct messages of `recipient`. */
-function listHolders(recipient: string, cluster: string | undefined, { access, channels }: Rights): string[] {
+function listHolders(recipient: string, cluster: string | undefined, { access, channels }: RoleSource): string[] {
   if (cluster === undefined) return access.grants.flatMap(({ who }) => who)
 
   const places = [recipient, ...channels.posts(cluster)]
@@ -92,11 +96,11 @@ function listHolders(recipient: string, cluster: string | undefined, { access, c
 }
 
 /** Returns a person's accounts. Someone who only has a push contact has none. */
-export const listAccounts = (person: string, { access }: Rights): Identity[] =>
+export const listAccounts = (person: string, { access }: RoleSource): Identity[] =>
   access.accountsOf(person).filter((account) => account.includes(':'))
 
 /** Returns whether Quorum may alert a person about a cluster, for example on their phone. See `mayBeAlerted`. */
-export async function isResponder(person: string, cluster: string | undefined, rights: Rights): Promise<boolean> {
+export async function isResponder(person: string, cluster: string | undefined, rights: RoleSource): Promise<boolean> {
   const accounts = listAccounts(person, rights)
   if (accounts.length === 0) return isPushOnlyResponder(person, cluster, rights)
 
@@ -105,7 +109,7 @@ export async function isResponder(person: string, cluster: string | undefined, r
 }
 
 /** Like `isResponder`, but without any request. It assumes that the person is in every group on their platforms. */
-export function couldRespond(person: string, cluster: string, rights: Rights): boolean {
+export function couldRespond(person: string, cluster: string, rights: RoleSource): boolean {
   const accounts = listAccounts(person, rights)
   if (accounts.length === 0) return isPushOnlyResponder(person, cluster, rights)
 
@@ -116,7 +120,7 @@ export function couldRespond(person: string, cluster: string, rights: Rights): b
  * Returns whether someone without a chat account may be alerted. They need no role, because only quorum.yaml can list
  * such a person and they can't use the chat. If they have a role anyway, its limits apply.
  */
-function isPushOnlyResponder(person: string, cluster: string | undefined, rights: Rights): boolean {
+function isPushOnlyResponder(person: string, cluster: string | undefined, rights: RoleSource): boolean {
   const hasRole = rights.access.grants.some(({ who }) => who.includes(person))
   return !hasRole || listHolders(person, cluster, rights).includes(person)
 }
@@ -158,7 +162,7 @@ export async function listResponders(
 }
 
 /** Lists everyone who has a chat account and is known by name or in a grant, admins first. */
-function listTeam(rights: Rights): string[] {
+function listTeam(rights: RoleSource): string[] {
   const { access } = rights
   const admins = access.grants.filter(({ role }) => role === 'admin')
   const holders = [...admins, ...access.grants].flatMap(({ who }) => who)
