@@ -47,7 +47,7 @@ test('in Slack, a mention names the person in a command, in a message, and where
   await slack.mention({ ...at, text: `team add <@${ana}>` })
   await cardWith(slack, 'ops', 'ana now has the role viewer')
   await slack.slash('/pve', 'oncall rotation @eva @ana', at)
-  await cardWith(slack, 'ops', 'eva cannot be on call')
+  await slack.until(() => slack.ephemerals('luis').some((one) => JSON.stringify(one).includes('eva cannot be on call')))
   await slack.directMessage({ user: 'luis', text: `team remove <@${eva}>` })
   await cardWith(slack, await slack.dm('luis'), 'eva was removed')
 
@@ -68,7 +68,7 @@ test('in Discord, a mention in an option names the person', async () => {
   await discord.slash('team add', { person: `<@!${rosa}>` }, at)
   await shown('rosa now has the role viewer')
   await discord.slash('oncall rotation', { people: `<@${rosa}> <@${pedro}>` }, at)
-  await shown('rosa cannot be on call')
+  await discord.until(() => discord.ephemerals('olga').some((one) => textOf(one).includes('rosa cannot be on call')))
 
   // The typed line is shown as code, where Discord reads no mention.
   const outsideOfCode = discord.messages('ops').map((card) => textOf(card).replace(/`[^`]*`/g, ''))
