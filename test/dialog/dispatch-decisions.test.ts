@@ -146,9 +146,11 @@ describe.concurrent('a command that destroys something', () => {
   test('two accounts of one person are one approval', async () => {
     const toy = toyDispatch(testRedis, { approvals: { destroys: 2 } })
     const { click, jobOf } = toy
-    const card = await confirmed(toy)
-    await click('web:luis', card, 'approve')
-    await click('web:luis', card, 'approve')
+    const card = await toy.say('web:luis', 'toy destroy 100')
+    await click('web:luis', card, 'confirm')
+    for (const account of ['web:ana', 'web:ana', 'slack:U1']) {
+      expect(await click(account, card, 'approve')).toBeUndefined()
+    }
     expect(await jobOf(card)).toBeUndefined()
     await click('web:rosa', card, 'approve')
     expect(await jobOf(card)).toBeDefined()

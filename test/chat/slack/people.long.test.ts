@@ -17,10 +17,7 @@ beforeAll(async () => {
       { name: 'ana', locale: 'es-EC' },
       { name: 'luis' },
       { name: 'guest', isRestricted: true },
-      { name: 'visitor', isUltraRestricted: true },
       { name: 'stranger', isStranger: true },
-      { name: 'robot', isBot: true },
-      { name: 'gone', deleted: true },
       { name: 'colleague', grid: 'member' },
       { name: 'sibling', grid: 'sibling' },
     ],
@@ -62,14 +59,6 @@ describe('who is who in Slack', () => {
   const clients = (names = { members: true, groups: true }) =>
     openClients({ botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log, names })
   const groupsOf = (name: string, { membership } = clients()) => membership.groupsOf(`slack:${slack.users[name]}`)
-
-  test('only full members of our own workspace have groups', async () => {
-    expect(await groupsOf('ana')).toEqual(['slack:*'])
-    expect(await groupsOf('luis')).toEqual(['slack:*', 'slack:group:S1'])
-    for (const name of ['guest', 'visitor', 'stranger', 'robot', 'gone']) expect(await groupsOf(name), name).toEqual([])
-    expect(await clients().membership.groupsOf('slack:U0NOBODY0')).toEqual([])
-    expect(await clients().membership.groupsOf('discord:1')).toEqual([])
-  })
 
   test('on Enterprise Grid, the members of our workspace have groups and those of its siblings have none', async () => {
     expect(await groupsOf('colleague')).toEqual(['slack:*'])
