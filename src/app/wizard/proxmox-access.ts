@@ -35,13 +35,11 @@ export type TokenSource =
 /** Asks for credentials and verifies them, without changing anything on Proxmox. */
 export async function askForAccess(
   node: TrustedNode,
-  cluster: ClusterNodes,
+  validTokens: Partial<Tokens>,
   context: SetupContext,
 ): Promise<TokenSource> {
   const { flags, dialog, translate } = context
   if (flags.tokenId) return askForToken(node, context)
-
-  const validTokens = await findValidTokens(node, cluster, context)
   if (flags.password) return { method: 'login', auth: await logIn(node, context), validTokens }
 
   const loginChoice = { value: 'login', label: translate('methodLogin', { user: readLoginUser(context) }) } as const
@@ -59,7 +57,7 @@ export async function askForAccess(
 }
 
 /** Returns the saved tokens that Proxmox still accepts, and warns about those that it rejects. */
-async function findValidTokens(
+export async function findValidTokens(
   node: TrustedNode,
   { configured }: ClusterNodes,
   { dialog, translate }: SetupContext,

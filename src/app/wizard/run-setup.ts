@@ -4,7 +4,8 @@
  *
  * 1. `askForPlan` asks all questions and verifies each answer. It changes nothing, apart from posting a test message.
  * 2. After one confirmation, `applyPlan` creates Quorum's account on Proxmox and saves the files. If that fails, we
- *    undo the changes on Proxmox, and the error lists shell commands for any that we couldn't undo.
+ *    undo the changes on Proxmox, and the error lists shell commands for any that we couldn't undo. Once the
+ *    files are saved, we revoke the tokens that they no longer name.
  *
  * The wizard can be run again to add a cluster or replace a token. It preserves the rest of the files.
  */
@@ -25,8 +26,9 @@ import { ConfigDraft } from './draft.ts'
 import { draftChat, draftCluster, draftFirstSettings, draftKey, draftTokens } from './draft-sections.ts'
 import { readInstallation } from './installation.ts'
 import { askForNodes, type ClusterNodes } from './nodes.ts'
-import { askForAccess, requireReadAccess, type TokenSource } from './proxmox-access.ts'
+import { askForAccess, findValidTokens, requireReadAccess, type TokenSource, type Tokens } from './proxmox-access.ts'
 import { provideAccount, readNeededPrivileges } from './proxmox-account.ts'
+import { listReplacedTokens, type ReplacedToken, revokeReplacedTokens } from './replaced-tokens.ts'
 import { Rollback } from './rollback.ts'
 import { saveDraft } from './save.ts'
 import { askForScreens, provideScreens } from './screens.ts'
@@ -39,6 +41,7 @@ interface Plan {
   cluster: ClusterNodes
   node: TrustedNode
   access: TokenSource
+  replacedTokens: ReplacedToken[]
   /** Whether to grant the privilege that lets Quorum show VM screens in the chat. */
   wantsScreens: boolean
   chat: ChatAnswers | 'keep'
@@ -79,7 +82,8 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
 
   const cluster = await askForNodes(context)
   const node = await confirmCertificate(cluster.online[0], cluster, context)
-  const access = await askForAccess(node, cluster, context)
+  const validTokens = await findValidTokens(node, cluster, context)
+  const access = await askForAccess(node, validTokens, context)
   await requireSupportedVersion(node, access.auth, context)
   draftCluster(draft, cluster, await chooseTrust(cluster, node, access.auth, context), context)
 
@@ -92,8 +96,12 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
 
   const wantsScreens = await askForScreens(node, access, context)
 
+  const replacedTokens = listReplacedTokens(cluster, access, validTokens, context)
+  const revokedIds = replacedTokens.filter(({ isOurs }) => isOurs).map(({ id }) => id)
+  if (revokedIds.length > 0) dialog.info(translate('tokensToRevoke', { tokens: revokedIds.join(', ') }))
+
   await dialog.confirmChanges(translate(access.method === 'login' ? 'confirmAccountAndFiles' : 'confirmFiles'))
-  return { context, cluster, node, access, wantsScreens, chat, draft }
+  return { context, cluster, node, access, replacedTokens, wantsScreens, chat, draft }
 }
 
 async function requireSupportedVersion(
@@ -106,13 +114,13 @@ async function requireSupportedVersion(
   dialog.success(translate('proxmoxConnected', { version: version.version }))
 }
 
-function applyPlan({ context, cluster, node, access, wantsScreens, draft }: Plan): Promise<void> {
+function applyPlan({ context, cluster, node, access, replacedTokens, wantsScreens, draft }: Plan): Promise<void> {
   const { dialog, translate, installation } = context
   return withSetupClient(node, access.auth, async (client) => {
     const rollback = new Rollback()
+    let tokens: Tokens
     try {
-      const tokens =
-        access.method === 'login' ? await provideAccount(client, access.validTokens, rollback) : access.tokens
+      tokens = access.method === 'login' ? await provideAccount(client, access.validTokens, rollback) : access.tokens
       await requireReadAccess(node, { token: tokens.read }, translate)
       if (wantsScreens) await provideScreens({ node, access, tokens, client, rollback }, context)
       await warnOfMissingPrivileges(node, tokens.act, context)
@@ -124,6 +132,8 @@ function applyPlan({ context, cluster, node, access, wantsScreens, draft }: Plan
     } catch (error) {
       throw describeFailure(error, await rollback.undoAll(), translate)
     }
+
+    await revokeReplacedTokens(replacedTokens, tokens, client, context)
   })
 }
 

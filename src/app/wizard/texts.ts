@@ -139,6 +139,12 @@ const en = {
     'Your files are unchanged, but changes may be left on Proxmox. Run quorum setup again, or undo them on a node:',
   keyElsewhere:
     'Neither quorum.env nor {dataDir} has a key. None is added, because an installation that has run already needs the one in its own data folder. Otherwise the first start creates one.',
+  tokensToRevoke: 'Once the new tokens work and are saved, setup revokes what they replace: {tokens}',
+  tokenRevoked: 'Replaced token revoked: {token}. If Quorum is running, restart it now.',
+  tokenNotRevoked:
+    'The replaced token {token} may still work: setup could not revoke it. Run as root on a node:\n{line}',
+  tokenMayBeForeign:
+    'The replaced token {token} was not revoked, because it may belong to another installation. If it is yours, run as root on a node:\n{line}',
   tokensTested: 'Proxmox tokens tested: {tokens}',
   saved: 'Settings saved in {configPath}\nSecrets saved in {envPath}. Keep a copy in a safe place.',
   shadowed: 'This shell has another {name}, which wins over the saved one. Before you start: unset {name}',
@@ -294,6 +300,13 @@ const es = defineTranslation(en, {
     'Tus archivos quedaron sin cambios, pero pueden quedar cambios en Proxmox. Ejecuta quorum setup otra vez, o deshazlos en un nodo:',
   keyElsewhere:
     'Ni quorum.env ni {dataDir} tienen una clave. No se agrega ninguna, porque una instalación que ya funcionó necesita la de su propia carpeta de datos. Si no es el caso, el primer arranque crea una.',
+  tokensToRevoke:
+    'Cuando los tokens nuevos funcionen y estén guardados, el asistente revoca lo que reemplazan: {tokens}',
+  tokenRevoked: 'Token reemplazado y revocado: {token}. Si Quorum está en ejecución, reinícialo ahora.',
+  tokenNotRevoked:
+    'El token reemplazado {token} quizá siga funcionando: el asistente no pudo revocarlo. Ejecuta como root en un nodo:\n{line}',
+  tokenMayBeForeign:
+    'El token reemplazado {token} no se revocó, porque puede ser de otra instalación. Si es tuyo, ejecuta como root en un nodo:\n{line}',
   tokensTested: 'Tokens de Proxmox probados: {tokens}',
   saved:
     'Configuración guardada en {configPath}\nSecretos guardados en {envPath}. Conserva una copia en un lugar seguro.',
