@@ -78,6 +78,8 @@ export const publicUrl = leaf('a URL', 'Write https://NAME, as people open it.',
   const parsedUrl = parseSafeUrl(text)
   if (parsedUrl.search !== '' || parsedUrl.hash !== '')
     rejectValue('has a ? or # part', 'Write https://NAME alone, or with a path.')
+  // The path becomes that of the web chat's cookie, where a semicolon would end it.
+  if (parsedUrl.pathname.includes(';')) rejectValue('has a ; in its path', 'Choose a path without one.')
   return parsedUrl.href.replace(/\/+$/, '')
 })
 

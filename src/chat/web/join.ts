@@ -11,7 +11,8 @@ import { defineTexts, interpolate, type Language, pickLanguage } from '../../cor
 import { steadyNow } from '../../core/time.ts'
 import { escapeHtml, plainPage } from '../http/plain-page.ts'
 import { webLocales } from './api-fault.ts'
-import { formHeaders, type Sessions, sessionCookie, setSessionCookie } from './sign-in.ts'
+import { sessionCookie, setSessionCookie } from './session-cookie.ts'
+import { formHeaders, type Sessions } from './sign-in.ts'
 
 const countingWindowMs = 60_000
 

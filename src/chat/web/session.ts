@@ -1,7 +1,8 @@
 /** Session types and helpers that are shared by the web chat's API routes. */
 import type { Context } from 'hono'
 import { ApiFault } from './api-fault.ts'
-import { type Sessions, sessionCookie } from './sign-in.ts'
+import { sessionCookie } from './session-cookie.ts'
+import type { Sessions } from './sign-in.ts'
 
 /** Hono's per-request variables. There is no session with `signIn: none`, where each request specifies its user. */
 export interface SessionEnv {
@@ -13,6 +14,8 @@ export interface SessionPorts {
   signIn: 'link' | 'none'
   /** The session store for `signIn: link`. If it is missing, every API request is rejected. */
   sessions?: Sessions | undefined
+  /** Calls `removed` whenever somebody is removed from the team. Returns a function that unsubscribes. */
+  listenForRemovals?(removed: () => void): () => void
   /** The public URL of a reverse proxy in front of the chat, if there is one. */
   publicUrl?: string | undefined
 }

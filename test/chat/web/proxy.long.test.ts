@@ -88,6 +88,8 @@ describe.skipIf(!hasBrowser)('behind nginx', () => {
       await page.getByRole('button', { name: 'Sign in as ana' }).click()
       await page.waitForURL(`${address}/#general`)
 
+      expect(await context.cookies()).toMatchObject([{ path: setup.path.replace(/\/$/, '') || '/' }])
+
       // The job cannot end while its first write is held, so the page has to get its result as an edit.
       const { promise: released, resolve: release } = createGate()
       installation.sim.cluster.intercept = (call, carryOut) =>
