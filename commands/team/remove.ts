@@ -1,6 +1,7 @@
 /**
  * The `team remove` command, which revokes what `team add` granted. It needs no approval, so that a stolen account can
- * be locked out immediately.
+ * be locked out immediately. It also ends the sessions and open work of all of the person's accounts, and the reply
+ * lists what has ended.
  *
  * Roles from quorum.yaml can't be removed in the chat, and the reply says so if one remains. The last admin can't be
  * removed.
@@ -17,6 +18,8 @@ import { memberErrors } from '../../src/cluster/access/team-errors.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
+
+const endedKinds = ['requests', 'approvals', 'jobs', 'schedules', 'handovers', 'pages', 'swaps'] as const
 
 export default defineCommand({
   aliases: { es: ['quitar', 'eliminar'] },
@@ -36,7 +39,18 @@ export default defineCommand({
         done: '{name} was removed from the team',
         doneButKeepsRole: '{name} keeps the role {role} from quorum.yaml',
         keepsRole: 'Only what was given in the chat is taken back. Change the rest under `roles:` in quorum.yaml.',
-        ordersEnd: 'Their waiting requests and their approvals no longer count.',
+        staysEnded: 'Adding the person again brings back nothing that has ended.',
+        ended: 'Ended',
+        signIns: 'All web chat sessions and unused links',
+        requests: 'Open requests: {count}',
+        approvals: 'Approvals of open requests: {count}',
+        jobs: 'Queued or scheduled jobs that they asked for or approved: {count}',
+        schedules: 'Recurring drills, restore tests and briefs: {count}',
+        handovers: 'Handovers: {count}',
+        pages: 'Unanswered pages: {count}',
+        swaps: 'On-call swaps: {count}',
+        stillRunning: 'Still running',
+        runningJob: 'Job {job} had already begun. To stop it: `job cancel {job}`',
         accounts: 'Accounts',
         roleBefore: 'Role until now',
         rotation: 'On-call rotation',
@@ -57,7 +71,18 @@ export default defineCommand({
         done: '{name} ya no está en el equipo',
         doneButKeepsRole: '{name} conserva el rol {role} por quorum.yaml',
         keepsRole: 'Solo se quita lo que se dio en el chat. Cambia el resto en `roles:` de quorum.yaml.',
-        ordersEnd: 'Sus solicitudes pendientes y sus aprobaciones ya no cuentan.',
+        staysEnded: 'Si vuelves a agregar a la persona, no se recupera nada de lo que terminó.',
+        ended: 'Terminó',
+        signIns: 'Todas sus sesiones del chat web y sus enlaces sin usar',
+        requests: 'Solicitudes abiertas: {count}',
+        approvals: 'Aprobaciones de solicitudes abiertas: {count}',
+        jobs: 'Trabajos en cola o programados que pidió o aprobó: {count}',
+        schedules: 'Simulacros, pruebas de restauración y resúmenes periódicos: {count}',
+        handovers: 'Traspasos: {count}',
+        pages: 'Avisos sin respuesta: {count}',
+        swaps: 'Cambios de guardia: {count}',
+        stillRunning: 'Sigue en ejecución',
+        runningJob: 'El trabajo {job} ya había empezado. Para detenerlo: `job cancel {job}`',
         accounts: 'Cuentas',
         roleBefore: 'Rol hasta ahora',
         rotation: 'Rotación de guardia',
@@ -82,7 +107,7 @@ export default defineCommand({
     { input: 'team remove web:pedro', refuses: 'not-in-team' },
     { input: 'team remove web:operator', refuses: 'granted-in-file' },
   ],
-  async plan({ args, channel, translate, services, userError }) {
+  async plan({ args, caller, channel, translate, services, userError }) {
     const { team } = services
     const colleague = await findColleague(args.person, channel, services)
     const { person } = colleague
@@ -111,13 +136,17 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         const wasInRotation = readRotation().some((who) => who === name || person.ids.includes(who))
-        await team.removePerson(person, members)
-        if (fileRole) {
-          const title = translate('doneButKeepsRole', { name, role: fileRole })
-          return { title, state: 'warning', text: translate('keepsRole'), fields: planFields }
-        }
+        const { ended, runningJobs } = await services.removePerson(person, members, caller.identity)
 
-        const fields = [...planFields]
+        const endedLines = [translate('signIns')]
+        for (const kind of endedKinds) {
+          if (ended[kind] > 0) endedLines.push(translate(kind, { count: ended[kind] }))
+        }
+        const fields: Field[] = [...planFields, { name: translate('ended'), value: endedLines.join('\n') }]
+        if (runningJobs.length > 0) {
+          const lines = runningJobs.map((job) => translate('runningJob', { job }))
+          fields.push({ name: translate('stillRunning'), value: lines.join('\n'), tone: 'warning' })
+        }
         if (wasInRotation) {
           const everyone = readRotation()
           const remaining = everyone.join(' → ') || translate('nobodyOnCall')
@@ -126,7 +155,10 @@ export default defineCommand({
             value: everyone.includes(name) ? translate('stillOnCall', { name }) : remaining,
           })
         }
-        return { state: 'ok', title: translate('done', { name }), text: translate('ordersEnd'), fields }
+
+        if (!fileRole) return { state: 'ok', title: translate('done', { name }), text: translate('staysEnded'), fields }
+        const title = translate('doneButKeepsRole', { name, role: fileRole })
+        return { state: 'warning', title, text: translate('keepsRole'), fields }
       },
     })
   },

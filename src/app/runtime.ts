@@ -323,11 +323,12 @@ export function openJobService(runtime: Runtime, clusters: { get(name: string): 
  * Returns the store for secrets that users enter for a job. Pass `requestRedis` if a user is waiting, and `queueRedis`
  * inside a job.
  */
-export const openSecrets = ({ prefix, recordCrypto, outbox, config }: Runtime, redis: Redis): SecretBox =>
+export const openSecrets = ({ prefix, recordCrypto, outbox, config, access }: Runtime, redis: Redis): SecretBox =>
   new SecretBox({
     redis,
     prefix,
     recordCrypto,
+    access,
     outbox,
     strings,
     publicUrl: config.http.publicUrl,

@@ -7,7 +7,9 @@
  */
 
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
+import type { RemovalResult } from '../cluster/access/removal.ts'
 import type { Team } from '../cluster/access/team.ts'
+import type { Member } from '../cluster/access/team-record.ts'
 import type { ConfigStore } from '../cluster/guests/config/config-store.ts'
 import type { Expiry } from '../cluster/guests/expiry/expiry.ts'
 import type { Drafts } from '../cluster/ha/drafts.ts'
@@ -18,7 +20,7 @@ import type { AuditTrail } from '../core/audit.ts'
 import type { Language } from '../core/language.ts'
 import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
-import type { Access } from '../core/roles.ts'
+import type { Access, Identity, Person } from '../core/roles.ts'
 import type { HostMeasurements, Jobs, KnownHost, Preferences } from '../core/services.ts'
 import type { PastedLines } from '../core/work/arrivals.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
@@ -57,6 +59,11 @@ declare module '../core/services.ts' {
     // Users.
     access: Access
     team: Team
+    /**
+     * Removes a person from the team on behalf of `admin`, and ends what the person has left open.
+     * @throws UserError `team-changed` if the person's stored members are no longer `members`
+     */
+    removePerson(person: Person, members: readonly Member[], admin: Identity): Promise<RemovalResult>
     preferences: Preferences
     /**
      * Returns the chat accounts that might have this name or ID, for the caller to compare. The list is empty if the

@@ -154,6 +154,9 @@ export interface PendingOrder extends Approved {
   kind: 'form' | 'confirm' | 'approve' | 'wait'
   order: Order
 
+  /** When each approver clicked, in milliseconds since the epoch. Missing in orders from earlier releases. */
+  approvedAtMs?: Record<Identity, number>
+
   /** The card keys of the orders that this order is waiting for. */
   waitsFor?: readonly string[]
   /**
@@ -225,6 +228,8 @@ export interface PendingOrders {
   listOf(requester: Identity): Promise<PendingOrder[]>
   /** Returns all users' orders that are waiting for other work, oldest first. */
   listWaiting(): Promise<PendingOrder[]>
+  /** Returns all users' orders that are waiting for approvals. */
+  listAwaitingApproval(): Promise<PendingOrder[]>
   /**
    * Stores the order if the stored entry has the previous version (or, for version 1, if there is no entry yet).
    * Returns whether it was stored.

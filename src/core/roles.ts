@@ -83,6 +83,8 @@ export interface ChatTeam {
   /** All known people, including those from the configuration. */
   readonly people: readonly Person[]
   readonly grants: readonly Grant[]
+  /** Returns when the account was last removed from the team, in milliseconds since the epoch. */
+  removalTimeOf(account: Identity): number | undefined
   /** Reloads the team to pick up changes made by other processes. */
   refresh(): Promise<void>
 }
@@ -162,6 +164,16 @@ export class Access {
   accountsOf(who: string): readonly Identity[] {
     const person = this.people.find(({ name }) => name === who) ?? this.person(who)
     return person?.ids ?? [who]
+  }
+
+  /**
+   * Returns whether `team remove` has removed the account at or after `beganAtMs`. Whatever the account began at that
+   * time, such as a session, a request or an approval, is then void, even if the account has a role today.
+   */
+  async wasRemovedSince(account: Identity, beganAtMs: number): Promise<boolean> {
+    await this.#team?.refresh()
+    const removedAtMs = this.#team?.removalTimeOf(account)
+    return removedAtMs !== undefined && removedAtMs >= beganAtMs
   }
 
   /** Returns whether two identities are equal or are known to belong to the same person. */

@@ -29,6 +29,7 @@ import {
 import type { Services } from '../core/services.ts'
 import { describeArg } from '../core/values/args.ts'
 import type { DispatchServices } from './events.ts'
+import { findRemovalRefusal } from './removed-since.ts'
 
 type Clusters = Pick<DispatchServices['clusters'], 'get'>
 
@@ -190,10 +191,11 @@ export async function readCurrentRole(
 /**
  * Checks a job's permissions again before it runs. The requester and every approver must still have their role, each in
  * the channel where they made their decision. Returns the error if the job may not run, otherwise `undefined`.
+ * @param job `createdAt` is when users decided on the job. None of them may have been removed from the team since.
  */
 export async function findJobRefusal(
   { catalogue, access, proxmox }: Pick<Services, 'catalogue' | 'access'> & { proxmox: Clusters },
-  job: OrderedJob,
+  job: OrderedJob & { createdAt?: number },
 ): Promise<UserError | undefined> {
   // Jobs started by the UPS rule in quorum.yaml have no human requester, so check the rule instead of a role.
   if (job.requester === upsRule.identity) return access.letsUpsRuleOrder(job) ? undefined : new UserError('no-ups-rule')
@@ -210,7 +212,7 @@ export async function findJobRefusal(
     const who = access.whoMay(needs, place).join(', ')
     return new UserError('not-allowed', { command: job.path, needs, have: role ?? '-', who })
   }
-  return undefined
+  return findRemovalRefusal([job.requester, ...job.approvedBy], job.createdAt ?? job.askedAt, access)
 }
 
 /**

@@ -34,6 +34,10 @@ export const errorsEs = defineTranslation(errorsEn, {
   },
   'missing-argument': 'Falta {arg}.',
   'not-allowed': { says: '{command} necesita el rol {needs}; aquí tienes {have}.', hint: 'Pídeselo a: {who}' },
+  'removed-since': {
+    says: 'Esto ya no cuenta: {who} lo pidió o lo aprobó, y después se le quitó del equipo.',
+    hint: 'Si aún hace falta, escribe el comando otra vez.',
+  },
   'asked-too-often': {
     says: 'No se le pidió a nadie: el límite es de {count} solicitudes en {minutes} minutos.',
     hint: 'Si es urgente, llama a un colega.',

@@ -157,6 +157,7 @@ export function startDispatch() {
       remove: async ({ order }) => pendingOrders.delete(order.card),
       listOf: async () => [],
       listWaiting: async () => [],
+      listAwaitingApproval: async () => [],
       decisionOf: async () => undefined,
     },
     nextSteps,

@@ -31,6 +31,7 @@ import type { ClassKeys } from '../classroom/admission.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { createErrorExplainer } from '../explain-error.ts'
+import { subscribeToRemovals } from '../removal/notices.ts'
 import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 
@@ -77,7 +78,7 @@ export async function openWeb(parts: {
  * other hosts learn about them from the audit trail, through `ends`.
  */
 export const openSignIn = (
-  { requestRedis, prefix, recordCrypto, ended, audit }: Runtime,
+  { requestRedis, prefix, recordCrypto, ended, audit, access }: Runtime,
   ends: AuditedJobEnds,
 ): WebSignIn =>
   new WebSignIn({
@@ -86,6 +87,7 @@ export const openSignIn = (
     recordCrypto,
     now: Date.now,
     random: randomBytes,
+    access,
     history: {
       has: async (id) => ((await ended.of(id)) ?? (await ends.of(id))) !== undefined,
       async add(kind, id, who) {
@@ -148,6 +150,7 @@ function createPorts({
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
     signIn: config.chat.web!.signIn,
     sessions: openSignIn(runtime, ends),
+    listenForRemovals: subscribeToRemovals(runtime),
     publicUrl: config.http.publicUrl,
     newId: () => randomUUID().replaceAll('-', '').slice(0, 20),
     explain: createErrorExplainer(config),

@@ -188,8 +188,8 @@ export function startScheduler<S extends Schedule>(
     const scheduleField = { name: strings[language].schedules.id, value: `${schedule.id}: ${schedule.when}` }
     job.shows = nameClusterInFields([scheduleField, ...planned.shows], job, { clusterNames: views.names, strings })
 
-    // Check that the requester and the approvers still have their roles.
-    const refusal = await findJobRefusal({ ...runtime, proxmox: views }, job)
+    // Check that the requester and the approvers still have their roles, and haven't been removed in between.
+    const refusal = await findJobRefusal({ ...runtime, proxmox: views }, { ...job, createdAt: schedule.createdAt })
     return refusal ? skipped('rights-removed') : { type: 'started', job }
   }
 }

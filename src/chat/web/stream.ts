@@ -64,6 +64,7 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
       let seq = after
       let wake = () => {}
       const stopListening = ports.channels.listen(channel, () => wake())
+      const stopListeningForRemovals = ports.listenForRemovals?.(() => wake())
       stream.onAbort(() => wake())
       // Tell the browser to reconnect after 1 s if the stream breaks.
       await stream.write('retry: 1000\n\n')
@@ -93,6 +94,7 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
         if (!stream.aborted) await stream.write(heartbeat)
       }
       stopListening()
+      stopListeningForRemovals?.()
     })
   })
 }

@@ -33,6 +33,11 @@ export interface TeamRecord {
    * file's rotation changes, it takes precedence again.
    */
   rotation?: { turns: WeeklyRotation; replaces: WeeklyRotation | undefined; by: Identity } | undefined
+  /**
+   * When each account was last removed with `team remove`, in milliseconds since the epoch. An entry stays when its
+   * account is added again, so that nothing from before the removal becomes valid again.
+   */
+  removedAtMs?: Readonly<Record<Identity, number>> | undefined
 }
 
 /** The sections of quorum.yaml that the chat can add to. */

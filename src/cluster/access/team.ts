@@ -95,6 +95,10 @@ export class Team implements ChatTeam {
     this.#roster = buildRoster(this.#configured.people, this.#record.members)
   }
 
+  removalTimeOf(account: Identity): number | undefined {
+    return this.#record.removedAtMs?.[account]
+  }
+
   /**
    * Returns a person's stored members. There can be several if quorum.yaml has since put their accounts under one name.
    */
@@ -128,20 +132,23 @@ export class Team implements ChatTeam {
   }
 
   /**
-   * Deletes what the chat has stored about a person. If they aren't in quorum.yaml, also removes them from the
-   * rotation.
+   * Deletes what the chat has stored about a person, and records the time of the removal for each of their accounts.
+   * If they aren't in quorum.yaml, also removes them from the rotation.
    * @throws UserError `team-changed` if a conflicting change has been made since the plan
    */
-  async removePerson(person: Person, before: readonly Member[]): Promise<void> {
+  async removePerson(person: Person, before: readonly Member[], nowMs: number): Promise<void> {
     const staysInRotation = this.configuredAccountsOf(person).length > 0
     const isOther = (who: string): boolean => who !== person.name && !person.ids.includes(who)
     await this.#update((record) => {
       const members = this.#membersWithout(before, person.name, record)
+      const removedAtMs = { ...record.removedAtMs }
+      for (const account of person.ids) removedAtMs[account] = nowMs
+
       const { rotation } = record
-      if (!rotation || staysInRotation) return { ...record, members }
+      if (!rotation || staysInRotation) return { ...record, members, removedAtMs }
 
       const turns = { ...rotation.turns, everyone: rotation.turns.everyone.filter(isOther) }
-      return { members, rotation: { ...rotation, turns } }
+      return { members, removedAtMs, rotation: { ...rotation, turns } }
     })
   }
 
@@ -151,7 +158,7 @@ export class Team implements ChatTeam {
 
   /** Reverts to the rotation in quorum.yaml. */
   async resetRotation(): Promise<void> {
-    await this.#update(({ members }) => ({ members }))
+    await this.#update(({ rotation: _rotation, ...rest }) => rest)
   }
 
   /** Returns the applicable members of everyone but `name`. Throws if that person's members differ from `before`. */

@@ -5,8 +5,10 @@
  * A link's token has the form `ID.SECRET`. Redis only holds a keyed hash of the secret, in a signed record. The cookie
  * is also signed and contains the identity, while Redis only records that the session is still open. So an attacker who
  * can read or write Redis but doesn't have Quorum's key can neither use a link nor forge a session.
+ *
+ * `team remove` ends an account's links and sessions: we reject those that began before the account's last removal.
  */
-import type { Identity } from '../../core/roles.ts'
+import type { Access, Identity } from '../../core/roles.ts'
 import type { Keyspace } from '../../engine/store/record-crypto.ts'
 
 export interface WebSession {
@@ -35,8 +37,8 @@ if tries >= tonumber(ARGV[1]) then redis.call('DEL', KEYS[1]) end
 return tries`
 
 /**
- * Why a link can't be used. `gone` means that it is unknown, used, expired or has been tried too often. `slow` means
- * that there have been too many invalid links recently.
+ * Why a link can't be used. `gone` means that it is unknown, used, expired or revoked, or has been tried too often.
+ * `slow` means that there have been too many invalid links recently.
  */
 export type NoLink = 'gone' | 'slow'
 
@@ -80,6 +82,7 @@ export class WebSignIn {
     )
     if (!link || link.until <= this.#options.now() || (await this.#options.history?.has(id)))
       return this.#countInvalidLink()
+    if (await this.#wasRemovedDuring(link, linkLifetimeMs)) return this.#countInvalidLink()
     if (link.hash === this.#hashSecret(id, secret)) return { identity: link.identity }
 
     await this.#options.redis.eval(
@@ -129,13 +132,20 @@ export class WebSignIn {
   }
 
   /**
-   * Returns the cookie's session, or `undefined` if the cookie is forged, altered or expired, or the user signed out.
+   * Returns the cookie's session, or `undefined` if the cookie is forged, altered or expired, or the user has signed
+   * out or has been removed from the team.
    */
   async readSession(cookie: string | undefined): Promise<WebSession | undefined> {
     const ticket = this.#readTicket(cookie)
     if (!ticket || (await this.#options.redis.exists(this.#sessionKey(ticket.id))) !== 1) return undefined
     if (await this.#options.history?.has(ticket.id)) return undefined
+    if (await this.#wasRemovedDuring(ticket, sessionLifetimeMs)) return undefined
     return { identity: ticket.identity, until: ticket.until }
+  }
+
+  /** Returns whether the account has been removed since its link or session began, `lifetimeMs` before `until`. */
+  async #wasRemovedDuring({ identity, until }: WebSession, lifetimeMs: number): Promise<boolean> {
+    return (await this.#options.access?.wasRemovedSince(identity, until - lifetimeMs)) === true
   }
 
   async end(cookie: string | undefined): Promise<void> {
@@ -161,6 +171,8 @@ export class WebSignIn {
 }
 
 interface Options extends Keyspace {
+  /** Omitted by `quorum web-login`, which only issues links. */
+  access?: Pick<Access, 'wasRemovedSince'>
   /** Records used links and ended sessions, so that they stay invalid even if someone puts them back into Redis. */
   history?: {
     has(id: string): Promise<boolean>

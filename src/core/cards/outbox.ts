@@ -10,6 +10,9 @@ import type { Message, Target } from '../message.ts'
 import type { ArgumentDefaults, Order, PressedButton, ShownPlan } from '../order.ts'
 import type { Identity } from '../roles.ts'
 
+/** How long a card is kept after its last change or its `neededAtMs`. Once it expires, its buttons do nothing. */
+export const keepCardsSeconds = 14 * 24 * 3600
+
 /** One message in a chat, which is edited whenever its state changes. */
 export interface Card {
   /** The card's ID. It is derived from the event or job ID, so that handling the same cause twice gives one card. */

@@ -149,6 +149,9 @@ async function accept(
   if (dueAtMs !== undefined) order.dueAtMs = dueAtMs
   // An expired offer no longer counts as a confirmation. Otherwise, keep the defaults that its plan chose.
   if (expiresAtMs < services.now()) return executeOrder(order, services)
+  // Nor does an offer from before the user was removed from the team.
+  const offeredAtMs = expiresAtMs - services.decisionTimeoutMs
+  if (await services.access.wasRemovedSince(order.requester, offeredAtMs)) return executeOrder(order, services)
 
   // The click agrees to the plan of its button, so `shown` only counts if it describes that plan.
   await executeOrder({ ...order, defaults }, services, { plan, shown: shown?.hash === plan ? shown : undefined })

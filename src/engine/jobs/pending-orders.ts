@@ -120,6 +120,10 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
     return this.#list('kind', 'wait')
   }
 
+  listAwaitingApproval(): Promise<PendingOrder[]> {
+    return this.#list('kind', 'approve')
+  }
+
   async #list(field: 'requester' | 'kind', value: string): Promise<PendingOrder[]> {
     const found = await this.redis.eval(listScript, 1, this.#indexKey(), this.#key(''), field, value, Date.now())
     return (found as [string, string][]).flatMap(

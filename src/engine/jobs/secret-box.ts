@@ -12,6 +12,7 @@ import { CardStage, type Outbox } from '../../core/cards/outbox.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
+import type { Access } from '../../core/roles.ts'
 import { Secret } from '../../core/secret.ts'
 import type { SecretAsk, Secrets } from '../../core/secrets.ts'
 import type { Keyspace } from '../store/record-crypto.ts'
@@ -59,6 +60,8 @@ interface StoredRequest extends SecretAsk {
 }
 
 interface Options extends Keyspace {
+  /** Ends the requests of users who are removed from the team. Omitted by `quorum secret set`, which has no team. */
+  access?: Pick<Access, 'wasRemovedSince'>
   outbox: Outbox
   strings: { en: Strings; es: Strings }
   /** The base URL for links. If undefined, there is no link, and secrets must be entered on the bot's machine. */
@@ -119,7 +122,11 @@ export class SecretBox implements Secrets {
     if (!/^s-[\da-f]{32}$/.test(handle)) return undefined
     const [raw, encrypted] = await this.#options.redis.hmget(this.#key(handle), 'request', 'secret')
     const request = this.#options.recordCrypto.unwrap<StoredRequest>('secret request', handle, raw)
-    return request && { request, given: typeof encrypted === 'string' }
+    if (!request) return undefined
+
+    const requestedAtMs = request.until - requestTtlMs
+    if (await this.#options.access?.wasRemovedSince(request.person, requestedAtMs)) return undefined
+    return { request, given: typeof encrypted === 'string' }
   }
 
   async #findOpenRequest(handle: string): Promise<StoredRequest | undefined> {

@@ -15,7 +15,7 @@
  * Each check runs in the same Lua script as its write, so that a state stored during a delivery isn't lost.
  */
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
-import type { Card, Outbox, PutCondition } from '../../core/cards/outbox.ts'
+import { type Card, keepCardsSeconds, type Outbox, type PutCondition } from '../../core/cards/outbox.ts'
 import { isTransientState } from '../../core/cards/sending.ts'
 import { type ActionId, listActionIds } from '../../core/message.ts'
 import type { PressedButton } from '../../core/order.ts'
@@ -47,8 +47,6 @@ export interface StoredCard extends Card {
 type PutResult = 'stored' | 'unchanged' | 'outdated'
 type ButtonVisibility = 'hidden' | 'offered'
 
-/** How long a card is kept after its last change or its `neededAtMs`. Once it expires, its buttons do nothing. */
-const keepForSeconds = 14 * 24 * 3600
 /** How long to delay a file upload. It needs the ID of the card's message, which is usually stored by then. */
 const filesDelayMs = 250
 /** Retry practically forever, so that each card's latest state is sent even after an outage that lasts hours. */
@@ -246,7 +244,7 @@ export class CardStore {
     // Keep the card until it is needed, such as for a change scheduled for next month. Do the same for its thread's
     // root.
     const waitSeconds = Math.max(0, Math.ceil((neededAtMs - Date.now()) / 1000))
-    const keepSeconds = keepForSeconds + waitSeconds
+    const keepSeconds = keepCardsSeconds + waitSeconds
     if (waitSeconds > 0 && card.thread !== undefined) {
       await this.#redis.eval(keepScript, 1, this.#cardKey(card.thread), keepSeconds)
     }

@@ -22,6 +22,7 @@ const defaultAckDurationMs = 60 * 60_000
  * - `note` adds a note. It is the only action that a resolved incident accepts.
  * - `resolve` resolves the incident.
  * - `offer` offers the incident to a colleague, unless another user has acknowledged it.
+ * - `revoke` ends that offer, if it is still pending.
  * - `accept` acknowledges it, but only if that offer is still pending for this user.
  * - `ack` acknowledges it, or renews the user's own acknowledgement. It is rejected if another user has acknowledged
  *   the incident, unless the incident has been offered to this user.
@@ -45,11 +46,17 @@ export function applyAction(
     return { done: true, incident: { ...recorded, state: 'resolved', resolved: { at, by } } }
   }
 
+  const pendingHandover = findPendingHandover(incident)
+  if (action.kind === 'revoke') {
+    if (pendingHandover?.page !== action.page) return { done: false, why: 'not-offered', incident }
+    const handover: IncidentHandover = { ...pendingHandover, outcome: 'revoked' }
+    return { done: true, incident: { ...record({ kind: 'revoke', to: handover.to }), handover } }
+  }
+
   const { ack, firstAckAt = at } = incident
   const hasValidAck = incident.state === 'acknowledged' && ack !== undefined && Date.parse(ack.until) > now
   // The other user who currently holds the acknowledgement, if any.
   const colleague = hasValidAck && !samePerson(ack.by, by) ? ack.by : undefined
-  const pendingHandover = findPendingHandover(incident)
   // How a pending handover would end if this action acknowledges the incident.
   const outcome = pendingHandover && getHandoverOutcome(pendingHandover, action, samePerson)
 

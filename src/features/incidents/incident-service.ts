@@ -32,6 +32,7 @@ const auditKinds: Record<PersonAction['kind'], AuditKind> = {
   take: 'acknowledged',
   accept: 'acknowledged',
   offer: 'noted',
+  revoke: 'noted',
   note: 'noted',
   resolve: 'resolved',
 }

@@ -26,10 +26,10 @@ export type IncidentEvent = Omit<ClusterEvent, 'kind' | 'seenAt'> & { kind: stri
 /** A timeline record of something that was done to the incident. */
 export interface Act {
   /**
-   * `recovered` means that all problems are over, `expired` that nobody renewed the acknowledgement, and `offer` that a
-   * user offered the incident to a colleague.
+   * `recovered` means that all problems are over, `expired` that nobody renewed the acknowledgement, `offer` that a
+   * user offered the incident to a colleague, and `revoke` that `team remove` ended that offer.
    */
-  kind: 'ack' | 'note' | 'resolve' | 'expired' | 'recovered' | 'offer'
+  kind: 'ack' | 'note' | 'resolve' | 'expired' | 'recovered' | 'offer' | 'revoke'
   /** The user who did it. Omitted if it happened automatically. */
   by?: Identity | undefined
   /** For an acknowledgement, the user from whom it took over the incident. */
@@ -48,9 +48,9 @@ export interface Act {
 
 /**
  * How a handover ended. `taken` means that a third user took the incident, and `withdrawn` that the sender took it back
- * or made another offer.
+ * or made another offer. `revoked` means that the sender or the colleague was removed from the team.
  */
-export type HandoverOutcome = 'accepted' | 'taken' | 'withdrawn' | 'resolved'
+export type HandoverOutcome = 'accepted' | 'taken' | 'withdrawn' | 'revoked' | 'resolved'
 
 /** One user's offer to pass the incident to a colleague. See handover.ts. */
 export interface IncidentHandover {
@@ -309,12 +309,13 @@ export function mainEvent({ timeline }: Incident): IncidentEvent | undefined {
 /**
  * What a user can do to an incident. `take` is like `ack`, but works even if a colleague has acknowledged it, and
  * `forMs` is how long the acknowledgement lasts. `accept` is like `take`, but only works while the offer that `page`
- * delivered is pending for this user.
+ * delivered is pending for this user. `revoke` ends that offer, because one of its two users was removed from the team.
  */
 export type PersonAction = { by: Identity; once?: string | undefined } & (
   | { kind: 'ack' | 'take'; forMs?: number }
   | ({ kind: 'offer' } & Pick<IncidentHandover, 'page' | 'to' | 'accounts'>)
   | { kind: 'accept'; page: string }
+  | { kind: 'revoke'; page: string }
   | { kind: 'note'; text: string }
   | { kind: 'resolve'; text?: string | undefined }
 )

@@ -100,16 +100,19 @@ async function findClickersRole(
 }
 
 /**
- * Returns the earlier approvers who still have the role and haven't turned out to be the same person as the requester.
+ * Returns the earlier approvers who still have the role, haven't been removed from the team since they approved, and
+ * haven't turned out to be the same person as the requester.
  */
 export async function validApprovals(
-  { order, approvedBy, approvedIn }: PendingOrder,
+  { order, approvedBy, approvedIn, approvedAtMs }: PendingOrder,
   { access, catalogue, clusters }: DispatchServices,
 ): Promise<Identity[]> {
   const { role: needs } = catalogue.commandAt(order.path)
   const valid: Identity[] = []
 
   for (const identity of approvedBy) {
+    if (await access.wasRemovedSince(identity, approvedAtMs?.[identity] ?? order.askedAt)) continue
+
     const place = toRoleScopeWithoutPools(order, approvedIn?.[identity] ?? order.target)
     const role = await readCurrentRole({ identity, needs, place, within: order.within }, access, clusters)
     if (isRoleAtLeast(role, needs) && access.areTwoPeople(identity, order.requester)) valid.push(identity)

@@ -38,6 +38,7 @@ import { type Agreement, shortTitle, showChange } from '../order-card.ts'
 import { checkWaitingOrder } from '../order-guests.ts'
 import { listPlanChanges } from '../plan-changes.ts'
 import { auditOrder, planOrder } from '../planning.ts'
+import { refuseIfRemoved } from '../removed-since.ts'
 import { describeRequest, formatFormLine } from '../request.ts'
 import { locateOrder, requireRequesterRole } from '../rights.ts'
 import { findNameFault } from '../typed-name.ts'
@@ -113,6 +114,8 @@ export async function dropOrder(click: Decider, pending: PendingOrder, services:
 
 /** Continues an order with its submitted form. Invalid values are shown at their fields, so the user can resubmit. */
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
+  await refuseIfRemoved(pending.order.requester, pending.order.askedAt, services.access)
+
   const filled = fillForm(pending.order, click.values, services)
   try {
     refuseAll(argumentFaults(filled, services.catalogue.commandAt(filled.path)))
@@ -150,6 +153,7 @@ async function confirmOrApprove(
 
   // The requester must still have the role. An approval doesn't make up for that.
   await requireRequesterRole(pending.order, services)
+  await refuseIfRemoved(pending.order.requester, pending.order.askedAt, services.access)
 
   // Skip the dependency check if the click can't start anything new. With `hasBegun` it is a redelivery after a crash,
   // and an early confirmation is either rejected or a repeat of the first.
@@ -189,6 +193,7 @@ export async function resumeAnswered(
   const restored = pending.kind === 'wait' ? { ...pending, kind: to } : pending
 
   await checkDecider(click, restored, order.language, services)
+  await refuseIfRemoved(click.identity, order.answeredAt!, services.access)
   await confirmOrApprove(click, restored, order.answeredAt!, services)
 }
 
@@ -326,7 +331,8 @@ async function approve(
   // Drop `solo`. Someone else has approved, so the requester may no longer decide alone.
   const { solo: _solo, ...rest } = pending
   const expiresAt = services.now() + services.decisionTimeoutMs
-  const next = { ...rest, approvedBy, approvedIn, expiresAt, version: pending.version + 1 }
+  const approvedAtMs = { ...pending.approvedAtMs, [click.identity]: services.now() }
+  const next = { ...rest, approvedBy, approvedIn, approvedAtMs, expiresAt, version: pending.version + 1 }
   await waitForApproval(next, plan, services)
 }
 

@@ -10,6 +10,7 @@
  * After a crash, the same message is handled again. The card key and the job ID are derived from the chat event's ID,
  * so this results in the same card and the same job.
  */
+
 import type { AuditEntry } from '../../core/audit.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { approvalClasses, type ChangePlan, type Plan } from '../../core/command.ts'
@@ -32,6 +33,7 @@ import { type AgreedPlan, listPlanChanges } from '../plan-changes.ts'
 import { auditOrder, planForReaders, withProgress } from '../planning.ts'
 import { readingOnce } from '../read-once.ts'
 import { readOrder } from '../read-order.ts'
+import { refuseIfRemoved } from '../removed-since.ts'
 import { locateOrder, requireRequesterRole } from '../rights.ts'
 import { refuseUnseenApproval } from '../unseen-approval.ts'
 import { type Dependencies, findDependencies } from '../waiting/dependencies.ts'
@@ -223,6 +225,7 @@ export async function resumeOrder(pending: PendingOrder, services: DispatchServi
   const { order } = pending
   // Check the role again, because the requester may have lost it during the wait.
   await requireRequesterRole(order, services, roleToRequest(services.catalogue.commandAt(order.path)))
+  await refuseIfRemoved(order.requester, order.askedAt, services.access)
   const planned = await planOrWait(order, services, pending).catch((error) =>
     dropIfDependencyFailed(error, pending, services),
   )

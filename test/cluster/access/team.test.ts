@@ -170,6 +170,44 @@ describe('team remove', () => {
     expect(await check()).toBeUndefined()
     await harness.say('team remove rosa', 'admin')
     expect((await check())?.code).toBe('not-allowed')
+    await approved('team add rosa operator')
+    expect((await check())?.code).toBe('removed-since')
+  })
+
+  test('a request stays void if the person is added again, whatever else changes in the team', async () => {
+    await approved('team add rosa admin')
+    const key = await request('team add eva admin', 'rosa')
+    await harness.say('team remove rosa', 'admin')
+    await harness.say('oncall rotation ana admin', 'admin')
+    await harness.say('oncall rotation reset:true', 'admin')
+    await approved('team add rosa admin')
+    expect((await harness.click(key, 'approve', 'boss')).reply?.error?.code).toBe('removed-since')
+    expect(await roleOf('web:eva')).toBeUndefined()
+  })
+
+  test('an approval stays void if the person is added again', async () => {
+    await approved('team add rosa admin')
+    services.approvals = () => 2
+    const key = await request('team add eva admin')
+    await harness.click(key, 'approve', 'rosa')
+    await harness.say('team remove rosa', 'admin')
+    services.approvals = () => 1
+    await approved('team add rosa admin')
+    services.approvals = () => 2
+    expect((await harness.click(key, 'approve', 'boss')).message.state).toBe('waiting')
+  })
+
+  test('naming one account ends what every account of the person began, even if a wildcard keeps a role', async () => {
+    harness.grants.push({ role: 'viewer', who: ['web:*'] })
+    await approved('team add web:g-rosa operator name:rosa')
+    await approved('team add discord:42 name:rosa')
+    const beganAtMs = Date.now()
+    const card = await harness.say('team remove discord:42', 'admin')
+    expect(card.title).toBe('rosa keeps the role viewer from quorum.yaml')
+    expect(card.fields).toContainEqual({ name: 'Ended', value: 'All web chat sessions and unused links' })
+
+    const wasRemoved = (account: string) => services.access.wasRemovedSince(account, beganAtMs)
+    expect(await Promise.all(['web:g-rosa', 'discord:42', 'web:ana'].map(wasRemoved))).toEqual([true, true, false])
   })
 })
 

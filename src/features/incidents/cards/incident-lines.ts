@@ -261,7 +261,7 @@ function describeSharedLine(event: IncidentEvent, count: number, incident: Incid
 function describeAct({ kind, by, from, to = '', handover, text, until }: Act, context: RenderContext): string {
   const { acts } = context.strings.incidents
   const who = by === undefined ? '' : context.nameOf(by)
-  if (kind === 'offer') return interpolate(acts.offer, { who, to })
+  if (kind === 'offer' || kind === 'revoke') return interpolate(acts[kind], { who, to })
   if (handover === 'withdrawn') return interpolate(acts.withdrawn, { who, until: formatIsoTime(until!, context) })
   // An acknowledgement with `from` has taken the incident over from that user.
   if (from !== undefined) {

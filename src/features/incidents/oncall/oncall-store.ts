@@ -80,6 +80,11 @@ export class OncallStore implements Oncall {
     return added
   }
 
+  async deleteSwap({ id, person }: Swap, by: Identity): Promise<void> {
+    await this.#options.audit({ kind: 'rejected', who: by, line: `oncall swap ${person}`, path: 'oncall swap' })
+    await this.#swaps.delete(id)
+  }
+
   windows(): Promise<OncallMaintenanceWindow[]> {
     return this.#readAll(this.#windows)
   }

@@ -61,6 +61,8 @@ export interface Oncall {
   /** Returns the current, future and recently ended swaps, sorted by start time. */
   swaps(): Promise<Swap[]>
   addSwap(swap: Omit<Swap, 'id'>): Promise<Swap>
+  /** Deletes a swap. `by` is for the audit trail. */
+  deleteSwap(swap: Swap, by: Identity): Promise<void>
   windows(): Promise<OncallMaintenanceWindow[]>
   /**
    * Opens a maintenance window.

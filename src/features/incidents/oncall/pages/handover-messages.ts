@@ -19,6 +19,7 @@ export const handoverTexts = defineTexts({
       accepted: '{person} accepted the handover',
       taken: 'Handover to {person} ended: somebody else has taken the incident',
       withdrawn: 'Handover to {person} ended: it was withdrawn or replaced',
+      revoked: 'Handover to {person} ended: its sender or recipient was removed from the team',
       resolved: 'Handover to {person} ended: the incident is resolved',
     },
     toColleague: {
@@ -26,6 +27,7 @@ export const handoverTexts = defineTexts({
       accepted: 'You accepted the handover from {who}',
       taken: 'Handover from {who} ended: somebody else has taken the incident',
       withdrawn: 'Handover from {who} ended: it was withdrawn or replaced',
+      revoked: 'Handover from {who} ended: its sender or recipient was removed from the team',
       resolved: 'Handover from {who} ended: the incident is resolved',
     },
     staysYours: 'Until {person} accepts, the incident stays with you, and its alerts follow the usual rules.',
@@ -41,6 +43,7 @@ export const handoverTexts = defineTexts({
       accepted: '{person} aceptó el traspaso',
       taken: 'El traspaso a {person} terminó: otra persona asumió el incidente',
       withdrawn: 'El traspaso a {person} terminó: fue retirado o reemplazado',
+      revoked: 'El traspaso a {person} terminó: se quitó del equipo a quien lo envió o lo recibió',
       resolved: 'El traspaso a {person} terminó: el incidente está resuelto',
     },
     toColleague: {
@@ -48,6 +51,7 @@ export const handoverTexts = defineTexts({
       accepted: 'Aceptaste el traspaso de {who}',
       taken: 'El traspaso de {who} terminó: otra persona asumió el incidente',
       withdrawn: 'El traspaso de {who} terminó: fue retirado o reemplazado',
+      revoked: 'El traspaso de {who} terminó: se quitó del equipo a quien lo envió o lo recibió',
       resolved: 'El traspaso de {who} terminó: el incidente está resuelto',
     },
     staysYours: 'Hasta que {person} acepte, el incidente sigue a tu cargo, y sus alertas siguen las reglas de siempre.',
@@ -64,6 +68,7 @@ const cardStates: Record<HandoverOutcome | 'pending', State> = {
   accepted: 'ok',
   taken: 'info',
   withdrawn: 'info',
+  revoked: 'warning',
   resolved: 'info',
 }
 

@@ -28,6 +28,7 @@ export const pageClicks: CardClicks = async (click, locale, services) => {
     async take() {
       // Check who clicked, because in the web chat others can open the channel that holds a user's direct messages.
       if (!request.accounts.includes(identity)) throw pageError('not-your-page', { person: request.personName })
+      if (await services.access.wasRemovedSince(identity, request.atMs)) throw new UserError('nothing-waits')
       if (request.isHandover) await acceptHandover(request, click, locale, services)
       else await pages.acknowledge(request.id, { by: identity, via: 'button' }, target)
     },

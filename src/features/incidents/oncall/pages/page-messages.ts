@@ -20,6 +20,7 @@ const en = {
   waiting: 'Paging {person}: not acknowledged yet',
   acknowledged: '{person} acknowledged the page',
   failed: '{person} could not be paged',
+  revoked: 'Page from {who} to {person} ended: one of them was removed from the team',
   failedText: 'Call {person} by phone, or page somebody else.',
   others: 'Who else is on call',
   button: 'Acknowledged after {time}, in the direct message.',
@@ -39,6 +40,7 @@ const es = defineTranslation(en, {
   waiting: 'Avisando a {person}: aún no responde',
   acknowledged: '{person} reconoció el aviso',
   failed: 'No se pudo avisar a {person}',
+  revoked: 'El aviso de {who} a {person} terminó: se quitó del equipo a una de las dos personas',
   failedText: 'Llama a {person} por teléfono, o avisa a otra persona.',
   others: 'Quién más está de guardia',
   button: 'Lo reconoció en {time}, en el mensaje directo.',
@@ -98,6 +100,7 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
     return { title: interpolate(strings.acknowledged, { person }), state: 'ok', text, fields }
   }
 
+  if (page.outcome) return { ...headRevokedPage(request, context.language), fields }
   if (!hasFailed) return { title: interpolate(strings.waiting, { person }), state: 'waiting', fields }
 
   return {
@@ -107,6 +110,11 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
     fields,
     actions: [commandButton('oncall who', strings.others)],
   }
+}
+
+/** Builds the title and state of an ordinary page that `team remove` has ended. */
+function headRevokedPage({ byName: who, personName: person }: PageRequest, language: Language): Message {
+  return { title: interpolate(texts[language].revoked, { who, person }), state: 'warning' }
 }
 
 /**
@@ -145,6 +153,8 @@ export function writeDirectMessage(page: PageState, { language, strings }: Rende
     if (reason !== undefined) head.text = reason
     return { ...head, fields, actions: [...(head.actions ?? []), ...actions] }
   }
+
+  if (page.outcome && !ack) return { ...headRevokedPage(request, language), fields }
 
   if (!ack) actions.unshift({ id: 'ack', label: strings.actions.ack, style: 'primary' })
   return {

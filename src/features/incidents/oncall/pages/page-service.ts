@@ -80,7 +80,7 @@ export class PageService implements Pages {
   async acknowledge(id: string, ack: Omit<PageAck, 'atMs'>, target: Target): Promise<void> {
     const { store, audit, now } = this.#options
     const page = await store.get(id)
-    if (page && !page.ack) {
+    if (page && !page.ack && page.outcome !== 'revoked') {
       const line = `page ${page.request.personName}`
       await audit({ kind: 'acknowledged', who: ack.by, target, card: id, path: 'page', line, action: 'ack' })
       await store.addAck(id, { ...ack, atMs: now() })
@@ -92,6 +92,22 @@ export class PageService implements Pages {
   async followHandover(id: string): Promise<void> {
     await this.#recordOutcome(id)
     await this.#updateMessages(id)
+  }
+
+  async revokePagesOf(accounts: readonly Identity[]): Promise<number> {
+    const { store, now } = this.#options
+    let count = 0
+    for (const id of await store.listRecent(now())) {
+      const page = await store.get(id)
+      if (!page || page.request.isHandover || !needsAnswer(page)) continue
+      const parties = [page.request.by, ...page.request.accounts]
+      if (!parties.some((account) => accounts.includes(account))) continue
+
+      await store.addOutcome(id, 'revoked')
+      await this.#updateMessages(id)
+      count++
+    }
+    return count
   }
 
   /** Copies a handover's outcome, such as `accepted`, from the incident to the page once there is one. */

@@ -49,7 +49,7 @@ export interface PageState {
   ack?: PageAck | undefined
   /**
    * How the handover ended, if this page is one. Acknowledging in Pushover only silences the phone, and doesn't accept
-   * the handover.
+   * the handover. An ordinary page can only have the outcome `revoked`.
    */
   outcome?: HandoverOutcome | undefined
 }
@@ -93,6 +93,11 @@ export interface Pages {
   acknowledge(id: string, ack: Omit<PageAck, 'atMs'>, target: Target): Promise<void>
   /** Updates a handover's chat messages to match the current state of its incident. */
   followHandover(id: string): Promise<void>
+  /**
+   * Ends the unanswered ordinary pages from or to these accounts that are still being delivered, and returns how many
+   * there were. A handover is ended through its incident instead.
+   */
+  revokePagesOf(accounts: readonly Identity[]): Promise<number>
 }
 
 /** Builds the key of the direct message to one account, such as `page.<id>.slack.U123`. */
