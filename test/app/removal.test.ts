@@ -137,7 +137,7 @@ beforeAll(async () => {
   await until(async () => (await cards.get(schedule.id))?.message.state === 'ok', 'the schedule')
   cutPower(sim.cluster, nodeByName(sim.cluster, 'pve3')!)
   await sim.cluster.clock.advance(10)
-  begun.incident = await admin.sees(/^Node pve3 offline/)
+  await admin.sees(/^Node pve3 offline/)
   await worker.close()
 })
 afterAll(() => installation.close())
@@ -171,6 +171,7 @@ test('a member begins one thing of every kind', async () => {
 
   await luis.type('incident ack', /cknowledged/)
   begun.handover = await luis.type('page rosa handover:true', /^Handover to rosa: not accepted/)
+  begun.incident = await admin.sees(/\[Accept handover\]/)
   begun.page = await rosa.type('page admin wake up', /^Paging admin/)
   await admin.type('oncall rotation luis rosa', /rotation/i)
   await admin.type('oncall swap luis rosa', /swapped/)
@@ -186,7 +187,7 @@ test('a member begins one thing of every kind', async () => {
   // Nothing is posted in `general`, so only the removal can end this stream before its first heartbeat.
   const stream = await fetch(`${bot.url}/api/stream?channel=general`, { headers: rosa.headers })
   expect(stream.status).toBe(200)
-  void stream.text().then(() => {
+  void Promise.allSettled([stream.text()]).then(() => {
     hasStreamEnded = true
   })
 })
@@ -219,7 +220,7 @@ test('no card looks open any more', async () => {
   await admin.seesOn(begun.approval, /still needed: 2/)
   await admin.seesOn(begun.help, /^Request ended: rosa was removed/)
   await luis.seesOn(begun.handover, /^Handover to rosa ended/)
-  expect((await admin.seesOn(begun.incident, /^(?!.*Not accepted yet)/s)).message.incidentState).toBe('acknowledged')
+  expect((await admin.seesOn(begun.incident, /^(?!.*Accept handover)/s)).message.incidentState).toBe('acknowledged')
   expect(await readDirectMessage(begun.handover, 'web:rosa')).toMatchObject({ state: 'warning' })
   expect(await readDirectMessage(begun.page, 'web:admin')).toEqual({
     title: 'Page from rosa to admin ended: one of them was removed from the team',

@@ -53,6 +53,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
     'worker',
     'store-alarm',
     'wiring',
+    'removal',
     'features',
     looseFiles,
   ],

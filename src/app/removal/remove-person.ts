@@ -23,7 +23,7 @@ import { announceRemoval } from './notices.ts'
 
 const maxListedCount = 10_000
 
-export class Removal {
+export class PersonRemoval {
   readonly #person: Person
   readonly #admin: Identity
   readonly #runtime: Runtime

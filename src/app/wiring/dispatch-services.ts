@@ -24,7 +24,7 @@ import { describeChannels, type Readers } from '../channels.ts'
 import { limitHostsTo } from '../cluster-entries.ts'
 import { createErrorExplainer } from '../explain-error.ts'
 import { openInstalls } from '../install.ts'
-import { Removal } from '../removal/remove-person.ts'
+import { PersonRemoval } from '../removal/remove-person.ts'
 import { type Runtime, strings } from '../runtime.ts'
 import { createAccountSearch } from '../team.ts'
 import { findThreadBelow } from '../thread-below.ts'
@@ -62,7 +62,7 @@ export function createDispatchServices(parts: {
     catalogue: runtime.catalogue,
     access: runtime.access,
     team: runtime.team,
-    removePerson: (person, members, admin) => new Removal(person, admin, runtime, services).carryOut(members),
+    removePerson: (person, members, admin) => new PersonRemoval(person, admin, runtime, services).carryOut(members),
     searchAccounts: createAccountSearch(config, runtime.log),
     strings,
     clusters: readers,

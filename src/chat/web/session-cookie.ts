@@ -36,7 +36,7 @@ function getHostCookie(publicUrl: string | undefined): CookieSpec {
 }
 
 function getPublicCookie(publicUrl: string | undefined): CookieSpec {
-  const secure = publicUrl?.startsWith('https://') === true
+  const secure = !publicUrl?.startsWith('http://')
   const path = getPublicPath(publicUrl)
   if (path === '') return secure ? getHostCookie(publicUrl) : getDirectCookie(publicUrl)
 
