@@ -32,6 +32,7 @@ import type { Services } from '../core/services.ts'
 import { describeArg } from '../core/values/args.ts'
 import type { DispatchServices } from './events.ts'
 import type { LimitedClusters, OtherGuests } from './limited-clusters.ts'
+import { findRemovalRefusal } from './removed-since.ts'
 
 /**
  * Returns the scope (cluster, channel and pools) in which to look up a user's role for an order or job. A role in any
@@ -218,10 +219,11 @@ export async function readCurrentRole(
 /**
  * Checks a job's permissions again before it runs. The requester and every approver must still have their role, each in
  * the channel where they made their decision. Returns the error if the job may not run, otherwise `undefined`.
+ * @param job `createdAt` is when users decided on the job. None of them may have been removed from the team since.
  */
 export async function findJobRefusal(
   { catalogue, access, clusters }: Pick<DispatchServices, 'catalogue' | 'access' | 'clusters'>,
-  job: OrderedJob,
+  job: OrderedJob & { createdAt?: number },
 ): Promise<UserError | undefined> {
   // Jobs started by the UPS rule in quorum.yaml have no human requester, so check the rule instead of a role.
   if (job.requester === upsRule.identity) return access.letsUpsRuleOrder(job) ? undefined : new UserError('no-ups-rule')
@@ -238,7 +240,7 @@ export async function findJobRefusal(
     const who = access.whoMay(needs, place).join(', ')
     return new UserError('not-allowed', { command: job.path, needs, have: role ?? '-', who })
   }
-  return undefined
+  return findRemovalRefusal([job.requester, ...job.approvedBy], job.createdAt ?? job.askedAt, access)
 }
 
 /**
