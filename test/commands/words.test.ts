@@ -108,7 +108,13 @@ const rooms: Record<string, string[]> = {
     ...teamFiles,
   ],
   'commands/team/remove': ['src/cluster/access/find-colleague', 'src/cluster/access/granted-in-file', ...teamFiles],
-  'commands/oncall/rotation': ['src/cluster/access/find-colleague', 'src/features/incidents/oncall/typed-rotation'],
+  'commands/oncall/set': ['src/features/incidents/oncall/coverage'],
+  'commands/oncall/swap': ['src/features/incidents/oncall/coverage'],
+  'commands/oncall/rotation': [
+    'src/features/incidents/oncall/coverage',
+    'src/cluster/access/find-colleague',
+    'src/features/incidents/oncall/typed-rotation',
+  ],
   'commands/page': [
     'src/features/incidents/oncall/pages/page-errors',
     'src/cluster/access/find-colleague',
