@@ -28,6 +28,7 @@ import { pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
+import { redact, toPublicUrl } from '../../src/core/redact.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import { isDiskImage } from '../../src/core/values/disk-images.ts'
@@ -201,7 +202,7 @@ export default defineCommand({
     if (args.checksum !== undefined) requireChecksum(args.checksum, args.url)
   },
   async plan(context) {
-    const { args, proxmox, cluster, translate, strings, signal, userError } = context
+    const { args, proxmox, cluster, translate, strings, signal, userError, services } = context
     const { labels } = strings
     const { storages, nodes } = await proxmox.resources({ signal })
     const namedNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
@@ -209,7 +210,8 @@ export default defineCommand({
 
     // Treat anything that isn't a URL as the name of a container template.
     const url = args.url.trim()
-    const parsedUrl = parseDownloadUrl(url)
+    // `url` may be a stand-in, which is safe to store and show. `parsedUrl` has the secret parts, so it stays in memory.
+    const parsedUrl = parseDownloadUrl(await services.urls.reveal(url))
     const { name, compression }: StoredFile = parsedUrl
       ? await planStoredFile(context, parsedUrl, args.name)
       : { name: await requireTemplate(context, url, namedNode ?? onlineNode) }
@@ -231,7 +233,7 @@ export default defineCommand({
 
     const fields = [
       { name: translate('file'), value: volid },
-      { name: 'URL', value: parsedUrl ? url : 'download.proxmox.com' },
+      { name: 'URL', value: parsedUrl ? toPublicUrl(url) : 'download.proxmox.com' },
       { name: labels.node, value: node },
     ]
     if (total !== undefined) fields.push({ name: translate('free'), value: formatSize(total - used) })
@@ -261,7 +263,7 @@ export default defineCommand({
         ],
         clicks: [
           translate('clickStorage', { storage, node, panel: panels[content] }),
-          parsedUrl ? translate('clickUrl', { url, name }) : translate('clickTemplate', { name }),
+          parsedUrl ? translate('clickUrl', { url: redact(url), name }) : translate('clickTemplate', { name }),
         ],
       },
       state: { volid },

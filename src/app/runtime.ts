@@ -32,6 +32,7 @@ import { Loops } from '../engine/loops/loops.ts'
 import { ProcessReports } from '../engine/loops/process-reports.ts'
 import { BullOutbox, CardStore } from '../engine/messaging/outbox.ts'
 import { PrivatePictures } from '../engine/messaging/private-pictures.ts'
+import { UrlStore } from '../engine/messaging/url-store.ts'
 import { readLossTime } from '../engine/store/data-loss.ts'
 import { showPresence } from '../engine/store/presence.ts'
 import { RecordCrypto } from '../engine/store/record-crypto.ts'
@@ -112,6 +113,7 @@ export interface Runtime {
   cards: CardStore
   /** Encrypted pictures that only one user may see, such as a VM's screen. */
   pictures: PrivatePictures
+  urls: UrlStore
   /** Queues cards for delivery to the chats. */
   outbox: BullOutbox
   /** The stored jobs and their progress. */
@@ -263,6 +265,7 @@ export function createRuntime(
     team,
     cards: new CardStore(queueRedis, prefix, recordCrypto),
     pictures: new PrivatePictures(queueRedis, prefix, recordCrypto),
+    urls: new UrlStore(queueRedis, prefix, recordCrypto),
     outbox,
     runs,
     work: new StoredWork(runs, catalogue, expectations),

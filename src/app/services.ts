@@ -15,6 +15,7 @@ import type { Installs } from '../cluster/nodes/install/install.ts'
 import type { Drains } from '../cluster/nodes/maintenance/drains.ts'
 import type { RootCheck } from '../cluster/nodes/root-access.ts'
 import type { AuditTrail } from '../core/audit.ts'
+import type { HiddenUrls } from '../core/hidden-urls.ts'
 import type { Language } from '../core/language.ts'
 import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
@@ -68,6 +69,7 @@ declare module '../core/services.ts' {
     jobs: Jobs
     work: OwnWork
     pastedLines: PastedLines
+    urls: HiddenUrls
     trail: AuditTrail
     /** Returns the error code for a line in a Proxmox task's log, if we recognize the line. */
     explainLine(line: string): { code: string; values?: Values } | undefined
@@ -97,6 +99,7 @@ declare module '../core/worker.ts' {
   interface RunServices {
     drafts: Drafts
     drains: Drains
+    urls: HiddenUrls
     expiries: {
       /** Schedules an expiry reminder for a guest or snapshot, to be posted in this job's channel. */
       add(job: string, expiry: Expiry): Promise<void>

@@ -33,15 +33,15 @@ export interface Order {
   /** The number of earlier jobs for this order. A retry is a new job, and so is a plan that was confirmed again. */
   run?: number
 
-  /** The whole command line as the user typed it. */
+  /** The whole command line as the user typed it, without its secrets (see orders/intake.ts). */
   line: string
   /** The command line including the values from the order's form. Set once the form has been submitted. */
   formLine?: string
   /** If the user pasted a block of several commands, the card keys of the commands before this one. */
   follows?: readonly string[]
   /**
-   * If the user pasted a block of several commands, the command lines after this one, with secrets redacted. Empty for
-   * the last command of a block, and undefined outside a block.
+   * If the user pasted a block of several commands, the command lines after this one. Empty for the last command of a
+   * block, and undefined outside a block.
    */
   laterLines?: readonly string[]
   /** Whether the user only wants to see the plan, without running it. */

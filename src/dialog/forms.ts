@@ -19,6 +19,7 @@ import { describeArg, findArg } from '../core/values/args.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
 import { buildFormFields, describeFaults, fillForm, formTitle, introduceForm, needsForm } from '../orders/form.ts'
 import { listObjectFaults } from '../orders/form-object.ts'
+import { cleanFormValues, cleanLine } from '../orders/intake.ts'
 import { createPendingOrder, savePending } from '../orders/order-card.ts'
 import { readLocale, readOrder } from '../orders/read-order.ts'
 import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
@@ -121,7 +122,7 @@ export class Forms {
     if (nameFault) return describeFaults([nameFault], order, this.#services)?.fields ?? {}
     if (kind !== 'form') return {}
 
-    const filled = fillForm(order, submitted, this.#services)
+    const filled = fillForm(order, await cleanFormValues(submitted, this.#services.urls), this.#services)
     const faults = [
       ...(await listObjectFaults(order, filled, this.#services)),
       ...argumentFaults(filled, this.#services.catalogue.commandAt(order.path)),
@@ -216,7 +217,8 @@ export class Forms {
 }
 
 /** Parses a typed command and returns it as an order if it is missing required arguments. */
-async function readIncompleteOrder(typed: TypedLine, services: DispatchServices): Promise<Order | undefined> {
+async function readIncompleteOrder(received: TypedLine, services: DispatchServices): Promise<Order | undefined> {
+  const typed = await cleanLine(received, services.urls)
   // Don't open a dialog for several pasted commands. Each of them asks for its arguments on its own card.
   if (splitBlock(typed.text, services.catalogue).lines.length > 1) return undefined
 

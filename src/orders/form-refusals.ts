@@ -12,7 +12,6 @@ import { UserError } from '../core/errors.ts'
 import { defineTexts } from '../core/language.ts'
 import { formButton, type Message, type MessageError } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
-import { redact } from '../core/redact.ts'
 import { fixButtons } from '../syntax/labels/fix-buttons.ts'
 import { repairHint, toRefusedLine } from '../syntax/repair-hint.ts'
 import type { Click, DispatchServices } from './events.ts'
@@ -131,8 +130,7 @@ async function closeForm(filled: Order, pending: PendingOrder, services: Dispatc
   const { refused, edit } = texts[filled.language]
   const line = formatFormLine(filled) + (filled.explain ? ' --explain' : '')
   const closed: Message = { title: formTitle(filled, services), state: 'refused', text: refused }
-  // The button contains the command line, so omit it if the line includes a secret.
-  if (redact(line) === line) closed.actions = [formButton(line, edit)]
+  closed.actions = [formButton(line, edit)]
   await showOnCard(filled, closed, CardStage.decided, services)
 }
 

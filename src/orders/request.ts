@@ -9,7 +9,7 @@ const maxLineLength = 300
 
 /** Returns who requested a change and with which command line, as shown on its cards. */
 export function describeRequest({ requester, requesterName, line, formLine }: Order): Requested {
-  // Redact before truncating, because a truncated secret would no longer be recognized.
+  // Redact, so that the channel doesn't see a URL's stand-in, with which others could use that URL.
   const characters = [...redact(unwrapLine(formLine ?? line)).replace(/\s+/g, ' ')]
   if (characters.length > maxLineLength) characters.splice(maxLineLength - 1, characters.length, '…')
 

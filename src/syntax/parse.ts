@@ -6,14 +6,17 @@
  * Between the two stages, a form can ask for missing arguments. Both report all errors ("faults") in a line at once, so
  * that the user only has to correct it once.
  */
+
 import { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { refuseAll, UserError } from '../core/errors.ts'
 import type { Values } from '../core/placeholders.ts'
+import { redactedPlaceholder } from '../core/redact.ts'
 import { describeArg, findArg, listAcceptedOptions } from '../core/values/args.ts'
 import { findAmbiguousNumber } from '../core/values/number.ts'
 import { Assignment, type GivenArguments, type ReadArguments, unknownArgument } from './assignment.ts'
 import type { Token } from './tokenize.ts'
+import { isFreeText } from './typed-value.ts'
 
 export type { GivenArguments } from './assignment.ts'
 export { maxLineLength, type Token, tokenize } from './tokenize.ts'
@@ -23,9 +26,15 @@ export { maxLineLength, type Token, tokenize } from './tokenize.ts'
  * are equivalent. A token is only split if the text before its first `:` or `=` is one of the command's arguments, so
  * `vm:100`, URLs and volume IDs stay intact.
  * @throws UserError `unknown-argument`, `twice`, `no-value` or `left-over`, along with all other errors in the line
+ * @throws UserError `typed-secret`
  */
 export function assignArguments(tokens: readonly Token[], command: Command): GivenArguments {
   const { given, faults } = readArguments(tokens, command)
+
+  // If the line had a secret, say so instead of reporting whatever the placeholder has been mistaken for.
+  const hasFaultAndSecret = faults.length > 0 && tokens.some(({ text }) => text.includes(redactedPlaceholder))
+  const hasSecretValue = Object.entries(given.values).some(([arg, value]) => hasLostSecret(arg, value))
+  if (hasFaultAndSecret || hasSecretValue) throw new UserError('typed-secret')
 
   // Missing or invalid values alone aren't errors yet. A form may still ask for them, and `convertArguments` validates
   // them.
@@ -62,10 +71,14 @@ export function listMissingArguments(given: WithValues, command: Command): strin
 const listMissingFaults = (given: WithValues, command: Command): UserError[] =>
   listMissingArguments(given, command).map((arg) => new UserError('missing-argument', { arg }))
 
+/** Returns whether a value is unusable because a secret was removed from it. Free text still makes sense without. */
+const hasLostSecret = (arg: string, value: string): boolean => value.includes(redactedPlaceholder) && !isFreeText(arg)
+
 function listValueFaults({ values }: WithValues, command: Command): UserError[] {
   return Object.entries(values).flatMap(([arg, given]) => {
     const schema = findArg(command.args, arg)
     if (!schema) return unknownArgument(arg, Object.keys(command.args.shape))
+    if (hasLostSecret(arg, given)) return new UserError('typed-secret', { arg })
     return schema.safeParse(given).success ? [] : explainBadValue(arg, given.trim(), schema)
   })
 }

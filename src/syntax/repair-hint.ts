@@ -11,14 +11,13 @@
 import { UserError } from '../core/errors.ts'
 import type { MessageError } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
-import { redact } from '../core/redact.ts'
 import { readsAt } from './at-argument.ts'
 import type { Catalogue, Entry, Found } from './catalogue.ts'
 import { findHintRule, type HintRule } from './hint-rules.ts'
 import { findLinesInProse } from './lines-in-prose.ts'
 import { argumentFaults, type GivenArguments, listMissingArguments, readArguments, tokenize } from './parse.ts'
 import { toBareLine } from './pasted.ts'
-import { quoteArg, writeLine } from './write-line.ts'
+import { writeLine } from './write-line.ts'
 
 /** The command that was rejected, and the arguments that the user typed for it. */
 export interface RefusedLine {
@@ -162,15 +161,14 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   if (cluster !== undefined) merged.cluster ??= cluster
 
   // Write the line, keeping the hint's own wording if the arguments are unchanged.
-  const shown = hideSecrets(merged)
-  const isAsWritten = !hinted.repeatsArgument && hasSameArguments(shown, hinted.values)
+  const isAsWritten = !hinted.repeatsArgument && hasSameArguments(merged, hinted.values)
   const prefix = prefixPattern.exec(written)?.[0] ?? ''
-  const line = isAsWritten ? written : prefix + writeArguments(entry, shown)
+  const line = isAsWritten ? written : prefix + writeArguments(entry, merged)
 
   // A name that the user typed in capitals looks like a placeholder, but is a real value.
-  const isUnfilled = (name: string): boolean => hasPlaceholder(shown[name]!) && shown[name] !== refusal?.typed[name]
-  const filled = omit(shown, Object.keys(shown).filter(isUnfilled))
-  const isComplete = hasSameArguments(filled, shown) && isAccepted(line, catalogue)
+  const isUnfilled = (name: string): boolean => hasPlaceholder(merged[name]!) && merged[name] !== refusal?.typed[name]
+  const filled = omit(merged, Object.keys(merged).filter(isUnfilled))
+  const isComplete = hasSameArguments(filled, merged) && isAccepted(line, catalogue)
 
   const removed = isCorrection ? listRemoved(merged, refusal) : []
   // Spreading the hint's arguments first only affects the order of the keys, so that a label starts with the
@@ -265,15 +263,6 @@ function chooseOpens(
   // `ha add 105 anyway:true` looks like the original request but leaves out the group.
   if (refusal && !isCorrection && 'anyway' in values) return 'confirmation'
   return refusal?.rule.opens ?? 'nothing'
-}
-
-/** Replaces values that look like secrets with a placeholder, because chat messages and their buttons are stored. */
-function hideSecrets(values: Arguments): Arguments {
-  const hide = (name: string, value: string): string => {
-    const pair = `${name}:${quoteArg(value)}`
-    return redact(pair) === pair ? value : '…'
-  }
-  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, hide(name, value)]))
 }
 
 function toArguments({ values, at, cluster, explain }: GivenArguments): Arguments {

@@ -22,6 +22,10 @@ export const errorsEn = {
   twice: { says: 'The argument {arg} is given twice.', hint: 'Give it once.' },
   'no-value': { says: 'The argument {arg} has no value.', hint: '{arg}:VALUE' },
   'left-over': { says: '{command} does not take "{given}".', hint: 'help {command}' },
+  'typed-secret': {
+    says: 'This holds what looks like a password or token. Quorum removed it and did nothing. If a job needs a password, it asks you outside the chat.',
+    hint: 'Send it again without the secret. If others could read what you typed, change the secret.',
+  },
   'bad-argument': { says: '{arg}: "{given}" is not {wants}.', hint: 'help {command}' },
   'ambiguous-number': {
     says: '{arg}: {number} is ambiguous: the separator can mean thousands or decimals.',

@@ -23,6 +23,10 @@ export const errorsEs = defineTranslation(errorsEn, {
   twice: { says: 'El argumento {arg} está repetido.', hint: 'Escríbelo una sola vez.' },
   'no-value': { says: 'El argumento {arg} no tiene valor.', hint: '{arg}:VALOR' },
   'left-over': '{command} no acepta «{given}».',
+  'typed-secret': {
+    says: 'Esto contiene lo que parece una contraseña o un token. Quorum lo quitó y no hizo nada. Si un trabajo necesita una contraseña, te la pide fuera del chat.',
+    hint: 'Envíalo de nuevo sin el secreto. Si otras personas pudieron leer lo que escribiste, cambia el secreto.',
+  },
   'bad-argument': '{arg}: «{given}» no es {wants}.',
   'ambiguous-number': {
     says: '{arg}: {number} es ambiguo: el separador puede indicar miles o decimales.',

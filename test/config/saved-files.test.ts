@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { readEnvFiles } from '../../src/config/env-file.ts'
 import { loadConfig } from '../../src/config.ts'
 import { openBlueprints } from '../../src/features/blueprints/blueprint-files.ts'
+import { openMemoryUrls } from '../commands/fixtures/memory-urls.ts'
 import { clusterWith, faultsOf, folder, load, refusal, withCluster } from './files.ts'
 
 const saved = join(folder, 'saved')
@@ -27,7 +28,7 @@ describe('a blueprint', () => {
   const azuay = readFileSync(new URL('../../examples/azuay.yaml', import.meta.url), 'utf8')
   const read = (content: string | Buffer) => {
     save('site.YAML', content)
-    return openBlueprints(saved).read('site')
+    return openBlueprints(saved, openMemoryUrls()).read('site')
   }
 
   test.each(savedForms)('is the same with %s', async (_, change) => {

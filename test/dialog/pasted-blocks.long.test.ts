@@ -220,7 +220,7 @@ describe('a block that has stopped', () => {
   test('stores no secret for its button', async () => {
     const secretLine = 'storage download https://ana:hunter2secret@example.com/a.iso'
     const [, shown] = await allEnded(await paste(['vm start nowhere', 'whoami', secretLine], 'admin'))
-    expect(listButtons(shown!)).toEqual([])
+    expect(listButtons(shown!)).toHaveLength(1)
     expect(JSON.stringify(await listAnswers())).not.toContain('hunter2secret')
   })
 })

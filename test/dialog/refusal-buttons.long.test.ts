@@ -215,7 +215,7 @@ test.each([
 ])('no secret of %s is stored in the hint or in a button', async (line) => {
   const { error, actions = [] } = await say(line, 'en')
   expect(JSON.stringify([error, actions])).not.toContain('hunter2')
-  expect(actions.map(({ id }) => opensForm(id))).toEqual([true])
+  expect(actions.map(({ id }) => opensForm(id))).toContain(false)
 })
 
 test('a refusal after a form keeps the values of the form', async () => {

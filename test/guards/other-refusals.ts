@@ -65,7 +65,7 @@ const rights = codes(`
   join-certificate-changed join-foreign-certificate join-local-address join-name-reserved join-not-proxmox
   join-not-simulated join-other-fingerprint last-admin no-access-token not-allowed private-key realm-changed
   realm-other realm-ours realm-taken restore-needs-root restore-second-factor root-password root-second-factor
-  root-untrusted startup-outside-pools team-changed url-local url-secret
+  root-untrusted startup-outside-pools team-changed url-local
 `)
 
 /** Codes that keep guests available, or on the nodes that users chose. No data would be lost without them. */

@@ -75,9 +75,12 @@ test('the same request is posted once, and a fourth is refused', async () => {
   expect(listRequests()).toHaveLength(3)
 })
 
-test('a line with a secret is not passed on', async () => {
+test('a line is passed on without its secret', async () => {
   const refusal = await harness.say('ha set web1 comment:"password:hunter2"', 'viewer')
-  expect([refusal.error?.code, refusal.actions]).toEqual(['not-allowed', undefined])
+  await harness.click(refusal.key, refusal.actions![0]!.id, 'viewer')
+
+  expect(JSON.stringify(listRequests())).toContain('password:[secret]')
+  expect(JSON.stringify([...harness.outbox.cards])).not.toContain('hunter2')
 })
 
 test('an admin in another chat is mentioned there, with the cluster, but not for a stranger', async () => {

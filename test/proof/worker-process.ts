@@ -118,6 +118,7 @@ export async function startWorkerProcess(options: {
         forgetRemovedNodes: async () => {},
         drills,
         work: runtime.work,
+        urls: runtime.urls,
         powerDevices: openPowerDevices(runtime, environment),
         drafts: planning.services.drafts,
         drains: planning.services.drains,

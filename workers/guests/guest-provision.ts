@@ -94,7 +94,7 @@ export default defineWorker({
 
     // Create the guest, unless this is a retry and the failed run has already created it.
     const guest = await resumeOrCreate(context, async () => {
-      if (download) await waitForTask('download', await startTaskOnce('download', downloadEffect(proxmox, download)))
+      if (download) await waitForTask('download', await startTaskOnce('download', downloadEffect(context, download)))
       return createGuest(context, { kind, action: 'create', params })
     })
     const { vmid, node } = guest

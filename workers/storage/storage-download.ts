@@ -8,10 +8,12 @@
  *
  * After a crash, the job finds its download task again by the file name.
  */
+
 import { z } from 'zod'
 import { compressions, findAnnouncedPacking } from '../../src/cluster/storage/packed-files.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
+import type { HiddenUrls } from '../../src/core/hidden-urls.ts'
 import { formButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -28,23 +30,24 @@ const Download = z.object({
   checksum: z.object({ algorithm: z.string(), sum: z.string() }).optional(),
   /** The format to decompress. Proxmox decompresses the file after verifying the checksum. */
   compression: z.enum(compressions).optional(),
+  /** A URL with secret parts is stored as its stand-in. See core/hidden-urls.ts. */
   from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
 })
 
 /** Describes the download for `startTaskOnce`: how to start its task, and how to recognize the task after a crash. */
 export const downloadEffect = (
-  proxmox: ProxmoxWriter,
+  { proxmox, urls }: { proxmox: ProxmoxWriter; urls: HiddenUrls },
   { node, storage, content, name, checksum, compression, from }: z.output<typeof Download>,
 ): TaskEffect => ({
   node,
   types: ['download'],
   id: name,
-  send: () =>
+  send: async () =>
     'url' in from
       ? proxmox.downloadUrl(node, storage, {
           content,
           filename: name,
-          url: from.url,
+          url: await urls.reveal(from.url),
           compression,
           checksum: checksum?.sum,
           'checksum-algorithm': checksum?.algorithm,
@@ -122,13 +125,15 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, runStep, startTaskOnce, waitForTask, addCardFields, strings, translate, userError }) {
+  async run(context) {
+    const { payload, proxmox, runStep, startTaskOnce, waitForTask, addCardFields, strings, translate, userError } =
+      context
     const { node, storage, content, name, checksum, compression, from } = payload
     const volid = `${storage}:${content}/${name}`
 
     await runStep('look', async () => {
       if (!('url' in from)) return
-      const announced = await proxmox.urlFacts(node, from.url)
+      const announced = await proxmox.urlFacts(node, await context.urls.reveal(from.url))
       const { mime, size } = announced
       if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw userError('is-html', { mime })
 
@@ -149,7 +154,7 @@ export default defineWorker({
       }
     })
 
-    const upid = await startTaskOnce('fetch', downloadEffect(proxmox, payload))
+    const upid = await startTaskOnce('fetch', downloadEffect(context, payload))
     await waitForTask('fetch', upid)
 
     return runStep('check', async () => {

@@ -127,9 +127,11 @@ function createStudentRuntime(
     { config, environment, key, labTime, membership: localMembership(false) },
     { log, catalogue, queueRedis, requestRedis, subscriber, disconnect: () => subscriber.disconnect() },
   )
-  // Share the host's picture store, because the host delivers the cards and has to find their pictures.
-  const { pictures } = host.runtime
-  return Object.assign(runtime, { outbox, pictures, nodes: new Map([[practiceCluster, new SimulatedNodes(sim)]]) })
+  // Share the host's picture store, because the host delivers the cards and has to find their pictures. Share its
+  // URL store too, because the host's inbox receives what the student types.
+  const { pictures, urls } = host.runtime
+  const nodes = new Map([[practiceCluster, new SimulatedNodes(sim)]])
+  return Object.assign(runtime, { outbox, pictures, urls, nodes })
 }
 
 const simulatedDrillPollMs = 5000

@@ -6,7 +6,6 @@
  */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { ListedMessage } from '../../core/message.ts'
-import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
@@ -53,8 +52,7 @@ export class StudentChats {
       await outbox.put({ key, target: identity, language, student: identity, message, order: CardStage.final })
     }
 
-    // Pass the text through `redact`, in case the student typed a secret.
-    const message = { title: redact(shortTitle(text)), state: 'info' } as const
+    const message = { title: shortTitle(text), state: 'info' } as const
     await this.#log.write(channel, { id: `m-${recordCrypto.name(event)}`, author: identity, message })
   }
 

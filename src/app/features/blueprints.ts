@@ -16,6 +16,6 @@ declare module '../../core/services.ts' {
 
 export const blueprintsFeature = {
   services: ({ runtime, lab }) => ({
-    blueprints: openBlueprints(runtime.config.blueprints ?? (lab ? labBlueprints : undefined)),
+    blueprints: openBlueprints(runtime.config.blueprints ?? (lab ? labBlueprints : undefined), runtime.urls),
   }),
 } satisfies Feature

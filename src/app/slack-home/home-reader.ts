@@ -16,7 +16,6 @@ import { interpolate, type Locale } from '../../core/language.ts'
 import { forPeople, type Message, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
-import { redact } from '../../core/redact.ts'
 import { type Identity, isRoleAtLeast } from '../../core/roles.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { scanKeys } from '../../engine/store/scan.ts'
@@ -252,7 +251,7 @@ export class HomeReader {
 
     const card = await this.#runtime.cards.get((slackOrder ?? order).card)
     // The stored title is in one language only. If that isn't the user's language, show the command line instead.
-    const title = card?.language === language ? card.message.title : redact(shortTitle(order.line))
+    const title = card?.language === language ? card.message.title : shortTitle(order.line)
     const values = {
       who: card?.message.request?.by ?? access.nameOf(order.requester),
       time: timestampMarkup(expiresAt, person),

@@ -74,6 +74,7 @@ export function createDispatchServices(parts: {
     jobs,
     work: runtime.work,
     pastedLines: openPastedLines(queueRedis, prefix, recordCrypto, runtime.outbox),
+    urls: runtime.urls,
     enqueue: jobs.enqueue,
     async audit(entry) {
       await runtime.audit.log.append(entry)

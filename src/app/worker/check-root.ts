@@ -6,7 +6,6 @@
  */
 import type { RootProblem } from '../../cluster/nodes/root-access.ts'
 import { UserError } from '../../core/errors.ts'
-import { redact } from '../../core/redact.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
 import type { RootAccess } from '../../proxmox/port.ts'
 
@@ -31,7 +30,7 @@ export function createRootChecker(root: RootAccess) {
       if (error instanceof UserError && error.code === 'root-other-host') return { node, code: error.code }
 
       const isUntrusted = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
-      return { node, code: isUntrusted ? 'root-untrusted' : 'root-unreachable', raw: redact((error as Error).message) }
+      return { node, code: isUntrusted ? 'root-untrusted' : 'root-unreachable', raw: (error as Error).message }
     } finally {
       await client.close()
     }

@@ -161,6 +161,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     ...openFeatureJobServices(context),
     drafts: services.drafts,
     drains: services.drains,
+    urls: services.urls,
     expiries,
   }
   // A job's services may only reach the machines of the job's own cluster.

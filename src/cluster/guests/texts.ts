@@ -310,7 +310,7 @@ export const guestErrorsEn = {
     hint: 'Paste the whole line of your .pub file in quotes: key:"ssh-ed25519 AAAA…"',
   },
   'private-key': {
-    says: 'This is a private key. It has been in a chat now, so replace it.',
+    says: 'This is a private key or another secret. It has been in a chat now, so replace it.',
     hint: 'Use the line of the new .pub file: key:"ssh-ed25519 AAAA…"',
   },
   'no-snapshots': { says: 'The guest has no snapshots.', hint: 'backup list {vmid}' },
@@ -463,7 +463,7 @@ export const guestErrorsEs = defineTranslation(guestErrorsEn, {
     hint: 'Pega la línea completa de tu archivo .pub entre comillas: key:"ssh-ed25519 AAAA…"',
   },
   'private-key': {
-    says: 'Esto es una clave privada. Ya pasó por un chat, así que reemplázala.',
+    says: 'Esto es una clave privada u otra clave secreta. Ya pasó por un chat, así que reemplázala.',
     hint: 'Usa la línea del nuevo archivo .pub: key:"ssh-ed25519 AAAA…"',
   },
   'no-snapshots': 'El guest no tiene snapshots.',

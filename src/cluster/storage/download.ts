@@ -2,10 +2,11 @@
  * Validates and prepares the download of an ISO image, container template or disk image to a storage.
  *
  * The node fetches the file itself, so we reject URLs with a loopback or link-local host, which would reach the node's
- * own services. We also reject URLs that contain credentials, because the URL is shown in the chat. We only look at the
- * URL's text and don't resolve hostnames.
+ * own services. We only look at the URL's text and don't resolve hostnames.
  */
+
 import { UserError } from '../../core/errors.ts'
+import { redact } from '../../core/redact.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 import { isVersionAtLeast, type Version } from '../../proxmox/replies/cluster.ts'
 
@@ -15,12 +16,11 @@ const isLocalHost = (host: string) =>
 
 /**
  * Parses a URL that the user typed. Returns `undefined` if it isn't a valid HTTP or HTTPS URL.
- * @throws UserError `url-secret`, `url-local`
+ * @throws UserError `url-local`
  */
 export function parseDownloadUrl(typedUrl: string): URL | undefined {
   if (!/^https?:\/\//i.test(typedUrl) || !URL.canParse(typedUrl)) return undefined
   const url = new URL(typedUrl)
-  if (url.username !== '' || url.password !== '') throw new UserError('url-secret')
   if (isLocalHost(url.hostname)) throw new UserError('url-local', { host: url.hostname })
   return url
 }
@@ -84,13 +84,13 @@ interface Download {
   compression?: string | undefined
 }
 
-/** Returns the shell command that performs the same download. */
+/** Returns the shell command that performs the same download, with a placeholder for any secret in the URL. */
 export function downloadLine({ node, storage, content, name, url, checksum, compression }: Download): string {
   const path = quoteForShell(`/nodes/${node}/storage/${storage}/download-url`)
   const params = {
     content,
     filename: name,
-    url,
+    url: redact(url),
     compression,
     'checksum-algorithm': checksum?.algorithm,
     checksum: checksum?.sum,

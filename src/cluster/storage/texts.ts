@@ -197,9 +197,9 @@ export const storageErrorsEn = {
     says: 'Another storage uses this one as its base, so it cannot be removed.',
     hint: 'storage list',
   },
-  'url-secret': {
-    says: 'The URL contains a user name or password. Everybody in this channel can read it.',
-    hint: 'Use a URL without it, and change that password',
+  'url-gone': {
+    says: 'Quorum no longer has the hidden part of this URL.',
+    hint: 'Send the command again with the whole URL',
   },
   'url-local': {
     says: '{host} is a local address of the node. Files cannot be downloaded from there.',
@@ -312,9 +312,9 @@ export const storageErrorsEs = defineTranslation(storageErrorsEn, {
     hint: 'Permite escribir en el servidor (NFS: rw,no_root_squash) e intenta otra vez',
   },
   'storage-base-used': 'Otro almacenamiento usa este como base, así que no se puede quitar.',
-  'url-secret': {
-    says: 'La URL contiene un usuario o una contraseña. Todos en este canal pueden leerla.',
-    hint: 'Usa una URL sin eso, y cambia esa contraseña',
+  'url-gone': {
+    says: 'Quorum ya no tiene la parte oculta de esta URL.',
+    hint: 'Envía el comando de nuevo con la URL completa',
   },
   'url-local': '{host} es una dirección local del nodo. De ahí no se pueden descargar archivos.',
   'checksum-mismatch': {

@@ -9,7 +9,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Services } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
-import { redact } from '../../core/redact.ts'
 import { answerQuestions, RemoteAnswers, type RemoteStore, type Topic } from '../../engine/messaging/remote-answers.ts'
 import { waitLimitsMs } from '../../proxmox/http/time-limits.ts'
 import type { Clusters, Proxmox, Volume } from '../../proxmox/port.ts'
@@ -64,7 +63,7 @@ export const answerVolumeLists = (
       try {
         return await readSubject(clusters.get(question.cluster), question)
       } catch (error) {
-        return { error: redact((error as Error).message) }
+        return { error: (error as Error).message }
       }
     },
     { concurrency: 16, onError },

@@ -7,7 +7,6 @@
 import { defineTexts } from '../language.ts'
 import type { Action, Message } from '../message.ts'
 import type { Order, PendingOrders } from '../order.ts'
-import { redact, redactedPlaceholder } from '../redact.ts'
 import { laterCardOfBlock } from './card-keys.ts'
 import type { BlockOffer, Card } from './outbox.ts'
 
@@ -15,12 +14,10 @@ const texts = defineTexts({
   en: {
     rest: 'The block has stopped. Not run:',
     goOn: 'Continue with the rest',
-    hasSecret: 'One of these lines holds a secret, so paste them again to continue.',
   },
   es: {
     rest: 'El bloque se detuvo. No se ejecutó:',
     goOn: 'Continuar con el resto',
-    hasSecret: 'Una de estas líneas contiene un secreto, así que pégalas de nuevo para continuar.',
   },
 })
 
@@ -50,12 +47,8 @@ export async function presentRestOfBlock(
   if (firstCard !== order.card) return { message: { ...dropped, replacedBy: firstCard } }
 
   const localTexts = texts[order.language]
-  const lines = [redact(order.formLine ?? order.line), ...(await listLinesDroppedWith(order, stores))]
+  const lines = [order.formLine ?? order.line, ...(await listLinesDroppedWith(order, stores))]
   const text = `${localTexts.rest}\n${listBlockLines(lines)}`
-  // Redacted lines can't be run again, so ask the user to paste them instead of offering a button.
-  if (lines.some((line) => line.includes(redactedPlaceholder))) {
-    return { message: { ...dropped, abridged: { text: `${text}\n${localTexts.hasSecret}`, actions: [] } } }
-  }
 
   // Add the new button last, so that scripts find the one that runs only this line in its usual position.
   const continueButton: Action = { id: continueAction, label: localTexts.goOn, style: 'primary' }
@@ -70,12 +63,9 @@ export async function presentRestOfBlock(
 export const listBlockLines = (lines: readonly string[]): string =>
   lines.map((line) => `• \`${quoteLine(line)}\``).join('\n')
 
-/**
- * Prepares a command line for display as inline code. Redacts secrets, removes `/pve`, replaces backticks and truncates
- * it.
- */
+/** Prepares a command line for display as inline code. Removes `/pve`, replaces backticks and truncates it. */
 export function quoteLine(line: string): string {
-  const text = redact(line)
+  const text = line
     .replace(/^\s*\/pve\s+/i, '')
     .replace(/\s+/g, ' ')
     .replaceAll('`', "'")

@@ -6,7 +6,6 @@ import { answerCardKey, eventOfLine } from '../../core/cards/card-keys.ts'
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { redact } from '../../core/redact.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
 import { putAnswer, type UserRequest } from '../conversation/answers.ts'
@@ -27,13 +26,11 @@ export type BlockVerdict = 'may-run' | 'answered'
 export const toSeparateLines = (message: Omit<TypedLine, 'text'>, lineTexts: readonly string[]): TypedLine[] =>
   lineTexts.map((text, i) => ({ ...message, text, event: eventOfLine(message.event, i) }))
 
-/**
- * Like `toSeparateLines`, but each line waits for the lines before it, and carries the redacted text of those after it.
- */
+/** Like `toSeparateLines`, but each line waits for the lines before it, and carries the text of those after it. */
 export function toLinesOfBlock(message: Omit<TypedLine, 'text'>, lineTexts: readonly string[]): TypedLine[] {
   const lines = toSeparateLines(message, lineTexts)
   return lines.map((separate, i) => {
-    const line: TypedLine = { ...separate, laterLines: lineTexts.slice(i + 1).map((text) => redact(text)) }
+    const line: TypedLine = { ...separate, laterLines: lineTexts.slice(i + 1) }
     if (i > 0) line.follows = lines.slice(0, i).map(({ event }) => event)
     return line
   })
@@ -72,7 +69,7 @@ export async function nameSkippedProse(
 ): Promise<void> {
   const first = lines[0]!
   const locale = await readLocaleForLine(first, services)
-  const quote = skipped.map((row) => shortTitle(redact(row))).join('\n')
+  const quote = skipped.map((row) => shortTitle(row)).join('\n')
   const message: Message = { title: texts[locale.language].skipped, state: 'info', quote }
 
   const request = toRequest({ ...first, event: eventOfLine(first.event, lines.length) }, locale, services)

@@ -10,7 +10,6 @@ import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import { refuseAll, UserError } from '../../core/errors.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
-import { redact } from '../../core/redact.ts'
 import { readDueAtMs } from '../../orders/due-order.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
@@ -44,7 +43,7 @@ export async function refuseLongBlock(
   const { identity, target } = typed
   const locale = await readLocale(typed, services)
   const error = new UserError('long-block', { count: lines.length, most: maxBlockLines })
-  const line = shortTitle(redact(`${lines[0]} …`))
+  const line = shortTitle(`${lines[0]} …`)
   const message = errorMessage(services.strings[locale.language], {}, error, { title: line })
 
   await services.audit({ kind: 'refused', who: identity, target, result: error.code })
@@ -137,9 +136,9 @@ async function refuseLine(
   const entry = parsed?.entry
   await auditRefusal(request, { path: entry?.path, result: fault.code }, services)
 
-  const line = shortTitle(redact(request.line))
+  const line = shortTitle(request.line)
   const commandErrors = entry?.command.text[locale.language].errors
-  const values = { title: line, command: entry?.path ?? '', line: toBareLine(redact(request.line)), identity }
+  const values = { title: line, command: entry?.path ?? '', line: toBareLine(request.line), identity }
   const message = { ...errorMessage(services.strings[locale.language], commandErrors, fault, values), text }
   // Add corrected commands to the error's hint, where we can suggest any.
   const refused = parsed && { entry: parsed.entry, given: readArguments(parsed.rest, parsed.entry.command).given }

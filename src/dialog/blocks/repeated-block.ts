@@ -8,7 +8,6 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import { listBlockLines } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { redact } from '../../core/redact.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import { readOutcome } from '../../orders/waiting/order-outcome.ts'
@@ -21,13 +20,11 @@ const texts = defineTexts({
     title: 'This block is still running. Run it again?',
     says: 'The same block was pasted before, and `{line}` has not ended.',
     runAgain: 'Run it again',
-    hasSecret: 'One of its lines holds a secret, so paste it again when it has ended.',
   },
   es: {
     title: 'Este bloque sigue en curso. ¿Ejecutarlo otra vez?',
     says: 'El mismo bloque ya se pegó antes, y `{line}` no ha terminado.',
     runAgain: 'Ejecutar otra vez',
-    hasSecret: 'Una de sus líneas contiene un secreto, así que pégalo de nuevo cuando termine.',
   },
 })
 
@@ -76,7 +73,7 @@ export async function askIfStillRunning(
     const { identity: onlyTo, target, thread } = first
     const message = buildQuestion(lines, says, language, services)
     const block = {
-      lines: lines.map(({ text }) => redact(text)),
+      lines: lines.map(({ text }) => text),
       expiresAtMs: services.now() + services.decisionTimeoutMs,
     }
     const card = { key, target, language, onlyTo, block, message, order: CardStage.waiting }
@@ -93,12 +90,7 @@ function buildQuestion(
   language: keyof typeof texts,
   { strings }: DispatchServices,
 ): Message {
-  const { title, runAgain, hasSecret } = texts[language]
-  // The button would need the lines to be stored with it, so don't offer one if a line contains a secret.
-  if (lines.some(({ text }) => redact(text) !== text)) {
-    return { title, state: 'refused', error: { code: 'line-dropped', says, hint: hasSecret } }
-  }
-
+  const { title, runAgain } = texts[language]
   return {
     title,
     state: 'waiting',

@@ -8,7 +8,6 @@
 
 import type { Request } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { redact } from '../../core/redact.ts'
 import { hasTerm, isGrammar } from '../resolver/lexicon.ts'
 import { listLimitWords } from '../resolver/limits.ts'
 import { symptomTerms } from '../resolver/reasons.ts'
@@ -81,7 +80,7 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Resol
   const conditionWords = listLimitWords(reader.read(request.unplaced?.join(' ') ?? '')).map(({ text }) => text)
   const newUnplaced = amended === request ? undefined : amended.unplaced
   const unplaced = [...(newUnplaced ?? []), ...conditionWords]
-  const unused = kept && redact(remarks.join(' '))
+  const unused = kept && remarks.join(' ')
   return { request: { ...amended, unplaced, at: timed ? timed.at : request.at }, unused, isCorrection }
 }
 

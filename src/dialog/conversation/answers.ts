@@ -10,7 +10,6 @@ import type { Locale } from '../../core/language.ts'
 import { type Action, type ActionId, opensForm, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { PendingOrder } from '../../core/order.ts'
-import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { withAskButton } from '../../orders/flow/ask-for-role.ts'
@@ -98,7 +97,7 @@ export async function answerError(
   // The command's own error texts, and those for a deliberately shut down cluster, override the general ones.
   const own = { ...errors, ...(await services.explainOutage(error, locale)) }
   const buttonLabel = line === action ? (strings.actions as Record<string, string>)[action] : undefined
-  const title = buttonLabel ?? redact(shortTitle(line))
+  const title = buttonLabel ?? shortTitle(line)
   // Don't shorten this copy of the line, because a hint may repeat it with a correction.
   const wholeLine = toBareLine(line).replace(/\s+/g, ' ')
   const message = errorMessage(strings, own, error, { title, command: path ?? '', line: wholeLine, identity })

@@ -12,7 +12,6 @@ import { conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
 import type { Locale } from '../../core/language.ts'
 import { offerCode } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
-import { redact } from '../../core/redact.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { writeLine } from '../../syntax/write-line.ts'
 import { threadOfAnswer } from '../buttons/command-buttons.ts'
@@ -43,11 +42,11 @@ export async function beginTurn(event: ChatEvent, details: Details, services: Di
   ])
 }
 
-/** Adds details to a turn. Its texts are omitted if any of them contains a secret or is very long. */
+/** Adds details to a turn. Its texts are omitted if any of them is very long. */
 export async function remember(event: ChatEvent, details: Details, services: DispatchServices): Promise<void> {
   const { sentence = '', line = '', request, ...withoutTexts } = details
   const canStoreTexts = [sentence, line, ...(request?.unplaced ?? [])].every(
-    (text) => text.length <= maxRememberedLength && redact(text) === text,
+    (text) => text.length <= maxRememberedLength,
   )
   const { identity, target } = event
   await services.conversations.add(

@@ -24,7 +24,6 @@ import {
 } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import type { Template } from '../../core/placeholders.ts'
-import { redact } from '../../core/redact.ts'
 import { abridgeQuestion, confirmButton, needsTypedName } from '../../orders/approvals.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeMissing } from '../../orders/form.ts'
@@ -204,7 +203,7 @@ export function unaccountedCard(
     const names = [...inventory.nodes, ...inventory.guests].map((named) => named.name)
     const near = closestMatches(name, names).join(', ')
     const hint = near === '' ? texts.sayAgain : interpolate(texts.nearNames, { near })
-    return questionCard(interpolate(texts.noSuchName, { name: redact(name) }), says, hint)
+    return questionCard(interpolate(texts.noSuchName, { name }), says, hint)
   }
 
   return questionCard(interpolate(texts.unused, { words }), says, texts.sayAgain)

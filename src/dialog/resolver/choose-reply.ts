@@ -5,7 +5,6 @@
 
 import type { Inventory } from '../../core/conversation.ts'
 import type { UserError } from '../../core/errors.ts'
-import { redact } from '../../core/redact.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import type { Interpretation } from './interpret.ts'
 import { hasLimit } from './limits.ts'
@@ -37,13 +36,12 @@ export function selectCandidates(
   typedCommand: Entry | undefined,
   refusal: UserError,
 ): Candidate[] {
-  // A button stores its command line, so never offer one that contains a secret.
-  const withoutSecrets = (blocked ? [blocked] : candidates).filter(({ line }) => redact(line) === line)
-  const [first] = withoutSecrets
+  const offered = blocked ? [blocked] : candidates
+  const [first] = offered
   if (verdict === 'refrain' || !first) return []
   // "Drain and reboot pve2" is two requests, even though it starts like the exact command `drain NODE`.
   const hasSecondRequest = refusal.code === 'left-over' && unaccounted?.some(({ form }) => form === 'imperative')
-  if (!typedCommand || hasLimit(unaccounted) || hasSecondRequest) return withoutSecrets
+  if (!typedCommand || hasLimit(unaccounted) || hasSecondRequest) return offered
 
   // Keep the error for a mistyped name (`vm start wbe`), since it suggests similar names. `vm start pve1` may be
   // reinterpreted.
@@ -54,7 +52,7 @@ export function selectCandidates(
   if (refusal.code.startsWith('bad-') && first.isChange && first.entry.file === typedCommand.file) return []
 
   const dropsWords = first.line === typedCommand.path && first.line !== 'hello' && first.score < minScoreForTypedCommand
-  return verdict === 'sure' && !dropsWords ? withoutSecrets : []
+  return verdict === 'sure' && !dropsWords ? offered : []
 }
 
 /**

@@ -10,7 +10,6 @@ import { editDistance } from '../../core/closest-matches.ts'
 import type { Inventory } from '../../core/conversation.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { redact } from '../../core/redact.ts'
 import { cleanName } from '../../syntax/pasted.ts'
 import {
   type Entity,
@@ -58,10 +57,10 @@ export const isDottedNumber = ({ text }: Word): boolean => /^v?\d+[.,:/]\d/i.tes
 export const isName = ({ thing }: Word): boolean =>
   thing?.guest !== undefined || thing?.kind === 'node' || thing?.kind === 'host'
 
-/** Formats words for quoting back to the user, with a comma wherever other words were skipped. Secrets are redacted. */
+/** Formats words for quoting back to the user, with a comma wherever other words were skipped. */
 export function quoteWords(words: readonly Word[]): string {
   const hasGap = (word: Word, next = word): boolean => next.endIndex - next.text.length - word.endIndex > ', '.length
-  return redact(words.map((word, index) => (hasGap(word, words[index + 1]) ? `${word.text},` : word.text)).join(' '))
+  return words.map((word, index) => (hasGap(word, words[index + 1]) ? `${word.text},` : word.text)).join(' ')
 }
 
 /** A raw token, before its meaning has been looked up. */

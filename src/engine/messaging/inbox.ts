@@ -7,12 +7,14 @@
  * handled again from the beginning, which the dispatcher must tolerate.
  *
  * Events are signed along with a timestamp, so that someone with write access to Redis can't forge a command or replay
- * an old one.
+ * an old one. Secrets are removed from an event before it is stored (see orders/intake.ts).
  */
+
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Log } from '../../core/log.ts'
 import { replaceTimestampMarks } from '../../core/time.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
+import { cleanClick, cleanLine } from '../../orders/intake.ts'
 import {
   type Job,
   openQueue,
@@ -24,6 +26,7 @@ import {
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
+import { UrlStore } from './url-store.ts'
 
 type ChatEvent = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
 /** An event and the time at which it was received or, if delayed, becomes due (in milliseconds since the epoch). */
@@ -54,27 +57,29 @@ const maxCrashes = 5
 export class Inbox {
   readonly #queue: Queue<JobData>
   readonly #recordCrypto: RecordCrypto
+  readonly #urls: UrlStore
   readonly #now: () => number
 
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, now: () => number = Date.now) {
     const jobOptions = { ...retries, removeOnComplete: retention, removeOnFail: retention }
     this.#queue = openQueue(queueName, { redis, prefix }, jobOptions)
     this.#recordCrypto = recordCrypto
+    this.#urls = new UrlStore(redis, prefix, recordCrypto)
     this.#now = now
   }
 
   /** Queues a message or command that a user typed. */
   async said(event: TypedLine): Promise<void> {
-    await this.#add({ kind: 'said', event })
+    await this.#add({ kind: 'said', event: await cleanLine(event, this.#urls) })
   }
 
   async clicked(event: Click): Promise<void> {
-    await this.#add({ kind: 'clicked', event })
+    await this.#add({ kind: 'clicked', event: await cleanClick(event, this.#urls) })
   }
 
   /** Queues a click to be handled after a delay, such as at the end of a countdown. This timer survives a restart. */
   async clickLater(event: Click, delayMs: number): Promise<void> {
-    await this.#add({ kind: 'clicked', event }, delayMs)
+    await this.#add({ kind: 'clicked', event: await cleanClick(event, this.#urls) }, delayMs)
   }
 
   async #add(received: ChatEvent, delayMs = 0): Promise<void> {
@@ -146,6 +151,8 @@ async function handleEvent(job: Job<JobData>, options: InboxOptions): Promise<vo
   // BullMQ increments `stalledCounter` each time that a process stops responding while it handles the job.
   if (job.stalledCounter >= maxCrashes) return ignore('an event killed every process that took it up')
 
-  if (entry.kind === 'said') await dispatch.handleLine({ ...entry.event, at: entry.at })
-  else await dispatch.click({ ...entry.event, at: entry.at })
+  // Remove the secrets again, because an earlier release may have stored the event as it was typed.
+  const urls = new UrlStore(options.redis, options.prefix, recordCrypto)
+  if (entry.kind === 'said') await dispatch.handleLine(await cleanLine({ ...entry.event, at: entry.at }, urls))
+  else await dispatch.click(await cleanClick({ ...entry.event, at: entry.at }, urls))
 }

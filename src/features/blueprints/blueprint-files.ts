@@ -4,12 +4,15 @@
  * Blueprint names come from chat messages. We only compare them with the folder's listing and never use them as a path,
  * so a message can't read any other file. quorum.yaml is excluded, in case it is in the same folder.
  */
+
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readTextFile } from '../../config/text-file.ts'
+import type { HiddenUrls } from '../../core/hidden-urls.ts'
+import { Secret } from '../../core/secret.ts'
 import { parseBlueprint, refuseFile, writeBlueprint } from './blueprint.ts'
-import type { Blueprints } from './schema.ts'
+import type { Blueprint, Blueprints } from './schema.ts'
 
 /** The folder with the example blueprints, which the simulated lab uses unless another folder is configured. */
 export const labBlueprints = fileURLToPath(new URL('../../../../examples/', import.meta.url))
@@ -21,7 +24,7 @@ const extensionPattern = /\.(?:ya?ml|json)$/i
  * Creates the service that reads blueprints from `folder`, which is `undefined` if none is configured. Names are
  * case-insensitive and may omit the extension.
  */
-export function openBlueprints(folder: string | undefined): Blueprints {
+export function openBlueprints(folder: string | undefined, urls: HiddenUrls): Blueprints {
   const list = async (): Promise<string[] | undefined> => {
     if (folder === undefined) return undefined
     const files = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
@@ -41,8 +44,19 @@ export function openBlueprints(folder: string | undefined): Blueprints {
       if (folder === undefined || file === undefined) return undefined
 
       const result = readTextFile(join(folder, file), maxBytes)
-      return 'text' in result ? parseBlueprint(result.text) : refuseFile(result.cause)
+      const parsed = 'text' in result ? parseBlueprint(result.text) : refuseFile(result.cause)
+      return 'blueprint' in parsed ? { blueprint: await hideUrls(parsed.blueprint, urls) } : parsed
     },
     write: writeBlueprint,
   }
+}
+
+/** Replaces each URL that has secret parts with its stand-in, because the plan is shown and its job is stored. */
+async function hideUrls(blueprint: Blueprint, urls: HiddenUrls): Promise<Blueprint> {
+  const hide = async (download: Blueprint['downloads'][number]) => {
+    // A space would end the URL, and the rest would be treated as other text.
+    const url = await urls.hideSecrets(download.url.replaceAll(' ', '%20'))
+    return url === download.url ? download : { ...download, url, realUrl: new Secret(download.url) }
+  }
+  return { ...blueprint, downloads: await Promise.all(blueprint.downloads.map(hide)) }
 }

@@ -47,7 +47,7 @@ export const refuseFile = (code: PlainFaultCode): { faults: BlueprintFault[] } =
   faults: [{ line: 1, column: 1, path: '', code }],
 })
 
-/** Parses and validates a blueprint, or returns its faults. Blueprints contain no secrets, so `${…}` isn't expanded. */
+/** Parses and validates a blueprint, or returns its faults. Unlike in quorum.yaml, `${…}` isn't expanded. */
 export function parseBlueprint(text: string): { blueprint: Blueprint } | { faults: BlueprintFault[] } {
   const { source, faults: syntaxFaults } = readYaml(text)
   if (!source || syntaxFaults.length > 0) return { faults: syntaxFaults }

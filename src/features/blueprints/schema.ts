@@ -85,7 +85,7 @@ const parsers = {
   state: (text: string) => parseChoice(haStates, text),
   drill: (text: string) => parseChoice(drillKinds, text),
   duration: (text: string) => (parseDurationMs(text) === undefined ? undefined : text),
-  /** Accepts an HTTP(S) URL that has no credentials and doesn't point to the node itself. */
+  /** Accepts an HTTP(S) URL that doesn't point to the node itself. */
   url: (text: string) => {
     try {
       return parseDownloadUrl(text) && text

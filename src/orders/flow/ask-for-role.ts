@@ -17,7 +17,6 @@ import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { type ActionId, type Message, runAction, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
-import { redact } from '../../core/redact.ts'
 import { type Identity, isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
 import { assignArguments } from '../../syntax/parse.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
@@ -166,9 +165,8 @@ async function findRefusedLine(
   return job && `job ${action} ${job.id}`
 }
 
-/** Returns whether a command line can be shown verbatim: not too long, and without secrets or invisible characters. */
-const canShowWhole = (line: string): boolean =>
-  line.length <= maxLineLength && redact(line) === line && !/\p{C}/u.test(line)
+/** Returns whether a command line can be shown verbatim: not too long, and without invisible characters. */
+const canShowWhole = (line: string): boolean => line.length <= maxLineLength && !/\p{C}/u.test(line)
 
 /** Where a request is posted, and the accounts that have the role there. */
 interface Audience {

@@ -7,7 +7,6 @@ import { presentRestOfBlock } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
 import type { PendingOrder } from '../../core/order.ts'
-import { redact } from '../../core/redact.ts'
 import type { DispatchServices } from '../events.ts'
 import { shortTitle, showChange } from '../order-card.ts'
 import { auditOrder } from '../planning.ts'
@@ -54,9 +53,8 @@ export async function dropLine(
   }
   const message: Message = { title: interpolate(localized.dropped, { line: typedLine }), state: 'refused', error }
 
-  // Offer a "Run anyway" button, unless the command contains a secret, which would be stored with the button.
   const line = order.explain ? `${formatFormLine(order)} --explain` : formatFormLine(order)
-  if (redact(line) === line) message.actions = [commandButton(line, localized.runAnyway)]
+  message.actions = [commandButton(line, localized.runAnyway)]
 
   await auditOrder('refused', order, services, { result: error.code })
   const presented = await presentRestOfBlock(order, message, obstacle.card, services)

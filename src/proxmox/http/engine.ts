@@ -10,8 +10,11 @@
  * A write must never take effect twice. So we retry a call at most once, and only if the response proves that nothing
  * happened: 401 for a ticket that is no longer valid, or 596 from a node that couldn't forward the call.
  */
+
 import type { ApiRequestable } from 'proxmox-api'
 import type { WebSocket } from 'undici'
+import { redact } from '../../core/redact.ts'
+import { listUrlSecrets } from '../../core/url-parts.ts'
 import { BadReply, type Call, type Method, OutcomeUnknown, TfaRequired, Unreachable } from '../errors/errors.ts'
 import type { ApiReply } from '../replies/reply.ts'
 import { readAnswer, wasNotForwarded } from './answer.ts'
@@ -54,6 +57,12 @@ interface EncodedCall extends Pick<OutgoingRequest, 'isSlow' | 'isHeavy' | 'repe
 }
 
 const apiPath = '/api2/json'
+
+/** Returns the secrets among a request's URL-encoded parameters: a password, and the secret parts of a URL. */
+function listSentSecrets(form: string): string[] {
+  const params = new URLSearchParams(form)
+  return [...params.getAll('password'), ...params.getAll('url').flatMap(listUrlSecrets)]
+}
 /**
  * How long to wait before retrying a call that a node couldn't forward. This happens briefly after a node joins the
  * cluster, until the other nodes trust its certificate.
@@ -182,15 +191,17 @@ export class Engine {
         await deadline.race(new Promise((resolve) => setTimeout(resolve, forwardRetryMs).unref()))
         response = await send(session)
       }
-      return this.#parse(call, response)
+      return this.#parse(encodedCall, response)
     } finally {
       deadline.end()
     }
   }
 
-  #parse(call: Call, response: HttpResponse): ApiReply {
+  #parse({ call, form }: EncodedCall, response: HttpResponse): ApiReply {
+    // An error may repeat a secret of the request without its name, where no rule would recognize it.
+    const clean = (text: string): string => redact(removeSecrets(this.#credentials.redact(text), listSentSecrets(form)))
     try {
-      return readAnswer(call, response, (text) => this.#credentials.redact(text))
+      return readAnswer(call, response, clean)
     } catch (error) {
       // A write that returned 200 with an unreadable body may have taken effect, so tell the job not to resend it.
       if (call.method !== 'GET' && error instanceof BadReply) throw new OutcomeUnknown(call, response.endpoint, error)

@@ -124,17 +124,17 @@ test('the admin of a simulated cluster reaches only its simulated hosts', async 
 })
 
 test.each([
-  'http://HOST',
-  'https://HOST/api2/json',
-  'HOST/?a=1',
-  'https://root:hunter22@HOST',
-  'root:hunter22@HOST',
-  'root@HOST',
-  'HOST0000',
-])('%s is refused without a connection, and no password is repeated', async (pattern) => {
+  ['http://HOST', 'join-bad-address'],
+  ['https://HOST/api2/json', 'join-bad-address'],
+  ['HOST/?a', 'join-bad-address'],
+  ['https://root:hunter22@HOST', 'join-bad-address'],
+  ['root:hunter22@HOST', 'typed-secret'],
+  ['root@HOST', 'join-bad-address'],
+  ['HOST0000', 'join-bad-address'],
+])('%s is refused without a connection, and no password is repeated', async (pattern, code) => {
   const card = await harness.say(`cluster join ${pattern.replace('HOST', host.address)}`, 'admin')
 
-  expect(card.error?.code).toBe('join-bad-address')
+  expect(card.error?.code).toBe(code)
   expect(JSON.stringify(card)).not.toContain('hunter22')
   expect(host.connectionCount).toBe(0)
 })

@@ -6,7 +6,9 @@
  * address from a small disc that Proxmox generates from the VM's configuration. A key that was truncated in the chat
  * would lock the user out, so we decode each key to check that it is complete.
  */
+
 import { UserError } from '../../../core/errors.ts'
+import { redactedPlaceholder } from '../../../core/redact.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, guestTitle } from '../guest.ts'
 
@@ -73,7 +75,9 @@ const fieldCounts: Record<string, number> = {
  * @throws UserError `private-key`, or `bad-key` if the text contains no key or a truncated one
  */
 export function parseSshKeys(text: string): string {
-  if (text.includes('PRIVATE KEY')) throw new UserError('private-key', { arg: 'key' })
+  // A private key in PEM format has already been redacted when the text arrived.
+  const isSecret = text.includes('PRIVATE KEY') || text.trim().startsWith(redactedPlaceholder)
+  if (isSecret) throw new UserError('private-key', { arg: 'key' })
 
   // The base64 data of every key starts with `AAAA`. If there is no match, use an empty key so that `bad-key` is
   // thrown.

@@ -14,7 +14,6 @@ import {
   type UnwantedGuest,
 } from '../../../cluster/nodes/onboot.ts'
 import { Unavailable, UserError } from '../../../core/errors.ts'
-import { redact } from '../../../core/redact.ts'
 import { concernsOneCall, PveError } from '../../../proxmox/errors/errors.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { toMessageError } from '../../../syntax/error-message.ts'
@@ -81,7 +80,7 @@ export function concernsOneGuest(error: unknown): error is GuestError {
 
 /** Returns Proxmox's original error message if there is one, and otherwise ours. */
 export function describeGuestError({ strings, job }: StartContext, error: GuestError): string {
-  if (error instanceof PveError) return redact(error.text)
+  if (error instanceof PveError) return error.text
 
   const { raw, says } = toMessageError(strings, undefined, error, { job: job.id, command: 'cluster start' })
   return raw ?? says

@@ -1,0 +1,166 @@
+/**
+ * Types secrets into a real bot and worker by each way in, and then searches everything that they stored or showed.
+ * typed-secrets.long.test.ts tries every argument of every command.
+ */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Message } from '../../src/core/message.ts'
+import { openQueue } from '../../src/engine/store/queues.ts'
+import { fail } from '../../src/simulator/base/fault.ts'
+import { findLeaks, type SecretWatch, startSecretWatch } from '../fixtures/secret-watch.ts'
+import { TestInstallation, until } from '../fixtures/test-installation.ts'
+
+const secret = 'hunter4x'
+const signedUrl = (name: string) => `https://example.com/${name}.iso?sig=${secret}&se=2027#${secret}`
+
+let installation: TestInstallation
+let watch: SecretWatch
+/** The URLs that Proxmox was asked to download. */
+const downloaded: string[] = []
+let refusesDownloads = false
+
+beforeAll(async () => {
+  installation = await TestInstallation.start({ speed: 500 })
+  installation.sim.cluster.intercept = async (call, carryOut) => {
+    if (!call.path.endsWith('/download-url')) return carryOut()
+
+    const url = String(call.params.url)
+    if (refusesDownloads) throw fail(`cannot fetch ${url}: the signature ${secret} has expired`)
+    downloaded.push(url)
+    return carryOut()
+  }
+
+  const blueprints = join(installation.folder, 'blueprints')
+  await mkdir(blueprints)
+  const downloads = [{ to: 'NASAccess', url: signedUrl('blueprint'), name: 'blueprint.iso' }]
+  await writeFile(join(blueprints, 'site.json'), JSON.stringify({ downloads }))
+  watch = await startSecretWatch(installation, { blueprints })
+})
+afterAll(async () => {
+  watch.close()
+  await installation.close()
+})
+
+const untilState = (key: string, state: Message['state']) => watch.waitForCard(key, (card) => card.state === state)
+const untilDownloaded = (url: string) => until(() => downloaded.includes(url), `the download of ${url}`)
+
+async function click(key: string, action: string, values?: Record<string, string>): Promise<void> {
+  await watch.bot.card((_, { id }) => id === key, 'the card in the chat')
+  expect(await watch.bot.click('admin', key, action, values)).toBe(202)
+}
+
+/** Clicks the first button whose command contains `text`. */
+async function clickCommand(key: string, text: string): Promise<void> {
+  const findButton = ({ actions }: Message) => actions?.find(({ line }) => line?.includes(text))
+  const card = await watch.waitForCard(key, (message) => findButton(message) !== undefined)
+  await click(key, findButton(card)!.id)
+}
+
+test.each([
+  `storage add s1 type:cifs server:10.0.0.9 share:a username:bob password:${secret}`,
+  `vm start web1 --password "two ${secret}"`,
+  `almacenamiento agregar s1 contraseña=${secret}`,
+])('%s is refused, and the answer says why', async (line) => {
+  const { key } = await watch.type(line)
+  expect((await untilState(key, 'refused')).error?.code).toBe('typed-secret')
+})
+
+test('a download gets the whole URL, and its card shows the URL without credentials and query', async () => {
+  const url = signedUrl('typed').replace('//', `//ana:${secret}@`)
+  const card = await untilState((await watch.type(`storage download "${url}"`)).key, 'ok')
+
+  expect(downloaded).toContain(url)
+  expect(card.fields).toContainEqual({ name: 'URL', value: 'https://example.com/typed.iso' })
+  expect(card.request?.line).toBe('storage download "https://example.com/typed.iso?[secret]"')
+})
+
+test('a form passes the URL on, and refuses a password', async () => {
+  const { key } = await watch.type('storage download')
+  await untilState(key, 'waiting')
+
+  await click(key, 'form.submit', { url: signedUrl('form'), name: `password:${secret}` })
+  await watch.waitForCard(key, ({ error }) => error?.fields?.name !== undefined)
+  await click(key, 'form.submit', { url: signedUrl('form'), name: 'form.iso' })
+  await untilDownloaded(signedUrl('form'))
+})
+
+test('the button that answers a sentence passes the URL on', async () => {
+  await clickCommand((await watch.type(`please fetch ${signedUrl('sentence')}.`)).key, 'sentence.iso')
+  await untilDownloaded(signedUrl('sentence'))
+})
+
+test('the button that corrects a refused line passes the URL on', async () => {
+  await clickCommand((await watch.type(`storage download ${signedUrl('hint')} storage:Storage`)).key, 'hint.iso')
+  await untilDownloaded(signedUrl('hint'))
+})
+
+test('a later line of a pasted block gets its URL', async () => {
+  await watch.type(`whoami\nstorage download ${signedUrl('block')}`)
+  await untilDownloaded(signedUrl('block'))
+})
+
+test('an error of Proxmox that repeats the URL is shown without it, and the retry gets the URL', async () => {
+  refusesDownloads = true
+  const { key } = await watch.type(`storage download ${signedUrl('retry')}`)
+  const { error } = await untilState(key, 'failed')
+  expect(error?.raw).toContain('https://example.com/retry.iso?[secret]: the signature [secret] has expired')
+
+  refusesDownloads = false
+  await click(key, 'retry')
+  await untilDownloaded(signedUrl('retry'))
+})
+
+test('the URL of a scheduled download is kept for longer than a job can be scheduled ahead', async () => {
+  const { redis, prefix } = watch
+  const earlierKeys = await redis.keys(`${prefix}:url:*`)
+  const { key } = await watch.type(`storage download ${signedUrl('later')} at:"in 300d"`)
+  await watch.waitForCard(key, ({ state }) => state === 'queued' || state === 'waiting')
+
+  const newKey = (await redis.keys(`${prefix}:url:*`)).find((name) => !earlierKeys.includes(name))
+  expect(await redis.ttl(newKey!)).toBeGreaterThan(366 * 86_400)
+})
+
+test('--explain and the log of the task show where the URL has a hidden part', async () => {
+  const explained = await watch.type(`storage download ${signedUrl('explained')} --explain`)
+  await watch.waitForCard(explained.key, (card) => JSON.stringify(card).includes('explained.iso?[secret]'))
+
+  const { upid } = installation.sim.cluster.nodes.flatMap(({ tasks }) => [...tasks]).find(isTypedDownload)!
+  const { log } = await watch.waitForCard((await watch.type(`task log ${upid}`)).key, (card) => card.log !== undefined)
+  expect(log?.join()).toContain('@example.com/typed.iso?[secret]')
+})
+
+const isTypedDownload = ({ upid }: { upid: string }) => upid.includes(':download:typed.iso:')
+
+test("a blueprint's download gets the whole URL", async () => {
+  const { key } = await watch.type('blueprint apply site')
+  await untilState(key, 'waiting')
+  await click(key, 'confirm')
+  await untilDownloaded(signedUrl('blueprint'))
+})
+
+test('a line that an earlier release left in the inbox runs, and its card hides the query', async () => {
+  const { redis, prefix } = watch
+  const { recordCrypto } = installation
+  const url = 'https://example.com/old.iso?sig=stored-in-clear'
+  const event = { event: 'old', identity: 'web:admin', target: 'web:general', text: `storage download ${url}` }
+  const sealed = recordCrypto.wrap('inbox', 'i-old', { kind: 'said', event: { ...event, locales: [] }, at: Date.now() })
+
+  const queue = openQueue('inbox', { redis, prefix }, {})
+  await queue.add('said', { sealed }, { jobId: 'i-old' })
+  await queue.close()
+
+  expect(JSON.stringify(await untilState(`c-${recordCrypto.name('old')}`, 'ok'))).not.toContain('stored-in-clear')
+  expect(downloaded).toContain(url)
+})
+
+test('none of the secrets is in Redis, a log, the audit trail, a backup or the page', async () => {
+  const places = await watch.readPlaces()
+
+  expect(findLeaks(places, secret)).toEqual([])
+  // Each recording must be complete enough to have shown a leak.
+  for (const place of ['redis', 'audit', 'backup', 'page'] as const) {
+    expect(places[place].join(), place).toContain('username:bob password:[secret]')
+  }
+  expect(places.logs.join()).toContain('worker ready')
+})
