@@ -9,7 +9,7 @@ import { spellKey } from '../../src/syntax/spanish-arguments.ts'
 import { writeLine } from '../../src/syntax/write-line.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
 import { findLeaks, type SecretWatch, startSecretWatch } from '../fixtures/secret-watch.ts'
-import { TestInstallation } from '../fixtures/test-installation.ts'
+import { realTakeover, TestInstallation } from '../fixtures/test-installation.ts'
 
 const secret = 'hunter4x'
 
@@ -33,10 +33,20 @@ const urls = [
 
 let installation: TestInstallation
 let watch: SecretWatch
+let logs: (readonly string[])[]
 
 beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 500 })
-  watch = await startSecretWatch(installation)
+  // Run them as processes, whose logs we can read.
+  const env = { ...realTakeover, LOG_LEVEL: 'debug' }
+  watch = await startSecretWatch(installation, 'secrets', async () => {
+    const [bot, worker] = await Promise.all([
+      installation.botProcess('secrets', {}, env),
+      installation.worker('secrets', {}, [], env),
+    ])
+    logs = [bot.log, worker.log]
+    return bot
+  })
 })
 afterAll(async () => {
   watch.close()
@@ -74,7 +84,7 @@ test('no planted secret is in Redis, a log, the audit trail, a backup or the pag
     await watch.bot.messages()
   }
 
-  const places = await watch.readPlaces()
+  const places = { ...(await watch.readPlaces()), logs: logs.flat() }
   expect(findLeaks(places, secret)).toEqual([])
 
   // Each recording must be complete enough to have shown a leak.

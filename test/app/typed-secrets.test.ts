@@ -2,12 +2,17 @@
  * Types secrets into a real bot and worker by each way in, and then searches everything that they stored or showed.
  * typed-secrets.long.test.ts tries every argument of every command.
  */
+
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { openLog } from '../../src/app/log.ts'
+import { readEnvironment } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
+import { Forms } from '../../src/dialog/forms.ts'
 import { openQueue } from '../../src/engine/store/queues.ts'
 import { fail } from '../../src/simulator/base/fault.ts'
+import { CommandHarness } from '../commands/fixtures/harness.ts'
 import { findLeaks, type SecretWatch, startSecretWatch } from '../fixtures/secret-watch.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 
@@ -35,7 +40,13 @@ beforeAll(async () => {
   await mkdir(blueprints)
   const downloads = [{ to: 'NASAccess', url: signedUrl('blueprint'), name: 'blueprint.iso' }]
   await writeFile(join(blueprints, 'site.json'), JSON.stringify({ downloads }))
-  watch = await startSecretWatch(installation, { blueprints })
+  watch = await startSecretWatch(installation, 'secrets', async () => {
+    const [bot] = await Promise.all([
+      installation.bot('secrets', { blueprints }),
+      installation.localWorker('secrets', {}, { tempo: 10 }),
+    ])
+    return bot
+  })
 })
 afterAll(async () => {
   watch.close()
@@ -68,7 +79,7 @@ test.each([
 
 test('a download gets the whole URL, and its card shows the URL without credentials and query', async () => {
   const url = signedUrl('typed').replace('//', `//ana:${secret}@`)
-  const card = await untilState((await watch.type(`storage download "${url}"`)).key, 'ok')
+  const card = await untilState((await watch.type(`storage download "${url}"`)).key, 'warning')
 
   expect(downloaded).toContain(url)
   expect(card.fields).toContainEqual({ name: 'URL', value: 'https://example.com/typed.iso' })
@@ -96,7 +107,7 @@ test('the button that corrects a refused line passes the URL on', async () => {
 })
 
 test('a later line of a pasted block gets its URL', async () => {
-  await watch.type(`whoami\nstorage download ${signedUrl('block')}`)
+  await watch.type(`/pve whoami\n/pve storage download ${signedUrl('block')}`)
   await untilDownloaded(signedUrl('block'))
 })
 
@@ -150,11 +161,11 @@ test('a line that an earlier release left in the inbox runs, and its card hides 
   await queue.add('said', { sealed }, { jobId: 'i-old' })
   await queue.close()
 
-  expect(JSON.stringify(await untilState(`c-${recordCrypto.name('old')}`, 'ok'))).not.toContain('stored-in-clear')
+  expect(JSON.stringify(await untilState(`c-${recordCrypto.name('old')}`, 'warning'))).not.toContain('stored-in-clear')
   expect(downloaded).toContain(url)
 })
 
-test('none of the secrets is in Redis, a log, the audit trail, a backup or the page', async () => {
+test('none of the secrets is in Redis, the audit trail, a backup or the page', async () => {
   const places = await watch.readPlaces()
 
   expect(findLeaks(places, secret)).toEqual([])
@@ -162,5 +173,34 @@ test('none of the secrets is in Redis, a log, the audit trail, a backup or the p
   for (const place of ['redis', 'audit', 'backup', 'page'] as const) {
     expect(places[place].join(), place).toContain('username:bob password:[secret]')
   }
-  expect(places.logs.join()).toContain('worker ready')
+})
+
+test('a dialog of Slack or Discord, which opens without the inbox, stores no secret either', async () => {
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+
+  const text = `vm snapshot description:password:${secret}`
+  const line = { event: 'e1', identity: 'web:admin', target: 'web:general', text, locales: [] }
+  const form = await new Forms(harness.services, () => harness.reader).prepare(line)
+
+  const { order } = (await harness.services.pendingOrders.find(form!.card))!
+  expect(order).toMatchObject({
+    line: 'vm snapshot description:password:[secret]',
+    values: { description: 'password:[secret]' },
+  })
+})
+
+test('the log redacts its text, its fields and its errors', () => {
+  // On a terminal, the log goes through `process.stdout`, where we can read it.
+  const written: string[] = []
+  const stdout = { isTTY: true, write: (text: string) => written.push(text) }
+  const spy = vi.spyOn(process, 'stdout', 'get').mockReturnValue(stdout as never)
+  openLog(readEnvironment({}), 'bot').error(
+    { err: new Error(signedUrl('a')), line: `token=${secret}` },
+    `pin:${secret}`,
+  )
+  spy.mockRestore()
+
+  expect(written.join()).toContain('a.iso?[secret]')
+  expect(written.join()).not.toContain(secret)
 })

@@ -10,7 +10,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readTextFile } from '../../config/text-file.ts'
 import type { HiddenUrls } from '../../core/hidden-urls.ts'
-import { Secret } from '../../core/secret.ts'
 import { parseBlueprint, refuseFile, writeBlueprint } from './blueprint.ts'
 import type { Blueprint, Blueprints } from './schema.ts'
 
@@ -56,7 +55,7 @@ async function hideUrls(blueprint: Blueprint, urls: HiddenUrls): Promise<Bluepri
   const hide = async (download: Blueprint['downloads'][number]) => {
     // A space would end the URL, and the rest would be treated as other text.
     const url = await urls.hideSecrets(download.url.replaceAll(' ', '%20'))
-    return url === download.url ? download : { ...download, url, realUrl: new Secret(download.url) }
+    return url === download.url ? download : { ...download, url, realUrl: download.url }
   }
   return { ...blueprint, downloads: await Promise.all(blueprint.downloads.map(hide)) }
 }

@@ -8,13 +8,12 @@
 
 import { detectContentType, downloadLine, parseChecksum } from '../../cluster/storage/download.ts'
 import { decideUnpacking } from '../../cluster/storage/packed-files.ts'
-import type { Secret } from '../../core/secret.ts'
 import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 import { type ApplyStep, done, impossible, type StepTitle, todo } from './step.ts'
 
-/** `realUrl` is set if `url` is a stand-in (see core/hidden-urls.ts). */
-type Download = Blueprint['downloads'][number] & { realUrl?: Secret }
+/** `realUrl` is set if `url` is a stand-in (see core/hidden-urls.ts). It must not be shown or stored. */
+type Download = Blueprint['downloads'][number] & { realUrl?: string }
 
 /** Plans one step for each file. If the file already exists, its step is marked as done. */
 export function downloadSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
@@ -46,7 +45,7 @@ function planDownload(download: Download, blueprint: Blueprint, current: ApplyFa
 
   // Proxmox can decompress some files while downloading them. The result has an `ending` if the file is compressed and
   // Proxmox can't unpack it.
-  const unpacking = decideUnpacking(new URL(download.realUrl?.reveal() ?? url), name, current.version)
+  const unpacking = decideUnpacking(new URL(download.realUrl ?? url), name, current.version)
   if ('ending' in unpacking) return impossible(title, 'stays-packed', { ending: unpacking.ending })
   const compression = unpacking.kind === 'unpacked' ? unpacking.compression : undefined
 
