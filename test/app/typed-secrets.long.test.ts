@@ -1,7 +1,12 @@
 /**
  * Types a password and a URL's token into each argument of each command, on a real bot and worker, and then searches
- * everything that they stored or showed. The lines come from the catalogue, so a new command or argument joins by itself.
+ * everything that they stored or showed. The lines come from the catalogue, so new commands and arguments join by
+ * themselves.
+ *
+ * Every command gets each secret in all its arguments at once. Lines with a secret in a single argument get further
+ * into the command, but there are almost 2,000 of them, so only a whole run tries them all (see test/sample.ts).
  */
+
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Entry } from '../../src/syntax/catalogue.ts'
 import { readArguments, tokenize } from '../../src/syntax/parse.ts'
@@ -10,8 +15,10 @@ import { writeLine } from '../../src/syntax/write-line.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
 import { findLeaks, type SecretWatch, startSecretWatch } from '../fixtures/secret-watch.ts'
 import { realTakeover, TestInstallation } from '../fixtures/test-installation.ts'
+import { sample } from '../sample.ts'
 
 const secret = 'hunter4x'
+const batchSize = 10
 
 /** The ways to type a password. Each argument gets the next one. */
 const passwords = [
@@ -60,7 +67,7 @@ function readExampleValues({ command }: Entry): Record<string, string> {
 }
 
 /** Returns two lines for each argument, one with a password and one with a URL. Every third has a Spanish key. */
-function plantSecrets(entry: Entry, offset: number): string[] {
+function plantInEach(entry: Entry, offset: number): string[] {
   const exampleValues = readExampleValues(entry)
   const names = Object.keys(entry.command.args.shape)
   // The arguments that all commands share, and a value without a key, take turns.
@@ -76,10 +83,22 @@ function plantSecrets(entry: Entry, offset: number): string[] {
   ])
 }
 
+/** Returns a line with a password in every argument, and one with a URL in every argument. */
+function plantEverywhere({ path, command }: Entry, offset: number): string[] {
+  const names = [...Object.keys(command.args.shape), 'cluster']
+  return [passwords, urls].map((values) => {
+    const pairs = names.map((name, i) => `${name}:${values[(offset + i) % values.length]}`)
+    return [path, ...pairs].join(' ')
+  })
+}
+
 test('no planted secret is in Redis, a log, the audit trail, a backup or the page', async () => {
-  const linesByCommand = catalogue.entries.map(plantSecrets)
-  for (const lines of linesByCommand) {
-    await Promise.all(lines.map(watch.type))
+  const lines = catalogue.entries.flatMap((entry, i) => [
+    ...plantEverywhere(entry, i),
+    ...sample(plantInEach(entry, i), { oneIn: 12, salt: 'secrets' }),
+  ])
+  for (let start = 0; start < lines.length; start += batchSize) {
+    await Promise.all(lines.slice(start, start + batchSize).map(watch.type))
     // Read the page as it grows, because a channel only keeps its newest messages.
     await watch.bot.messages()
   }
@@ -88,7 +107,7 @@ test('no planted secret is in Redis, a log, the audit trail, a backup or the pag
   expect(findLeaks(places, secret)).toEqual([])
 
   // Each recording must be complete enough to have shown a leak.
-  expect(places.page.length).toBeGreaterThan(linesByCommand.flat().length)
+  expect(places.page.length).toBeGreaterThan(lines.length)
   for (const place of ['redis', 'audit', 'backup', 'page'] as const) {
     expect(places[place].join(), place).toContain('password:[secret]')
   }
