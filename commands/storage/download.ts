@@ -210,7 +210,7 @@ export default defineCommand({
 
     // Treat anything that isn't a URL as the name of a container template.
     const url = args.url.trim()
-    // `url` may be a stand-in, which is safe to store and show. `parsedUrl` has the secret parts, so it stays in memory.
+    // `url` may be a stand-in, which is safe to store and show. `parsedUrl` has the secret parts, and is not.
     const parsedUrl = parseDownloadUrl(await services.urls.reveal(url))
     const { name, compression }: StoredFile = parsedUrl
       ? await planStoredFile(context, parsedUrl, args.name)

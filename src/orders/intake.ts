@@ -5,8 +5,9 @@
  * The inbox calls this for every event of every platform. `Forms.prepare` calls it too, because it reads a line
  * without waiting for the inbox. Both get the same result.
  */
-import type { HiddenUrls } from '../core/hidden-urls.ts'
+
 import { redact, redactedPlaceholder } from '../core/redact.ts'
+import type { HiddenUrls } from '../core/values/hidden-urls.ts'
 import type { Click, TypedLine } from './events.ts'
 
 export async function cleanLine(line: TypedLine, urls: HiddenUrls): Promise<TypedLine> {

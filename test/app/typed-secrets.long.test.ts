@@ -13,9 +13,9 @@ import { readArguments, tokenize } from '../../src/syntax/parse.ts'
 import { spellKey } from '../../src/syntax/spanish-arguments.ts'
 import { writeLine } from '../../src/syntax/write-line.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
-import { findLeaks, type SecretWatch, startSecretWatch } from '../fixtures/secret-watch.ts'
 import { realTakeover, TestInstallation } from '../fixtures/test-installation.ts'
 import { sample } from '../sample.ts'
+import { findLeaks, type SecretWatch, startSecretWatch } from './secret-watch.ts'
 
 const secret = 'hunter4x'
 const batchSize = 10

@@ -13,8 +13,8 @@ import { Forms } from '../../src/dialog/forms.ts'
 import { openQueue } from '../../src/engine/store/queues.ts'
 import { fail } from '../../src/simulator/base/fault.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
-import { findLeaks, type SecretWatch, startSecretWatch } from '../fixtures/secret-watch.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
+import { findLeaks, type SecretWatch, startSecretWatch } from './secret-watch.ts'
 
 const secret = 'hunter4x'
 const signedUrl = (name: string) => `https://example.com/${name}.iso?sig=${secret}&se=2027#${secret}`
@@ -181,7 +181,7 @@ test('a dialog of Slack or Discord, which opens without the inbox, stores no sec
 
   const text = `vm snapshot description:password:${secret}`
   const line = { event: 'e1', identity: 'web:admin', target: 'web:general', text, locales: [] }
-  const form = await new Forms(harness.services, () => harness.reader).prepare(line)
+  const form = await new Forms(harness.services).prepare(line)
 
   const { order } = (await harness.services.pendingOrders.find(form!.card))!
   expect(order).toMatchObject({

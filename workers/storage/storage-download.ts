@@ -13,12 +13,12 @@ import { z } from 'zod'
 import { compressions, findAnnouncedPacking } from '../../src/cluster/storage/packed-files.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
-import type { HiddenUrls } from '../../src/core/hidden-urls.ts'
 import { formButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { isDiskImage } from '../../src/core/values/disk-images.ts'
+import type { HiddenUrls } from '../../src/core/values/hidden-urls.ts'
 import { defineWorker, type Leftover, type OutcomeWith, type TaskEffect } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 
@@ -30,7 +30,7 @@ const Download = z.object({
   checksum: z.object({ algorithm: z.string(), sum: z.string() }).optional(),
   /** The format to decompress. Proxmox decompresses the file after verifying the checksum. */
   compression: z.enum(compressions).optional(),
-  /** A URL with secret parts is stored as its stand-in. See core/hidden-urls.ts. */
+  /** A URL with secret parts is stored as its stand-in. See core/values/hidden-urls.ts. */
   from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
 })
 

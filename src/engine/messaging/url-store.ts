@@ -1,11 +1,11 @@
 /**
- * Keeps the real URL for each stand-in (see core/hidden-urls.ts) in Redis, encrypted.
+ * Keeps the real URL for each stand-in (see core/values/hidden-urls.ts) in Redis, encrypted.
  *
  * The encryption is bound to the whole stand-in. So nobody can put the end of a stand-in after another host, and have
  * a card show one address while the job uses a different one.
  */
 import { UserError } from '../../core/errors.ts'
-import { type HiddenUrls, separateSecrets, standInPattern } from '../../core/hidden-urls.ts'
+import { type HiddenUrls, separateSecrets, standInPattern } from '../../core/values/hidden-urls.ts'
 import { KeyspaceStore } from '../store/keyspace-store.ts'
 
 const encryptionPurpose = 'url'

@@ -9,7 +9,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readTextFile } from '../../config/text-file.ts'
-import type { HiddenUrls } from '../../core/hidden-urls.ts'
+import type { HiddenUrls } from '../../core/values/hidden-urls.ts'
 import { parseBlueprint, refuseFile, writeBlueprint } from './blueprint.ts'
 import type { Blueprint, Blueprints } from './schema.ts'
 

@@ -12,7 +12,7 @@ import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 import { type ApplyStep, done, impossible, type StepTitle, todo } from './step.ts'
 
-/** `realUrl` is set if `url` is a stand-in (see core/hidden-urls.ts). It must not be shown or stored. */
+/** `realUrl` is set if `url` is a stand-in (see hidden-urls.ts). It must not be shown or stored. */
 type Download = Blueprint['downloads'][number] & { realUrl?: string }
 
 /** Plans one step for each file. If the file already exists, its step is marked as done. */

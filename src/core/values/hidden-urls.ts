@@ -5,7 +5,7 @@
  * The stand-in is ordinary text, so it passes through sentences, forms, buttons, schedules and retries like any other
  * value. Only the code that needs the real URL asks for it. engine/messaging/url-store.ts keeps it encrypted.
  */
-import { redact, redactAroundUrls, redactedPlaceholder, toPublicUrl } from './redact.ts'
+import { redact, redactAroundUrls, redactedPlaceholder, toPublicUrl } from '../redact.ts'
 
 export interface HiddenUrls {
   /** Returns the text without its secrets, and with a stand-in for each URL that has secret parts. */
@@ -17,7 +17,7 @@ export interface HiddenUrls {
   reveal(url: string): Promise<string>
 }
 
-/** Matches a text that starts with a stand-in. The name in it is 20 characters long, as `RecordCrypto.name` makes it. */
+/** Matches a text that starts with a stand-in. Its last 20 characters come from `RecordCrypto.name`. */
 export const standInPattern = /^[^?#]*\?hidden-[A-Za-z\d]{20}/
 
 /**

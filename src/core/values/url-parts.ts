@@ -4,7 +4,6 @@
  * `new URL` doesn't suit this. It rejects or misreads a password that contains `/`, `?` or `#`, and such a password
  * must be hidden too.
  */
-import { unescape as unescapeQuery } from 'node:querystring'
 
 /**
  * Matches a URL with any scheme. It ends before whitespace, and before any quotes and punctuation that precede the
@@ -47,5 +46,7 @@ export function listUrlSecrets(url: string): string[] {
   const { credentials, suffix } = splitUrl(url)
   const password = credentials.slice(credentials.indexOf(':') + 1, -1)
   const values = suffix.split(/[?#&]/).map((parameter) => parameter.slice(parameter.indexOf('=') + 1))
-  return [password, ...values].flatMap((value) => [value, unescapeQuery(value)])
+  // Unlike `decodeURIComponent`, this accepts a stray `%`.
+  const decode = (value: string): string => new URLSearchParams(`v=${value}`).get('v')!
+  return [password, ...values].flatMap((value) => [value, decode(value)])
 }
