@@ -11,7 +11,7 @@
  * The input is untrusted, so no pattern may allow unbounded backtracking.
  */
 import type { Message } from './message.ts'
-import { splitUrl, urlPattern } from './values/url-parts.ts'
+import { splitUrl, urlPattern } from './url-parts.ts'
 
 export const redactedPlaceholder = '[secret]'
 

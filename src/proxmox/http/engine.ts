@@ -14,7 +14,7 @@
 import type { ApiRequestable } from 'proxmox-api'
 import type { WebSocket } from 'undici'
 import { redact } from '../../core/redact.ts'
-import { listUrlSecrets } from '../../core/values/url-parts.ts'
+import { listUrlSecrets } from '../../core/url-parts.ts'
 import { BadReply, type Call, type Method, OutcomeUnknown, TfaRequired, Unreachable } from '../errors/errors.ts'
 import type { ApiReply } from '../replies/reply.ts'
 import { readAnswer, wasNotForwarded } from './answer.ts'
