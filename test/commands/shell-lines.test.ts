@@ -10,7 +10,7 @@ beforeAll(async () => {
 afterAll(() => harness.close())
 
 test.each([
-  ['storage download url:', 'https://example.com/a.iso?t=1&P1=2;echo'],
+  ['storage download url:', 'https://example.com/t=1&P1=2;echo/a.iso'],
   ['storage add smb type:cifs server:172.16.1.20 username:ana share:', 'VM Backups'],
   ['access realm add school type:ad server:dc1.lab.test domain:lab.test bind:', "cn=O'Neil,dc=x"],
 ])('%s%s is one word of its line', async (start, value) => {
