@@ -90,7 +90,6 @@ export default defineCommand({
         title: describeScreen(guestTitle(facts.guest)),
         fields: [],
         explain: { shell: [], clicks: listConsoleClicks(context, facts) },
-        isPrivate: true,
         // A worker takes the screenshot. `id` identifies this request.
         act: (id) => visitAndShow(context, facts, { id }),
       })
@@ -109,6 +108,8 @@ export default defineCommand({
       title: translate('share', { guest: guestTitle(guest) }),
       fields,
       explain: { shell: [], clicks: [] },
+      // Sharing is more than reading, so the channel sees the result.
+      risk: 'changes',
       act: async () => ({ title, state: 'info', fields, image: { alt: title, url: picture.url } }),
     })
   },

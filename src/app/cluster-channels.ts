@@ -9,3 +9,9 @@ export function listClusterChannels({ channels }: Pick<Config, 'channels'>, clus
   const matchingChannels = cluster ? channels.filter((channel) => (channel.cluster ?? cluster) === cluster) : channels
   return [...new Set(matchingChannels.flatMap(({ post }) => post))]
 }
+
+/** Returns the names of the web chat's channels that always exist: `general` and the configured ones. */
+export function listWebChannels(config: Pick<Config, 'channels'>): string[] {
+  const targets = listClusterChannels(config, undefined).filter((target) => target.startsWith('web:'))
+  return [...new Set(['general', ...targets.map((target) => target.slice('web:'.length))])]
+}

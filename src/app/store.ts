@@ -4,9 +4,15 @@
  * Every record is validated against its schema when it is read. An invalid record, such as one written by a different
  * version of Quorum, is skipped so that it doesn't block work on the others.
  */
+
+import type { Config } from '../config.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
+import { isPrivateLine, listTypedCommands } from '../dialog/private-lines.ts'
+import type { WebChatContext } from '../engine/store/format-4/old-channel.ts'
 import { openStore } from '../engine/store/open-store.ts'
 import type { UnreadableRecord } from '../engine/store/records.ts'
+import type { Catalogue } from '../syntax/catalogue.ts'
+import { listWebChannels } from './cluster-channels.ts'
 import { postWarning } from './post-warning.ts'
 import type { Runtime } from './runtime.ts'
 
@@ -54,7 +60,7 @@ async function announce(kind: string, runtime: Runtime): Promise<void> {
  * @throws StoreRefused
  */
 export async function migrateStore(runtime: Runtime, host: { key: Buffer; dataDir: string }): Promise<void> {
-  const { queueRedis: redis, prefix, recordCrypto, log, audit, config } = runtime
+  const { queueRedis: redis, prefix, recordCrypto, log, audit, config, catalogue } = runtime
   const unreadable = new UnreadableRecords()
 
   await openStore({
@@ -65,6 +71,7 @@ export async function migrateStore(runtime: Runtime, host: { key: Buffer; dataDi
     log,
     tz: config.oncall.tz,
     onUnreadable: (record) => unreadable.report(record, runtime),
+    webChat: describeWebChat(config, catalogue),
     audit: {
       addMigration: () => audit.log.append({ kind: 'migrated', result: 'from-format-1' }),
       async hasMigration(): Promise<boolean> {
@@ -74,3 +81,12 @@ export async function migrateStore(runtime: Runtime, host: { key: Buffer; dataDi
     },
   })
 }
+
+/** Returns what the migration needs to work out who may read the web chat's old messages. */
+export const describeWebChat = (config: Config, catalogue: Catalogue): WebChatContext['webChat'] => ({
+  hasSignIn: config.chat.web?.signIn !== 'none',
+  configuredChannels: listWebChannels(config),
+  accounts: config.people.flatMap(({ ids }) => ids),
+  commandsIn: (text) => listTypedCommands(text, catalogue).map(({ command }) => command),
+  isPrivateLine: (text) => isPrivateLine(text, catalogue),
+})

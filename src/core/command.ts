@@ -198,7 +198,7 @@ export interface ActPlan {
   defaults?: ArgumentDefaults | undefined
   /**
    * Shows the result only to the requester. If the action had to be confirmed, the public card still shows the result,
-   * but without its image and buttons.
+   * but without its image and buttons. A command that only reads and needs more than the role viewer can omit this.
    */
   isPrivate?: true
   /**
@@ -217,7 +217,7 @@ export const answer = (message: Answer): Plan => ({ kind: 'answer', answer: mess
 
 /**
  * Builds an answer that only the requester sees, including its files. If the chat can't show it privately, we don't
- * send it and tell the requester so.
+ * send it and tell the requester so. A command that needs more than the role viewer always answers like this.
  */
 export const answerPrivately = (message: Answer): Plan => answer({ ...message, isPrivate: true })
 

@@ -6,6 +6,7 @@
  * read the message as JSON through the web chat, so its keys and values must stay stable. People read it in a chat and
  * may see less: `abridged` and each `Mark` change what is displayed, but never the values themselves.
  */
+import type { Audience } from './cards/audience.ts'
 import type { TimestampStyle } from './time.ts'
 
 /**
@@ -427,6 +428,17 @@ export interface ListedMessage {
   /** The only user who sees the message, provided that the chat knows who is reading. */
   onlyTo?: string
 }
+
+/** A web chat message as it is stored, with what decides who reads it. */
+export interface StoredMessage extends ListedMessage {
+  /** If omitted, only its author and roles that aren't limited to clusters or pools read the message. */
+  audience?: Audience
+  /** For a message among a user's direct messages, the channel in which they asked without having a role there. */
+  typedIn?: string
+}
+
+/** A new or edited message, before the web chat's log has given it a number and a time. */
+export type MessageEntry = Omit<StoredMessage, 'seq' | 'channel' | 'times' | 'revision' | 'at'>
 
 /** Adds a field to a card, and also to its `abridged` form if it has one. */
 export function withField<Card extends Partial<Message>>(card: Card, field: Field): Card {

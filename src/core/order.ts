@@ -274,6 +274,9 @@ export interface OrderedJob extends Order, Approved {
   /** The role that the plan requires of the requester, if it is higher than the command's role. */
   role?: Role
 
+  /** Set if only the requester sees the job's result. */
+  isPrivate?: true
+
   /** The title of the job's card. */
   title: string
   /** The fields of the job's card. */

@@ -8,7 +8,7 @@
  * One person can have an account on each chat platform. This matters for approvals, which must come from a second
  * person.
  */
-import { isDirectMessage } from './direct-messages.ts'
+import { isDirectMessage, webRecipientOf } from './direct-messages.ts'
 import type { Target } from './message.ts'
 
 /** All roles, from the least to the most privileged. */
@@ -211,9 +211,9 @@ export class Access {
    * on who can enter a channel, so in a direct message such a grant only applies to verified users.
    */
   #grantsAt({ cluster, channel, caller }: RoleScope): readonly Grant[] {
-    // Work out whose direct message this could be: the channel itself if it is a known person's account, or else the
-    // caller.
-    const identity = this.person(channel) ? channel : (caller ?? '')
+    // Work out whose direct message this could be: the account that the target names if it is a known person's, or else
+    // the caller.
+    const identity = webRecipientOf(channel) ?? (this.person(channel) ? channel : (caller ?? ''))
     if (!isDirectMessage({ identity, target: channel })) return this.grants
 
     const clusterChannels = this.#channelsOf?.(cluster === any ? undefined : cluster) ?? []

@@ -79,7 +79,7 @@ async function handleLine(typed: TypedLine, services: DispatchServices): Promise
 
   // Show a waiting note if Proxmox is slow. The reply replaces the note.
   const endWaitingNote = startWaitingNote(
-    async () => ({ key: card, target, thread, language: locale.language }),
+    async () => ({ key: card, asker: identity, target, thread, language: locale.language }),
     services,
   )
   let order: Order | undefined
@@ -356,19 +356,20 @@ async function refuseLateClick(click: Click, locale: Locale, services: DispatchS
  */
 async function placeWaitingNote(click: Click, { language }: Locale, services: DispatchServices): Promise<NotePlace> {
   const { outbox, pendingOrders } = services
+  const asker = click.identity
   const [card, pending] = await Promise.all([outbox.find(click.card), pendingOrders.find(originalCard(click.card))])
   if (pending) {
     const { target, thread } = pending.order
-    return { key: click.card, target, thread, language: card?.language ?? language, isQuestion: true }
+    return { key: click.card, asker, target, thread, language: card?.language ?? language, isQuestion: true }
   }
 
   // This click may have just resolved the question. The reply is then on the card itself, and a note below the card
   // would never be replaced.
   if (card && decidingActions.includes(click.action) && (await pendingOrders.decisionOf(originalCard(card.key)))) {
-    return { key: card.key, target: card.target, language }
+    return { key: card.key, asker, target: card.target, language }
   }
 
   // A reply to a private card goes to that card's channel, even if the click came from somewhere else.
   const target = card?.onlyTo === undefined ? click.target : card.target
-  return { key: answerCardKey(click, services), target, thread: card && threadOfAnswer(card), language }
+  return { key: answerCardKey(click, services), asker, target, thread: card && threadOfAnswer(card), language }
 }

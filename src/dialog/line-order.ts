@@ -133,6 +133,7 @@ export class LineOrder {
     const place = { key: answerCardKey(line, services), target: line.target, thread: line.thread }
     const findPlace = async (): Promise<NotePlace> => ({
       ...place,
+      asker: line.identity,
       language: (await readLocale(line, services)).language,
     })
     const endNote = startWaitingNote(findPlace, services)

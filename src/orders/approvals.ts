@@ -22,6 +22,7 @@ import type { Order, PendingOrder } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { planHash } from './agreed-plan.ts'
+import { findAudience } from './audience.ts'
 import { describeCountdown, startCountdown } from './countdown.ts'
 import type { DispatchServices } from './events.ts'
 import { type ApprovalCard, notifyApprovers } from './notify.ts'
@@ -385,9 +386,11 @@ async function announce(
   { order, version }: PendingOrder,
   { title }: ChangePlan,
   targets: readonly Target[],
-  { channels, hash, outbox }: DispatchServices,
+  services: DispatchServices,
   buildText: (requesterName: string, language: Language) => string,
 ): Promise<void> {
+  const { channels, hash, outbox } = services
+  const audience = findAudience(order, services)
   const request = describeRequest(order)
 
   // Skip the requester's direct messages, where nobody else would see the announcement.
@@ -395,6 +398,6 @@ async function announce(
     const language = channels.languageOf(target) ?? order.language
     const message: Message = { title, state: 'warning', text: buildText(request.by, language), request }
     const key = `solo-${hash([order.card, version, target])}`
-    await outbox.put({ key, target, message, language, order: CardStage.final })
+    await outbox.put({ key, target, audience, message, language, order: CardStage.final })
   }
 }

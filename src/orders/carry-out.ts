@@ -5,6 +5,7 @@
  * After a crash, the same order arrives again, but nothing happens twice: the job gets the same ID, and `services.once`
  * skips the action.
  */
+
 import { CardStage } from '../core/cards/outbox.ts'
 import type { ChangePlan, RunPlan } from '../core/command.ts'
 import type { Message } from '../core/message.ts'
@@ -20,6 +21,7 @@ import {
 import { hasRootOnlyCall, isForRoot } from '../core/permissions.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { planHash } from './agreed-plan.ts'
+import { isPrivateResult } from './audience.ts'
 import type { DispatchServices } from './events.ts'
 import {
   type Agreement,
@@ -62,7 +64,7 @@ export async function carryOutPlan(
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
 
     // Show a single card, unless the result is private and a confirmation has already been shown to the channel.
-    const resultOrder = plan.isPrivate ? toRequesterOnly(order) : order
+    const resultOrder = isPrivateResult(order, plan, services) ? toRequesterOnly(order) : order
     if (resultOrder === order || !agreement) {
       await showChange(resultOrder, message, CardStage.decided, services)
       return
@@ -173,6 +175,7 @@ async function prepareJob(
   const keepsDefaults = agreement !== undefined || order.dueAtMs !== undefined
   if (keepsDefaults) job.defaults = plan.defaults
   if (plan.placement) job.placement = keepsDefaults ? settlePlacement(plan.placement) : plan.placement
+  if (isPrivateResult(order, plan, services)) job.isPrivate = true
   if (plan.role !== undefined) job.role = plan.role
   if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
   if (order.dueAtMs === undefined) return job

@@ -5,6 +5,7 @@
  * access for each job separately, and `findJob` reports a job that the user may not see as unknown.
  */
 
+import { audienceOf } from '../core/cards/audience.ts'
 import { replyCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Caller } from '../core/command.ts'
@@ -147,17 +148,27 @@ async function cancelJob({ id }: JobView, { identity }: Click, { jobs }: Service
 
 /** Posts the latest log lines of the job's Proxmox tasks in the thread of its card. */
 async function showLog(
-  { id, title }: JobView,
-  { event, card: thread, target }: Click,
+  job: JobView,
+  { event, identity, card: thread, target }: Click,
   language: Language,
   { jobs, strings, hash, outbox }: DispatchServices,
 ): Promise<void> {
   const { common } = strings[language]
+  const { id, title } = job
   const log = await jobs.log(id, maxLogLines)
 
   const message: Message = { title: interpolate(common.logTitle, { title }), state: 'info', job: id, thread }
   if (log.length > 0) message.log = log
   else message.text = common.logEmpty
 
-  await outbox.put({ key: replyCardKey(hash(event)), target, thread, message, language, order: CardStage.final })
+  const audience = audienceOf({ ...job, requester: identity })
+  await outbox.put({
+    key: replyCardKey(hash(event)),
+    target,
+    thread,
+    audience,
+    message,
+    language,
+    order: CardStage.final,
+  })
 }

@@ -5,6 +5,7 @@
  * thread. Its key is derived from the card and the reason, so repeating a call after a crash doesn't notify anyone
  * twice.
  */
+import { audienceOf } from '../core/cards/audience.ts'
 import { type Card, CardStage, type Outbox } from '../core/cards/outbox.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
 import { commandButton, type Message, type Target } from '../core/message.ts'
@@ -56,7 +57,17 @@ async function notify(order: Order, { reason, people, message }: Notification, o
   if (mentions.length === 0) return
 
   const key = `n-${card}.${reason}`
-  await outbox.put({ key, target, thread, language, mentions, message: { ...message, thread }, order: CardStage.final })
+  const audience = audienceOf(order)
+  await outbox.put({
+    key,
+    target,
+    thread,
+    language,
+    mentions,
+    audience,
+    message: { ...message, thread },
+    order: CardStage.final,
+  })
 }
 
 /** A card that asks for approval: either the requester's card or a copy of it in another channel. */
@@ -151,7 +162,14 @@ async function showDueNote(job: OrderedJob, message: Message, stage: number, out
     actions: [commandButton(`job show ${id}`, showJob)],
   }
 
-  const card: Card = { key: getDueNoteKey(job), target, language, message: note, order: stage }
+  const card: Card = {
+    key: getDueNoteKey(job),
+    target,
+    language,
+    audience: audienceOf(job),
+    message: note,
+    order: stage,
+  }
   if (thread !== undefined) {
     card.thread = thread
     note.thread = thread

@@ -6,6 +6,7 @@
  * therefore has a stage, and an earlier stage never overwrites a later one. The result `outdated` tells the caller that
  * its update was dropped.
  */
+
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
 import type { ChangePlan, RunPlan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
@@ -15,6 +16,7 @@ import type { Field, Message } from '../core/message.ts'
 import type { Approved, Order, OrderedJob, PendingOrder } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
+import { findAudience, putReply, type ReplyServices } from './audience.ts'
 import type { DispatchServices } from './events.ts'
 import { describeRequest } from './request.ts'
 import { dueFields } from './schedule.ts'
@@ -24,11 +26,12 @@ import { dueFields } from './schedule.ts'
  * @param stage a `CardStage` value
  */
 export async function showOnCard(
-  order: Order & Pick<Card, 'onlyTo' | 'block'>,
+  order: Order & Pick<Card, 'onlyTo' | 'isConfidential' | 'audience' | 'block'>,
   message: Message,
   stage: number,
-  { outbox, clusters }: Pick<DispatchServices, 'outbox' | 'clusters'>,
+  services: ReplyServices & Pick<DispatchServices, 'clusters' | 'catalogue'>,
 ): Promise<'shown' | 'outdated'> {
+  const { outbox, clusters, catalogue } = services
   const { card: key, target, thread, language, cluster } = order
   const seenAtSeconds = await readButtonTimestamp(message, () => clusters.get(cluster))
 
@@ -39,9 +42,11 @@ export async function showOnCard(
     language,
     cluster,
     seenAtSeconds,
+    audience: order.audience ?? findAudience(order, services),
     order: stageOf(order, stage),
   }
   if (order.onlyTo !== undefined) card.onlyTo = order.onlyTo
+  if (order.isConfidential) card.isConfidential = true
   if (order.block !== undefined) card.block = order.block
   if (order.dueAtMs !== undefined) card.neededAtMs = order.dueAtMs
   if (thread !== undefined) {
@@ -49,7 +54,8 @@ export async function showOnCard(
     card.message.thread = thread
   }
 
-  const isStored = await outbox.put(card)
+  const needsNoRole = catalogue.get(order.path)?.command.role === 'anyone'
+  const isStored = await (needsNoRole ? putReply(card, order.requester, services) : outbox.put(card))
   return isStored ? 'shown' : 'outdated'
 }
 
@@ -60,8 +66,8 @@ export const showChange: typeof showOnCard = (order, message, stage, services) =
 export const isInDirectMessage = ({ requester: identity, target }: Order) => isDirectMessage({ identity, target })
 
 /** Makes the order's card visible only to the requester, unless it is in a direct message anyway. */
-export const toRequesterOnly = (order: Order): Order & Pick<Card, 'onlyTo'> =>
-  isInDirectMessage(order) ? order : { ...order, onlyTo: order.requester }
+export const toRequesterOnly = (order: Order): Order & Pick<Card, 'onlyTo' | 'isConfidential'> =>
+  isInDirectMessage(order) ? order : { ...order, onlyTo: order.requester, isConfidential: true }
 
 const maxTitleLength = 150
 

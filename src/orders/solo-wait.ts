@@ -12,6 +12,7 @@ import { interpolate } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import type { PendingOrder } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
+import { findAudience } from './audience.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { canMention } from './notify.ts'
 
@@ -60,6 +61,7 @@ export async function notifyOfWaitEnd({ card, soloFrom }: Click, services: Dispa
   }
 
   const note: Card = { key: getNoteKey(pending, services), target, thread, language, message, order: CardStage.waiting }
+  note.audience = findAudience(pending.order, services)
   if (canMention(requester, target)) note.mentions = [requester]
   await services.outbox.put(note)
 }

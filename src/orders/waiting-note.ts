@@ -5,9 +5,12 @@
  * anything, even a password. If the user clicked on a question, the note is added to that card as a field, and the card
  * keeps its state and buttons.
  */
+
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
 import { type Field, type Message, rewriteFields } from '../core/message.ts'
+import type { Identity } from '../core/roles.ts'
+import { putReply } from './audience.ts'
 import type { DispatchServices } from './events.ts'
 
 /** The delay before the note can appear. It is longer than that of `withProgress`, whose card is more informative. */
@@ -16,6 +19,7 @@ const checkIntervalMs = 100
 
 /** The card on which to show the note. */
 export interface NotePlace extends Pick<Card, 'key' | 'target'> {
+  asker: Identity
   thread?: string | undefined
   language: Language
   /** Set if the card is a pending question that the user has just clicked on. */
@@ -52,17 +56,15 @@ export function startWaitingNote(findPlace: () => Promise<NotePlace>, services: 
   }
 }
 
-async function showNote(
-  { isQuestion, thread, ...place }: NotePlace,
-  { outbox, strings }: DispatchServices,
-): Promise<void> {
+async function showNote({ isQuestion, asker, thread, ...place }: NotePlace, services: DispatchServices): Promise<void> {
+  const { outbox, strings } = services
   const { common } = strings[place.language]
   const card = await outbox.find(place.key)
 
   if (!card) {
     const inThread = thread === undefined ? {} : { thread }
     const message: Message = { title: common.waitingForProxmox, state: 'running', ...inThread }
-    await outbox.put({ ...place, ...inThread, message, order: CardStage.interim })
+    await putReply({ ...place, ...inThread, audience: { asker }, message, order: CardStage.interim }, asker, services)
   } else if (card.order === CardStage.interim) {
     // Add the note to a progress card that has no text. Commands without a cluster, such as `doctor`, show such cards.
     await outbox.put({ ...card, message: { text: common.waitingForProxmox, ...card.message } })

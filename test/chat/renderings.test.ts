@@ -6,6 +6,7 @@ import { render as forSlack, renderPlain } from '../../src/chat/slack/render.ts'
 import { withPlainTimes } from '../../src/chat/web/plain-times.ts'
 import { webSender } from '../../src/chat/web/sender.ts'
 import type { Field, ListedMessage, Message } from '../../src/core/message.ts'
+import { openWebChat } from '../fixtures/web-chat.ts'
 import { messageProblems, pingsOf } from '../stand-ins/discord/message-rules.ts'
 import { specProblems } from '../stand-ins/discord/spec.ts'
 import { blockProblems, textsIn } from '../stand-ins/slack/index.ts'
@@ -23,7 +24,10 @@ const spanish = { language: 'es', simulated: 'SIMULADO' } as const
 /** One message as each platform is given it. */
 async function drawn(message: Message) {
   const written: unknown[] = []
-  const sender = webSender({ write: async (channel, entry) => void written.push({ channel, ...entry }) })
+  const sender = webSender(
+    { write: async (channel, { audience: _audience, ...entry }) => void written.push({ channel, ...entry }) },
+    openWebChat,
+  )
   await sender.post({ key, target: 'web:ops', message, ...(message.thread ? { thread: message.thread } : {}) })
   const web = withPlainTimes(written[0] as ListedMessage)
   return { slack: forSlack(message, key, english), discord: forDiscord(message, key, english), web }

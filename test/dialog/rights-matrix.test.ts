@@ -4,6 +4,7 @@ import { webChat } from '../../src/chat/web/server.ts'
 import { Unavailable } from '../../src/core/errors.ts'
 import type { Click, TypedLine } from '../../src/orders/events.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
+import { openWebChat } from '../fixtures/web-chat.ts'
 
 import {
   account,
@@ -115,12 +116,20 @@ describe('the web chat', () => {
     const session = { identity: 'web:ana', until: Date.now() + 60_000 }
     const chat = webChat({
       inbox: { said: take, clicked: take },
-      channels: { write: async () => {}, after: async () => [], listen: () => () => {} },
+      channels: {
+        writeWithin: async () => 'written',
+        find: async (_, id) => ({ id, author: 'quorum', message: { title: 'A card', state: 'info' } }),
+        after: async () => [],
+        newest: async () => [],
+        exists: async () => true,
+        listen: () => () => {},
+      },
       listChannels: async () => [],
-      channelOf: async () => 'general',
-      cardOf: (message) => `c-${message}`,
+      targetOf: async () => 'web:general',
+      isPrivateLine: () => false,
+      isProvided: () => true,
       complete: async () => [],
-      mayRead: async () => true,
+      ...openWebChat,
       labControl: undefined,
       signIn: options.signIn ?? 'none',
       sessions: {

@@ -15,7 +15,7 @@ import realmSync from '../../../workers/access/realm-sync.ts'
 export default defineCommand({
   aliases: { es: ['probar'] },
   role: 'admin',
-  risk: 'changes',
+  risk: 'reads',
   subjects: { changes: ['realm:{realm}'] },
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({

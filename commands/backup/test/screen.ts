@@ -85,7 +85,6 @@ export default defineCommand({
       title,
       fields: [],
       explain: { shell: [], clicks: [] },
-      isPrivate: true,
       async act() {
         const picture = { png: screen.png, alt: title, takenAtMs: test.atSeconds * 1000 }
         return { title, state: 'info', fields, image: await toPrivateImage({ services, caller }, picture) }

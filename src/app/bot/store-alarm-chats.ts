@@ -8,7 +8,9 @@
 
 import type { ShownCard } from '../../chat/cards.ts'
 import { getShortPicker } from '../../chat/discord/layout.ts'
+import { logOfTarget } from '../../chat/web/sender.ts'
 import { Gone } from '../../core/cards/sending.ts'
+import { directTargetOf } from '../../core/direct-messages.ts'
 import type { Language } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -43,7 +45,8 @@ export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDelive
 
       // Don't delay the web chat's message, because every bot serves its own web chat.
       if (platform === 'web') {
-        return { to: target, send: async () => held.add(target.slice('web:'.length), key, message, runtime.now()) }
+        const log = logOfTarget(target, runtime.config.chat.web?.signIn ?? 'link')
+        return { to: target, send: async () => held.add(log, key, message, runtime.now()) }
       }
 
       return {
@@ -67,7 +70,7 @@ function listRecipients({ config }: Runtime, { cluster, contacts }: Announcement
 
   const recipients = new Map<Target, Language>(channels.map((target) => [target, languageOf(target) ?? 'en']))
   for (const { accounts, language } of contacts) {
-    for (const account of accounts) recipients.set(account, language)
+    for (const account of accounts) recipients.set(directTargetOf(account), language)
   }
   return recipients
 }

@@ -5,6 +5,7 @@
  * functions (`WebPorts`) for everything it needs: submitting input, channel history, sign-in, read permissions and
  * autocompletion. If the course is enabled, classroom/web-ports.ts wraps these to keep the students' channels private.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type HttpServer, serveHttp } from '../../chat/http/serve.ts'
 import { webSender } from '../../chat/web/sender.ts'
@@ -12,10 +13,10 @@ import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
 import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Config, Environment } from '../../config.ts'
-import { orderCardKey } from '../../core/cards/card-keys.ts'
 import { pickLanguage } from '../../core/language.ts'
 import { any, isRoleAtLeast, type RoleScope, roleToRequest } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
+import { isPrivateLine } from '../../dialog/private-lines.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
@@ -30,9 +31,11 @@ import { describeChannels, type Readers, withCompletionCache } from '../channels
 import type { ClassKeys } from '../classroom/admission.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining } from '../classroom/web-ports.ts'
+import { listWebChannels } from '../cluster-channels.ts'
 import { createErrorExplainer } from '../explain-error.ts'
 import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
+import { createChannelRules } from './web-channels.ts'
 
 /** How often we try to store the messages that were held in memory while Redis wasn't accepting writes. */
 const storeHeldIntervalMs = 1000
@@ -60,8 +63,9 @@ export async function openWeb(parts: {
   if (!address) return undefined
   const { queueRedis, subscriber, prefix, recordCrypto, now } = runtime
   const channels = new ChannelLog(queueRedis, subscriber, prefix, recordCrypto, now, parts.held)
-  parts.deliver(webSender(channels))
-  const server = await listenFrom(openChat(parts), address, {
+  const ports = withClass(createPorts(parts), parts)
+  parts.deliver(webSender(channels, ports))
+  const server = await listenFrom(webChat(ports), address, {
     tryNext: parts.lab,
     publicUrl: runtime.config.http.publicUrl,
   })
@@ -95,11 +99,9 @@ export const openSignIn = (
     },
   })
 
-function openChat(parts: Parameters<typeof openWeb>[0]): ReturnType<typeof webChat> {
-  const { registry, classKeys } = parts
-  const ports = createPorts(parts)
-  if (!registry) return webChat(ports)
-  return webChat(classKeys ? withJoining(ports, registry, classKeys) : withCourse(ports, registry))
+function withClass(ports: WebPorts, { registry, classKeys }: Parameters<typeof openWeb>[0]): WebPorts {
+  if (!registry) return ports
+  return classKeys ? withJoining(ports, registry, classKeys) : withCourse(ports, registry)
 }
 
 function createPorts({
@@ -128,19 +130,15 @@ function createPorts({
     inbox,
     channels,
     listHeld: (channel) => held.list().filter((message) => message.channel === channel),
-    listChannels: async () => addConfiguredChannels(config, await channels.list()),
-    mayRead: async (identity, channel) => {
-      const target = `web:${channel}`
-      const scope: RoleScope = { cluster: clusterOf(target) ?? any, channel: target }
-      const role = await access.roleOf(identity, scope)
-      return role !== undefined || (await access.poolsOf(identity, scope, 'viewer')).length > 0
-    },
-    cardOf: (message) => orderCardKey(recordCrypto.name(message)),
+    listChannels: async () => [...new Set([...(await channels.list()), ...listWebChannels(config)])],
+    access,
+    ...createChannelRules(config, access),
+    isPrivateLine: (text) => isPrivateLine(text, runtime.catalogue),
     nameOf: (identity) => access.person(identity)?.name,
     insertPicture: (message) => runtime.pictures.insertInto(message),
-    channelOf: async (card) => {
+    targetOf: async (card) => {
       const stored = await cards.get(card)
-      return stored?.target.startsWith('web:') ? stored.target.slice('web:'.length) : undefined
+      return stored?.target.startsWith('web:') ? stored.target : undefined
     },
     complete: createCompleter({ runtime, config, readers, services }),
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
@@ -153,14 +151,6 @@ function createPorts({
     explain: createErrorExplainer(config),
     report: runtime.report,
   }
-}
-
-/** Returns the channels in use, plus `general` and any configured web channels that have no messages yet. */
-function addConfiguredChannels(config: Config, used: { name: string; at: string }[]): { name: string; at?: string }[] {
-  const posts = config.channels.flatMap(({ post }) => post).filter((target) => target.startsWith('web:'))
-  const configured = ['general', ...posts.map((target) => target.slice('web:'.length))]
-  const unused = new Set(configured.filter((channel) => !used.some(({ name }) => name === channel)))
-  return [...used, ...[...unused].map((name) => ({ name }))]
 }
 
 /** Listens on the given address. With `tryNext`, tries up to `maxExtraPorts` higher ports if the port is taken. */

@@ -11,6 +11,7 @@
 
 import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
+import { directTargetOf } from '../../core/direct-messages.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { Access, type Identity, isRoleAtLeast, type Membership } from '../../core/roles.ts'
@@ -120,7 +121,7 @@ export class Registry implements Teaching {
 
   /** Returns whether the user is listed as a teacher or is an admin of the whole installation. */
   async isTeacher(identity: Identity): Promise<boolean> {
-    const scope = { channel: identity, everything: true }
+    const scope = { channel: directTargetOf(identity), everything: true }
     if (isRoleAtLeast(await this.#courseAccess.roleOf(identity, scope), 'admin')) return true
     return isRoleAtLeast(await this.#host.runtime.access.roleOf(identity, scope), 'admin')
   }
@@ -129,7 +130,7 @@ export class Registry implements Teaching {
     const hasJoinedByPin = this.seatOf(identity)?.record.personalPin !== undefined
     if (hasJoinedByPin) return true
 
-    const courseRole = await this.#courseAccess.roleOf(identity, { channel: identity })
+    const courseRole = await this.#courseAccess.roleOf(identity, { channel: directTargetOf(identity) })
     return isRoleAtLeast(courseRole, 'viewer') || this.isTeacher(identity)
   }
 

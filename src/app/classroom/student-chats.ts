@@ -33,10 +33,10 @@ export class StudentChats {
    */
   async read(student: Identity, seq: number): Promise<ListedMessage[]> {
     const messages = await this.#log.after(courseChannelOf(student), seq)
-    return messages.map(({ onlyTo: _onlyTo, message: { actions: _actions, form: _form, ...message }, ...listed }) => ({
-      ...listed,
-      message,
-    }))
+    return messages.map(({ onlyTo: _onlyTo, audience: _audience, ...listed }) => {
+      const { actions: _actions, form: _form, ...message } = listed.message
+      return { ...listed, message }
+    })
   }
 
   /** Copies what a student typed in Slack or Discord. The first time, also tells them that teachers can read it. */

@@ -41,12 +41,12 @@ export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { cl
   return {
     ...ports,
     classroom: createClassroomPorts(registry),
-    listChannels: async () => (await ports.listChannels()).filter(({ name }) => !isPrivate(name)),
-    async mayRead(identity, channel) {
-      if (channel === teachersChannel) return registry.isTeacher(identity)
-      return isPrivate(channel) ? isOwnChannel(identity, channel) : ports.mayRead(identity, channel)
+    listChannels: async () => (await ports.listChannels()).filter((name) => !isPrivate(name)),
+    isProvided: (channel) => channel === teachersChannel || ports.isProvided(channel),
+    async standingIn(identity, channel) {
+      if (channel !== teachersChannel) return ports.standingIn(identity, channel)
+      return (await registry.isTeacher(identity)) ? 'owner' : 'outsider'
     },
-    mayWrite: (identity, channel) => !isPrivate(channel) || isOwnChannel(identity, channel),
     async complete(request) {
       if (!isCourseChannel(request.channel)) return ports.complete(request)
 
@@ -73,8 +73,10 @@ export function withJoining(ports: WebPorts, registry: Registry, keys: ClassKeys
     ...coursePorts,
     classroom: { ...coursePorts.classroom, invitation: { url: `${ports.publicUrl}/join`, pin: keys.pin } },
     admit: (applicant) => admit(applicant, keys, registry),
-    mayWrite: (identity, channel) =>
-      isOwnChannel(identity, channel) || (identity === teacherIdentity && !isPrivate(channel)),
+    async standingIn(identity, channel) {
+      const isAdmitted = identity === teacherIdentity || isOwnChannel(identity, channel)
+      return isAdmitted ? coursePorts.standingIn(identity, channel) : 'barred'
+    },
   }
 }
 

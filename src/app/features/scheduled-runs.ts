@@ -15,6 +15,7 @@
  */
 
 import type { Config } from '../../config.ts'
+import { audienceOf } from '../../core/cards/audience.ts'
 import { orderCardKey } from '../../core/cards/card-keys.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { OrderedJob } from '../../core/order.ts'
@@ -206,7 +207,7 @@ export async function queueJob(
   await audit.log.append({ kind: 'ordered', who, target, cluster, card, path, line, plan, approvals, job: id })
 
   const message = describeQueuedJob(job, strings[language], nowMs)
-  await outbox.put({ key: card, target, language, message, order: CardStage.queued })
+  await outbox.put({ key: card, target, language, audience: audienceOf(job), message, order: CardStage.queued })
   await jobs.enqueue(job)
 }
 

@@ -342,7 +342,8 @@ function toPost(card: ShownCard, drawings: Post['drawings'], { isRetry, replaced
 }
 
 /** Returns whether a private card may go to the channel if we have no token. Only errors and offers may. */
-const mayBePublic = ({ message, offer }: ShownCard): boolean => message.error !== undefined || offer !== undefined
+const mayBePublic = ({ message, offer, isConfidential }: ShownCard): boolean =>
+  !isConfidential && (message.error !== undefined || offer !== undefined)
 const needsOtherPlace = (result: SendResult): boolean => result.kind === 'rejected' && result.isPlaceClosed === true
 const toPerson = (post: Post, user: string): Post => ({ ...post, card: { ...post.card, target: `discord:${user}` } })
 const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined => userIdOn('discord', onlyTo)

@@ -278,7 +278,7 @@ export function choosePost(card: ShownCard, { answersMessage }: Trigger): 'publi
   if (card.message.replacedBy !== undefined) return 'skip'
   if (findSoleRecipient(card) === undefined) return 'public'
   // `asksBack` is true if the card asks the user to clarify their message.
-  if (!asksBack(card.message)) return 'private'
+  if (card.isConfidential || !asksBack(card.message)) return 'private'
 
   // Typing "yes" can't remove an ephemeral question, so post it as a normal message if that reveals nothing. That is
   // true in a direct message, and for an offer after a mention, since the exact command would show the same plan. Other

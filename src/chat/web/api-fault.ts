@@ -37,6 +37,22 @@ const faults = {
     en: ['You cannot write in #{channel}.', 'Open "My course" in the menu.'],
     es: ['No puedes escribir en #{channel}.', 'Abre "Mi curso" en el menú.'],
   },
+  'not-your-messages': {
+    status: 403,
+    en: ['Only {name} writes in the direct messages of {name}.', 'Use a channel, or type: page {name}'],
+    es: ['Solo {name} escribe en los mensajes directos de {name}.', 'Usa un canal o escribe: page {name}'],
+  },
+  'too-many-channels': {
+    status: 409,
+    en: [
+      '#{channel} was not created: the chat has reached its limit of {max} channels.',
+      'Write in an existing channel, or ask an admin to add this one to channels in quorum.yaml.',
+    ],
+    es: [
+      'No se creó #{channel}: el chat llegó a su límite de {max} canales.',
+      'Escribe en un canal existente o pide a un administrador que agregue este a channels en quorum.yaml.',
+    ],
+  },
   'not-a-teacher': {
     status: 403,
     en: ['Only teachers see the whole class.', '/pve learn progress'],

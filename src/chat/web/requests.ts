@@ -11,6 +11,9 @@ import { replaceTimestampMarks } from '../../core/time.ts'
 import { ApiFault } from './api-fault.ts'
 import { type SessionEnv, webIdentity, withoutWeb } from './session.ts'
 
+/** The ID of an alert or a page ends with its recipient's name, which can itself have 64 characters. */
+const maxIdLength = 160
+
 const identity = z
   .string()
   .trim()
@@ -21,7 +24,8 @@ const channel = z
   .string()
   .trim()
   .normalize('NFC')
-  .regex(/^(?:web:)?[\p{L}\p{N}_.-]{1,64}$/u, 'must be 1 to 64 letters, digits or ._-')
+  // The second form is a user's direct messages, such as `@ana`.
+  .regex(/^(?:web:)?(?:[\p{L}\p{N}_.-]{1,64}|@[\p{L}\p{N}_.@-]{1,64})$/u, 'must be 1 to 64 letters, digits or ._-')
   .transform(withoutWeb)
 
 /**
@@ -33,11 +37,11 @@ export const requests = {
     user: identity,
     channel,
     text: z.string().min(1).max(20_000),
-    thread: z.string().max(64).optional(),
+    thread: z.string().max(maxIdLength).optional(),
   }),
   action: z.object({
     user: identity,
-    messageId: z.string().min(1).max(64),
+    messageId: z.string().min(1).max(maxIdLength),
     actionId: z.string().refine(isActionId),
     /** The hash of the plan that the user is agreeing to, copied from the button's `plan`. */
     plan: z.string().max(64).optional(),

@@ -12,6 +12,7 @@ import { streamSSE } from 'hono/streaming'
 import type { ListedMessage } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { ApiFault } from './api-fault.ts'
+import { type ChannelPorts, resolveChannel } from './channels.ts'
 import { readQuery, requests } from './requests.ts'
 import { requireSession, type SessionEnv, type SessionPorts } from './session.ts'
 import { type ReadPorts, readVisible } from './visible-messages.ts'
@@ -20,11 +21,12 @@ const heartbeatMs = 15_000
 /** How often to retry while Redis is unreachable. */
 const retryMs = 1000
 
-interface StreamPorts extends SessionPorts, ReadPorts {
-  channels: ReadPorts['channels'] & {
-    /** Calls `changed` whenever the channel may have changed. Returns a function that unsubscribes. */
-    listen(channel: string, changed: () => void): () => void
-  }
+interface StreamPorts extends SessionPorts, ReadPorts, ChannelPorts {
+  channels: ReadPorts['channels'] &
+    ChannelPorts['channels'] & {
+      /** Calls `changed` whenever the channel may have changed. Returns a function that unsubscribes. */
+      listen(channel: string, changed: () => void): () => void
+    }
   /** Lists the messages that report a Redis outage. They are held in memory because they can't be stored yet. */
   listHeld?(channel: string): ListedMessage[]
 }
@@ -33,7 +35,8 @@ interface StreamPorts extends SessionPorts, ReadPorts {
 export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
   app.get('/api/stream', async (c) => {
     const lastSeq = c.req.header('last-event-id')
-    const { channel, after } = readQuery(c, requests.list, lastSeq === undefined ? {} : { after: lastSeq })
+    const { channel: name, after } = readQuery(c, requests.list, lastSeq === undefined ? {} : { after: lastSeq })
+    const channel = await resolveChannel(c.get('session')?.identity, name, ports)
     // The default heartbeat is an SSE comment, but browsers don't expose those to scripts. Our page needs the heartbeat
     // to detect a dead connection, so it asks for a real event.
     const heartbeat = c.req.query('heartbeat') === 'event' ? 'event: heartbeat\ndata: \n\n' : ': \n\n'
@@ -55,15 +58,15 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
         'they need a role in the channel',
       )
     }
-    // Check access before opening the stream, while we can still send an error response. The result isn't needed.
-    await readChanges(Number.MAX_SAFE_INTEGER)
+    // Check access before opening the stream, while we can still send an error response.
+    const { log } = await readChanges(Number.MAX_SAFE_INTEGER)
 
     // Turn off nginx's response buffering, which would delay events until the buffer is full.
     c.header('x-accel-buffering', 'no')
     return streamSSE(c, async (stream) => {
       let seq = after
       let wake = () => {}
-      const stopListening = ports.channels.listen(channel, () => wake())
+      const stopListening = ports.channels.listen(log, () => wake())
       stream.onAbort(() => wake())
       // Tell the browser to reconnect after 1 s if the stream breaks.
       await stream.write('retry: 1000\n\n')
@@ -78,6 +81,9 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
           error instanceof ApiFault ? ('ended' as const) : readHeld(seq),
         )
         if (changed === 'ended') break
+        // The user has gained or lost their role in the channel. The other log has other numbers, so start again.
+        if (changed !== undefined && changed.log !== log) break
+        for (const id of changed?.withdrawn ?? []) await stream.writeSSE({ event: 'withdrawn', data: id })
         for (const message of changed?.messages ?? []) {
           await stream.writeSSE({ id: String(message.seq), event: 'message', data: JSON.stringify(message) })
         }

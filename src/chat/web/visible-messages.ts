@@ -1,22 +1,12 @@
-/**
- * Decides which messages in a web chat channel a user may see. Used by both the message list and the event stream.
- *
- * If sign-in is disabled, all messages are visible. Otherwise a message with `onlyTo` is only visible to that user, and
- * the rest require a role in the channel. A user without a role still sees their own messages and the bot's replies to
- * them, so that `whoami` and `help` work.
- */
-import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
-import type { ListedMessage, Message } from '../../core/message.ts'
+/** Lists the messages of a web chat channel that a user may read. Used by the message list and the event stream. */
+import type { Message, StoredMessage } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
 import type { ChatMessage } from './page/wire.ts'
 import { withPlainTimes } from './plain-times.ts'
+import { openReader, type Reader, type ReaderPorts } from './readers.ts'
 
-export interface ReadPorts {
-  channels: { after(channel: string, seq: number): Promise<ListedMessage[]> }
-  /** Returns whether the user has a role in the channel. */
-  mayRead(identity: string, channel: string): Promise<boolean>
-  /** Returns the ID of the card that replies to the user message with this ID. */
-  cardOf(message: string): string
+export interface ReadPorts extends ReaderPorts {
+  channels: { after(log: string, seq: number): Promise<StoredMessage[]> }
   /** Returns the user's display name from the configuration, if there is one. */
   nameOf?(identity: string): string | undefined
   /** Returns the message with its private image filled in. Private images are stored separately from messages. */
@@ -25,6 +15,10 @@ export interface ReadPorts {
 
 interface VisibleChanges {
   messages: ChatMessage[]
+  /** The IDs of the cards that the user could read until an edit made them private, such as a progress note. */
+  withdrawn: string[]
+  /** The log that was read. Each log has its own sequence numbers. */
+  log: string
   /** The sequence number of the newest change that was read, even if the user may not see that change. */
   seq: number
 }
@@ -32,38 +26,47 @@ interface VisibleChanges {
 /**
  * Returns the messages that changed after `seq` and that the user may see.
  * @param identity `undefined` if sign-in is disabled
- * @throws ApiFault `no-role` if the user has no role in the channel and hasn't posted there
+ * @throws ApiFault `no-role` if the user has no role in the channel and hasn't typed there
  */
 export async function readVisible(
   identity: string | undefined,
   channel: string,
   seq: number,
-  { channels, mayRead, cardOf, nameOf, insertPicture }: ReadPorts,
+  ports: ReadPorts,
 ): Promise<VisibleChanges> {
-  const changed = await channels.after(channel, seq)
+  const reader = await openReader(identity, channel, ports)
+  if (identity !== undefined && !(await mayOpen(reader, ports))) throw new ApiFault('no-role', { identity, channel })
 
-  const mayReadAll = identity === undefined || (await mayRead(identity, channel))
-  // A user without a role only sees their own messages and the replies to them, so search the whole history for those.
-  const userMessages = mayReadAll ? [] : (await channels.after(channel, 0)).filter(({ author }) => author === identity)
-  if (!mayReadAll && userMessages.length === 0) throw new ApiFault('no-role', { identity, channel })
-
-  const userMessageAndReplyIds = new Set(userMessages.flatMap(({ id }) => [id, cardOf(id)]))
-  const messages = changed
-    .filter(({ id, onlyTo }) => {
-      if (onlyTo !== undefined && identity !== undefined) return onlyTo === identity
-      // A message with several commands gets one card per command. `firstCardOfBlock` maps each to the ID of the first.
-      return mayReadAll || userMessageAndReplyIds.has(firstCardOfBlock(id))
-    })
-    // Strip `onlyTo` except on private images. Without sign-in only the page knows who is reading, so it needs the
-    // field to decide whether to show the image.
-    .map(({ onlyTo, ...listed }) => (onlyTo !== undefined && listed.message.image ? { ...listed, onlyTo } : listed))
-    .map((listed) => withAuthorName(withPlainTimes(listed), nameOf?.(listed.author)))
-
-  for (const listed of messages) {
-    if (insertPicture && listed.message.image) listed.message = await insertPicture(listed.message)
+  const changed = await ports.channels.after(reader.log, seq)
+  const messages: ChatMessage[] = []
+  const withdrawn: string[] = []
+  for (const stored of changed) {
+    if (await reader.mayRead(stored)) messages.push(await present({ ...stored, channel }, ports))
+    else if (await wasReadable(stored, reader)) withdrawn.push(stored.id)
   }
-  return { messages, seq: changed.at(-1)?.seq ?? seq }
+  return { messages, withdrawn, log: reader.log, seq: changed.at(-1)?.seq ?? seq }
 }
 
-const withAuthorName = (listed: ChatMessage, authorName: string | undefined): ChatMessage =>
-  authorName === undefined ? listed : { ...listed, authorName }
+async function mayOpen({ standing, log, mayRead }: Reader, { channels }: ReadPorts): Promise<boolean> {
+  if (standing !== 'outsider') return standing !== 'barred'
+
+  const isReadable = await Promise.all((await channels.after(log, 0)).map(mayRead))
+  return isReadable.includes(true)
+}
+
+const wasReadable = async ({ onlyTo, ...stored }: StoredMessage, reader: Reader): Promise<boolean> =>
+  onlyTo !== undefined && stored.revision > 1 && reader.mayRead(stored)
+
+/** Converts a stored message to the form that the API returns. */
+async function present(stored: StoredMessage, { nameOf, insertPicture }: ReadPorts): Promise<ChatMessage> {
+  const { onlyTo, audience: _audience, typedIn: _typedIn, ...listed } = stored
+  const { image } = listed.message
+  // Strip `onlyTo` except on private images. Without sign-in only the page knows who is reading, so it needs the field
+  // to decide whether to show the image.
+  const shown: ChatMessage = withPlainTimes(onlyTo !== undefined && image ? { ...listed, onlyTo } : listed)
+
+  const authorName = nameOf?.(listed.author)
+  if (authorName !== undefined) shown.authorName = authorName
+  if (insertPicture && image) shown.message = await insertPicture(shown.message)
+  return shown
+}

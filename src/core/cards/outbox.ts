@@ -9,6 +9,7 @@ import type { Language } from '../language.ts'
 import type { Message, Target } from '../message.ts'
 import type { ArgumentDefaults, Order, PressedButton, ShownPlan } from '../order.ts'
 import type { Identity } from '../roles.ts'
+import type { Audience } from './audience.ts'
 
 /** One message in a chat, which is edited whenever its state changes. */
 export interface Card {
@@ -43,6 +44,10 @@ export interface Card {
    * Shows the card only to this user. If the platform can't do that, others may see an error card, but no other kind.
    */
   onlyTo?: Identity
+  /** Set with `onlyTo` if others must not see the card even if it is an error or an offer. */
+  isConfidential?: true
+  /** Who reads the card in the web chat. Defaults to the roles that cover `cluster`, or else all clusters. */
+  audience?: Audience | undefined
   /** The users and groups to notify when the card is posted. Mentions only come from here, never from a card's text. */
   mentions?: readonly Identity[]
   /**

@@ -4,6 +4,7 @@
  * `answerError` records the error in the audit log and posts a card that explains why nothing was done, with buttons
  * for what the user can do next. Errors that are the user's own mistake are normally shown only to that user.
  */
+
 import { type Card, CardStage, stageOf } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
@@ -12,6 +13,7 @@ import { bestEffort } from '../../core/observed.ts'
 import type { PendingOrder } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
+import { putReply } from '../../orders/audience.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { withAskButton } from '../../orders/flow/ask-for-role.ts'
 import { fillForm } from '../../orders/form.ts'
@@ -47,14 +49,18 @@ export interface UserRequest {
 type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'offer' | 'onlyTo'>
 
 /** Posts a reply on the request's card, in the request's thread if it has one. */
-export async function putAnswer(answer: Answer, attempt: UserRequest, { outbox }: DispatchServices): Promise<void> {
-  const { card: key, target, thread, locale } = attempt
+export async function putAnswer(answer: Answer, attempt: UserRequest, services: DispatchServices): Promise<void> {
+  const { card: key, identity, target, thread, locale } = attempt
   const card: Card = { ...answer, key, target, language: locale.language, order: stageOf(attempt, CardStage.waiting) }
   if (thread !== undefined) {
     card.thread = thread
     card.message = { ...answer.message, thread }
   }
-  await outbox.put(card)
+
+  // An error on a card that the channel has seen keeps that card's readers.
+  if (attempt.isPublic)
+    await services.outbox.put({ ...card, audience: (await services.outbox.find(key))?.audience ?? {} })
+  else await putReply({ ...card, audience: { asker: identity } }, identity, services)
 }
 
 /** Returns the command line to quote when a pending request is rejected, including any values entered in its form. */

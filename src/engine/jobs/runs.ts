@@ -16,7 +16,8 @@
  * are written by Lua scripts that first compare the caller's `token` with BullMQ's lock on the job.
  */
 
-import { type Card, stageOf } from '../../core/cards/outbox.ts'
+import { audienceOf } from '../../core/cards/audience.ts'
+import { type Card, CardStage, stageOf } from '../../core/cards/outbox.ts'
 import { LostJob } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
 import type { OrderedJob } from '../../core/order.ts'
@@ -62,10 +63,15 @@ export const firstJobOf = (id: string): string => id.replace(/-r\d+$/, '')
 export function jobCard(record: JobRecord, order: number, message: Message): Card {
   const { card: key, target, thread, language, cluster } = record
   const jobMessage = { ...message, job: record.id, command: record.path, request: describeRequest(record) }
-  const stage = stageOf(record, order)
+  const audience = audienceOf(record)
+  const card: Card = { key, target, language, cluster, audience, order: stageOf(record, order), message: jobMessage }
 
-  if (thread === undefined) return { key, target, language, cluster, order: stage, message: jobMessage }
-  return { key, target, thread, language, cluster, order: stage, message: { ...jobMessage, thread } }
+  // Only the result is private, because Slack couldn't edit a private card as the job progresses.
+  if (record.isPrivate && order >= CardStage.final) {
+    card.onlyTo = record.requester
+    card.isConfidential = true
+  }
+  return thread === undefined ? card : { ...card, thread, message: { ...jobMessage, thread } }
 }
 
 /**

@@ -1,5 +1,6 @@
 /**
- * Stores the web chat's messages in Redis. The messages are signed, and each channel keeps the newest 2,000.
+ * Stores the web chat's messages in Redis. The messages are signed, and each channel keeps the newest 2,000. A channel
+ * is only deleted once nobody has written in it for 90 days.
  *
  * Every new message and every edit gets the channel's next sequence number (`seq`). The browser remembers the highest
  * number that it has seen and requests everything after it, so an edited message arrives again in its latest state.
@@ -8,31 +9,31 @@
  * While Redis isn't accepting writes, the messages about that failure are held in memory (`HeldMessages`) and listed
  * along with the stored ones.
  */
-import type { ListedMessage, Message } from '../../core/message.ts'
+import type { MessageEntry, StoredMessage } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { lossKey, lossTimeLua } from '../store/data-loss.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
-import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
+import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
 import { HeldMessages } from './held-messages.ts'
 
 const maxMessages = 2000
-/** Once there are more channels than this, the one that has been inactive the longest is deleted. */
-const maxChannels = 200
 /** How long a channel is kept after its last message. */
 const keepForSeconds = 90 * 24 * 3600
 
 /**
  * Stores a new or edited message, trims the channel, and returns the message's sequence number. Returns 0 if the
- * message is unchanged and no messages are held.
+ * message is unchanged and no messages are held, and -1 if the channel is new and `maxListed` channels exist.
  *
  * After a data loss, the numbers continue from the timestamp of the loss, because readers have seen higher numbers than
  * Redis remembers. `lowestSeq` does the same for readers who have seen held messages.
  *
  * KEYS: counter, order, bodies, revisions, times, channels, loss. ARGV: id, body, maxMessages, now, channel, signedNow,
- * keepForSeconds, lowestSeq.
+ * keepForSeconds, lowestSeq, maxListed (empty for no limit).
  */
 const writeScript = `${lossTimeLua}
+local isListed = redis.call('HEXISTS', KEYS[6], ARGV[5]) == 1
+if not isListed and ARGV[9] ~= '' and redis.call('HLEN', KEYS[6]) >= tonumber(ARGV[9]) then return -1 end
 if ARGV[8] == '0' and redis.call('HGET', KEYS[3], ARGV[1]) == ARGV[2] then return 0 end
 local seq = math.max(redis.call('INCR', KEYS[1]), readLossTime(KEYS[7]), tonumber(ARGV[8]))
 redis.call('SET', KEYS[1], string.format('%.0f', seq))
@@ -40,7 +41,7 @@ redis.call('HSET', KEYS[3], ARGV[1], ARGV[2])
 redis.call('HINCRBY', KEYS[4], ARGV[1], 1)
 redis.call('ZADD', KEYS[2], seq, ARGV[1])
 local isNew = redis.call('HSETNX', KEYS[5], ARGV[1], ARGV[4]) == 1
-if isNew and ARGV[6] ~= '' then redis.call('HSET', KEYS[6], ARGV[5], ARGV[6]) end
+if isNew or not isListed then redis.call('HSET', KEYS[6], ARGV[5], ARGV[6]) end
 local old = redis.call('ZRANGE', KEYS[2], 0, -1 - tonumber(ARGV[3]))
 for _, id in ipairs(old) do
   redis.call('ZREM', KEYS[2], id)
@@ -52,11 +53,11 @@ for i = 1, 5 do redis.call('EXPIRE', KEYS[i], ARGV[7]) end
 return seq`
 
 /**
- * Returns the messages after a sequence number as a flat list, with `id, seq, revision, body, time` for each message.
- * KEYS: order, bodies, revisions, times. ARGV: afterSeq, limit.
+ * Returns the latest `limit` messages after a sequence number as a flat list, newest first, with `id, seq, revision,
+ * body, time` for each message. KEYS: order, bodies, revisions, times. ARGV: afterSeq, limit.
  */
 const readScript = `
-local rows = redis.call('ZRANGEBYSCORE', KEYS[1], '(' .. ARGV[1], '+inf', 'WITHSCORES', 'LIMIT', 0, ARGV[2])
+local rows = redis.call('ZREVRANGEBYSCORE', KEYS[1], '+inf', '(' .. ARGV[1], 'WITHSCORES', 'LIMIT', 0, ARGV[2])
 local out = {}
 for i = 1, #rows, 2 do
   out[#out + 1] = rows[i]
@@ -75,10 +76,29 @@ const revisionScript = `
 if redis.call('HEXISTS', KEYS[4], ARGV[1]) == 1 and redis.call('EXISTS', KEYS[2], KEYS[3]) < 2 then return nil end
 return redis.call('GET', KEYS[1])`
 
+/** Removes a channel from the list if its messages have expired. KEYS: order, channels. ARGV: channel. */
+const unlistScript = `if redis.call('EXISTS', KEYS[1]) == 0 then return redis.call('HDEL', KEYS[2], ARGV[1]) end`
+
 /** How many values `readScript` returns for each message. */
 const valuesPerMessage = 5
 
-type MessageBody = Pick<ListedMessage, 'author' | 'threadId' | 'onlyTo' | 'message'>
+/** The signed part of a stored message. */
+export type MessageBody = Omit<MessageEntry, 'id'>
+
+/** Returns the Redis keys of a channel's messages. */
+export function channelKeys(prefix: string, channel: string) {
+  const base = `${prefix}:chan:${channel}`
+  return {
+    counter: `${base}:seq`,
+    order: `${base}:order`,
+    bodies: `${base}:bodies`,
+    revisions: `${base}:revisions`,
+    times: `${base}:times`,
+  }
+}
+
+/** Returns the key of the hash that maps each channel to the time of its newest message. */
+export const channelListKey = (prefix: string): string => `${prefix}:channel-times`
 
 export class ChannelLog {
   readonly #redis: Redis
@@ -119,43 +139,50 @@ export class ChannelLog {
     })
   }
 
-  /** The key of the hash that maps each channel to the time of its newest public message. */
   get #channels(): string {
-    return `${this.#prefix}:channel-times`
+    return channelListKey(this.#prefix)
   }
 
-  #keys = (channel: string) => {
-    const base = `${this.#prefix}:chan:${channel}`
-    return {
-      counter: `${base}:seq`,
-      order: `${base}:order`,
-      bodies: `${base}:bodies`,
-      revisions: `${base}:revisions`,
-      times: `${base}:times`,
-    }
-  }
+  #keys = (channel: string) => channelKeys(this.#prefix, channel)
 
   /** Adds a message, or updates the one with the same ID, and notifies the channel's listeners in all processes. */
-  async write(
+  async write(channel: string, entry: MessageEntry, now: number = this.#now()): Promise<void> {
+    await this.#write(channel, entry, now, undefined)
+  }
+
+  /** Like `write`, but creates no channel once there are `max` channels for which `counts` returns `true`. */
+  async writeWithin(
     channel: string,
-    entry: { id: string; author: string; threadId?: string; onlyTo?: string; message: Message },
-    now: number = this.#now(),
-  ): Promise<void> {
+    entry: MessageEntry,
+    { max, counts }: { max: number; counts(channel: string): boolean },
+  ): Promise<'written' | 'full'> {
+    if (!counts(channel) || (await this.exists(channel))) return this.#write(channel, entry, this.#now(), undefined)
+
+    // Free the places of the channels whose messages have expired.
+    const unlist = (name: string) => this.#redis.eval(unlistScript, 2, this.#keys(name).order, this.#channels, name)
+    await Promise.all((await this.list()).filter(counts).map(unlist))
+
+    const uncounted = (await this.list()).filter((name) => !counts(name))
+    return this.#write(channel, entry, this.#now(), max + uncounted.length)
+  }
+
+  async #write(channel: string, entry: MessageEntry, now: number, maxListed: number | undefined) {
     const { counter, order, bodies, revisions, times } = this.#keys(channel)
     const { id, ...body } = entry
     const signedBody = this.#recordCrypto.wrap('message', `${channel}/${id}`, body)
-    // Don't update the time shown in the channel list for a private message.
-    const signedNow = entry.onlyTo === undefined ? this.#recordCrypto.wrap('channel', channel, now) : ''
+    const signedNow = this.#recordCrypto.wrap('channel', channel, now)
 
     const keys = [counter, order, bodies, revisions, times, this.#channels, lossKey(this.#prefix)]
     const args = [id, signedBody, maxMessages, now, channel, signedNow, keepForSeconds, this.#held.lowestFreeSeq]
-    const seq = await this.#redis.eval(writeScript, keys.length, ...keys, ...args)
-    const isUnchanged = seq === 0
-    if (isUnchanged) return
+    const seq = await this.#redis.eval(writeScript, keys.length, ...keys, ...args, maxListed ?? '')
+    if (seq === -1) return 'full'
 
-    this.#track(channel, { revision: Number(seq) })
-    await this.#redis.publish(`${this.#prefix}:chan`, channel)
-    if ((await this.#redis.hlen(this.#channels)) > maxChannels) await this.#forgetOldest()
+    const isChanged = seq !== 0
+    if (isChanged) {
+      this.#track(channel, { revision: Number(seq) })
+      await this.#redis.publish(`${this.#prefix}:chan`, channel)
+    }
+    return 'written'
   }
 
   /** Moves the held messages from memory to Redis. Rejects if Redis still isn't accepting writes. */
@@ -166,20 +193,6 @@ export class ChannelLog {
     }
   }
 
-  async #forgetOldest(): Promise<void> {
-    const [oldest] = (await this.list()).sort((a, b) => a.at.localeCompare(b.at))
-    if (!oldest) return
-
-    const { counter, ...messageKeys } = this.#keys(oldest.name)
-    // Keep the counter for a while, because other processes compare it with the last number they saw to detect losses.
-    await this.#redis
-      .multi()
-      .hdel(this.#channels, oldest.name)
-      .del(...Object.values(messageKeys))
-      .pexpire(counter, monitorForMs)
-      .exec()
-  }
-
   /** Returns the channel's revision for the `RecordMonitor`, or `undefined` if its data is missing. */
   async #readRevision(channel: string): Promise<RecordState | undefined> {
     const { counter, order, bodies } = this.#keys(channel)
@@ -187,13 +200,26 @@ export class ChannelLog {
     return seq === null ? undefined : { revision: Number(seq) }
   }
 
-  /** Returns all channels, each with the time of its newest public message. */
-  async list(): Promise<{ name: string; at: string }[]> {
+  /** Returns the names of all channels. */
+  async list(): Promise<string[]> {
     const times = await this.#redis.hgetall(this.#channels)
-    return Object.entries(times).flatMap(([name, sealed]) => {
-      const at = this.#recordCrypto.unwrap<number>('channel', name, sealed)
-      return at === undefined ? [] : [{ name, at: new Date(at).toISOString() }]
-    })
+    return Object.keys(times).filter((name) => this.#recordCrypto.unwrap('channel', name, times[name]) !== undefined)
+  }
+
+  async exists(channel: string): Promise<boolean> {
+    return (await this.#redis.exists(this.#keys(channel).order)) === 1
+  }
+
+  /** Returns a stored message, or `undefined` if the channel has none with this ID. */
+  async find(channel: string, id: string): Promise<MessageEntry | undefined> {
+    const signedBody = await this.#redis.hget(this.#keys(channel).bodies, id)
+    const body = this.#recordCrypto.unwrap<MessageBody>('message', `${channel}/${id}`, signedBody)
+    return body && { id, ...body }
+  }
+
+  /** Returns the `count` stored messages that changed last. */
+  newest(channel: string, count: number): Promise<StoredMessage[]> {
+    return this.#readStored(channel, 0, count)
   }
 
   async has(channel: string, id: string): Promise<boolean> {
@@ -201,22 +227,22 @@ export class ChannelLog {
   }
 
   /** Returns the latest state of each message that was added or edited after `seq`, oldest change first. */
-  async after(channel: string, seq: number, limit = maxMessages): Promise<ListedMessage[]> {
+  async after(channel: string, seq: number): Promise<StoredMessage[]> {
     const held = this.#held.list().filter((message) => message.channel === channel)
-    if (held.length === 0) return this.#readStored(channel, seq, limit)
+    if (held.length === 0) return this.#readStored(channel, seq)
 
     // Redis is probably down. If it can't be read, return just the held messages, which tell the user about the
     // failure.
-    const stored = await bestEffort(this.#readStored(channel, seq, limit), 'the held messages say that Redis fails', [])
+    const stored = await bestEffort(this.#readStored(channel, seq), 'the held messages say that Redis fails', [])
     const unstored = held.filter((message) => message.seq > seq && !stored.some(({ id }) => id === message.id))
     return [...stored, ...unstored].sort((a, b) => a.seq - b.seq)
   }
 
-  async #readStored(channel: string, seq: number, limit: number): Promise<ListedMessage[]> {
+  async #readStored(channel: string, seq: number, limit = maxMessages): Promise<StoredMessage[]> {
     const { order, bodies, revisions, times } = this.#keys(channel)
     const flat = (await this.#redis.eval(readScript, 4, order, bodies, revisions, times, seq, limit)) as string[]
 
-    const messages: ListedMessage[] = []
+    const messages: StoredMessage[] = []
     for (let i = 0; i < flat.length; i += valuesPerMessage) {
       const id = flat[i]!
       const [messageSeq, revision, signedBody, timeMs] = flat.slice(i + 1, i + valuesPerMessage)
@@ -233,7 +259,7 @@ export class ChannelLog {
         ...body,
       })
     }
-    return messages
+    return messages.reverse()
   }
 
   /** Calls `changed` whenever the channel may have new or edited messages. Returns a function that unsubscribes. */

@@ -10,7 +10,7 @@ import type { Redis } from './redis.ts'
  * The format that this release writes. Formats 1 and 2 had no format mark. See docs/reference/old-releases.md for what
  * changed in each format.
  */
-export const currentFormat = 4
+export const currentFormat = 5
 
 export const formatKey = (prefix: string): string => `${prefix}:format`
 

@@ -14,13 +14,14 @@ import type { Log } from '../../core/log.ts'
 import { currentFormat, type FormatMark, formatKey, formatMark, refuseNewerFormat, StoreRefused } from './format.ts'
 import { findUnsignedRecords } from './format-1/adopt.ts'
 import { findSignedRecords } from './format-1/migrate.ts'
+import { type Format4Context, findFormat4Records } from './format-4/migrate.ts'
 import { FormatFile } from './format-file.ts'
 import { checkKeyFit } from './key-fit.ts'
-import { applyConversions, type Conversion, type StoreContext } from './migration.ts'
+import { applyConversions, type Conversion } from './migration.ts'
 import { rewriteString } from './rewrite.ts'
 import { scanKeys } from './scan.ts'
 
-interface StoreOptions extends StoreContext {
+interface StoreOptions extends Format4Context {
   key: Buffer
   dataDir: string
   /**
@@ -51,8 +52,8 @@ export async function openStore(store: StoreOptions): Promise<void> {
       await writeMark(store, sealed, { format, hasAdopted: formatFile.has('adopted') })
     } else if (mark.format === 1) {
       await migrateFormat1(store, formatFile, sealed)
-    } else if (mark.format === 3) {
-      await migrateFormat3(store, mark, sealed)
+    } else if (mark.format < currentFormat) {
+      await migrateFormat4(store, mark, sealed)
     } else {
       // The data is up to date. Record on this host that we have seen its format mark.
       return formatFile.add(mark.hasAdopted ? 'adopted' : 'opened')
@@ -79,13 +80,15 @@ const writeMark = ({ redis, prefix, recordCrypto }: StoreOptions, before: string
 /**
  * Detects the format of data that has no valid format mark.
  *
- * Format 2 only differs in not having a mark, so it is treated as current. Signed records in an outdated shape mean
+ * Format 2 only differs in not having a mark, so it is treated as format 4. Signed records in an outdated shape mean
  * format 1. Unsigned records only mean format 1 if there is no sign that a later release has run.
  */
 async function detectFormat(store: StoreOptions, formatFile: FormatFile): Promise<number> {
   if (await hasAny(findSignedRecords(store))) return 1
-  if (formatFile.has('opened') || formatFile.has('adopted') || (await hasSignedCard(store))) return currentFormat
-  return (await hasAny(findUnsignedRecords(store))) ? 1 : currentFormat
+
+  const hasLaterReleaseRun = formatFile.has('opened') || formatFile.has('adopted') || (await hasSignedCard(store))
+  if (!hasLaterReleaseRun && (await hasAny(findUnsignedRecords(store)))) return 1
+  return (await hasAny(findFormat4Records(store))) ? 4 : currentFormat
 }
 
 const hasAny = async (conversions: AsyncGenerator<Conversion>): Promise<boolean> => !(await conversions.next()).done
@@ -100,14 +103,14 @@ async function hasSignedCard({ redis, prefix }: StoreOptions): Promise<boolean> 
 
 async function migrateFormat1(store: StoreOptions, formatFile: FormatFile, sealedMark: string): Promise<void> {
   const { audit, log } = store
-  const formats = { from: 1, to: currentFormat }
+  const formats = { from: 1, to: 4 }
   log.info(formats, 'migrating the stored data')
 
   const wasAdopted = formatFile.has('adopted') || (await audit.hasMigration())
   if (!wasAdopted) await applyConversions(findUnsignedRecords(store), store)
   await applyConversions(findSignedRecords(store), store)
 
-  const hasRaisedMark = await writeMark(store, sealedMark, { format: currentFormat, hasAdopted: true })
+  const hasRaisedMark = await writeMark(store, sealedMark, { format: 4, hasAdopted: true })
   if (!hasRaisedMark) return
 
   await audit.addMigration()
@@ -116,12 +119,14 @@ async function migrateFormat1(store: StoreOptions, formatFile: FormatFile, seale
 }
 
 /**
- * Upgrades from format 3, which only requires updating the mark, because all format 3 records are valid in format 4.
+ * Upgrades from format 4, and from format 3, all of whose records are valid in format 4.
  *
- * The higher number locks out older releases, which would misread newer records. For example, a release that doesn't
- * support the `at:` option would run a job that is hours overdue without asking first.
+ * The higher number also locks out older releases, which would misread newer records. For example, they would show
+ * every message of the web chat to everybody who has a role in its channel.
  */
-async function migrateFormat3(store: StoreOptions, mark: FormatMark, sealedMark: string): Promise<void> {
-  const hasRaisedMark = await writeMark(store, sealedMark, { ...mark, format: 4 })
-  if (hasRaisedMark) store.log.info({ from: 3, to: 4 }, 'the stored data is migrated')
+async function migrateFormat4(store: StoreOptions, mark: FormatMark, sealedMark: string): Promise<void> {
+  await applyConversions(findFormat4Records(store), store)
+
+  const hasRaisedMark = await writeMark(store, sealedMark, { ...mark, format: 5 })
+  if (hasRaisedMark) store.log.info({ from: mark.format, to: 5 }, 'the stored data is migrated')
 }

@@ -79,7 +79,8 @@ export class ChangeTraces {
       const thread = cardKey(incident.id, target)
       const title = interpolate(strings[language].title, { by, line: shortTitle(line) })
       const message: Message = { title, state: 'queued', thread, incident: incident.id }
-      await outbox.put({ key: traceKey(order.card, target), target, thread, message, language, order: 0 })
+      const audience = { cluster: order.cluster }
+      await outbox.put({ key: traceKey(order.card, target), target, thread, audience, message, language, order: 0 })
     }
   }
 
@@ -104,9 +105,9 @@ export class ChangeTraces {
       const outcome = template === undefined ? message.title : interpolate(template, { title: message.title })
       const text = [outcome, message.error?.says].filter(Boolean).join('\n')
       const updatedMessage: Message = { ...trace.message, state: message.state, text }
-      const thread = trace.thread!
+      const place = { key: trace.key, target: channel, thread: trace.thread!, audience: trace.audience }
       // The outbox drops an update with a lower `order`, so an older version of the card can't overwrite a newer one.
-      await outbox.put({ key: trace.key, target: channel, thread, message: updatedMessage, language, order: version })
+      await outbox.put({ ...place, message: updatedMessage, language, order: version })
     }
   }
 

@@ -7,7 +7,9 @@
  * outbox (the delivery queue), under keys derived from the finished shift, and store the new shift last. After a crash
  * in between, the same handover is detected again and the keys prevent duplicate messages.
  */
+
 import { CardStage } from '../../core/cards/outbox.ts'
+import { directTargetOf } from '../../core/direct-messages.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -150,7 +152,7 @@ export class Handovers {
     })
     const message: Message = { title, state: 'info', text: whereToRead }
     const key = `o-${hash([predecessor.person, predecessor.sinceMs, account])}`
-    await outbox.put({ key, target: account, language, message, order: CardStage.final })
+    await outbox.put({ key, target: directTargetOf(account), language, message, order: CardStage.final })
   }
 }
 

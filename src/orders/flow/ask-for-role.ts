@@ -11,14 +11,14 @@
 import { answerCardKey, originalCard, replyCardKey } from '../../core/cards/card-keys.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import { isDirectMessage, type Speaker } from '../../core/direct-messages.ts'
+import { directTargetOf, isDirectMessage, type Speaker } from '../../core/direct-messages.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { type ActionId, type Message, runAction, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
-import { type Identity, isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
+import { any, type Identity, isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
 import { assignArguments } from '../../syntax/parse.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { isComplete } from '../../syntax/repair-hint.ts'
@@ -188,10 +188,12 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
   const listHolders = (target: Target): string[] =>
     access.whoMay(role, toRoleScope({ ...command, cluster }, target), asker.identity)
 
-  // Anyone can message the bot, so for a user without any role we only post in the channel where they already wrote.
-  const isStranger = (await access.grantsOf(asker.identity)).length === 0
-  const targets = isDirectMessage(asker) ? [] : [asker.target]
-  if (!isStranger) targets.push(...channels.posts(cluster))
+  // A user without a role writes in no channel, so we don't post their request anywhere.
+  if ((await access.grantsOf(asker.identity)).length === 0) return undefined
+
+  const hasRoleHere = await access.may(asker.identity, 'viewer', { channel: asker.target, cluster: any, pools: any })
+  const targets = hasRoleHere && !isDirectMessage(asker) ? [asker.target] : []
+  targets.push(...channels.posts(cluster))
 
   for (const target of targets) {
     const [platform] = target.split(':')
@@ -201,13 +203,13 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
     if (accounts.length === 0 || !takesCommands({ identity: asker.identity, target }, services)) continue
     return { kind: target === asker.target ? 'here' : 'elsewhere', target, accounts }
   }
-  if (isStranger) return undefined
 
   // No channel has a holder of the role, so look for a person who has it in their own direct messages.
   for (const account of access.people.flatMap(({ name }) => pages.reachOf(name).accounts)) {
     if (access.samePerson(account, asker.identity)) continue
-    const heldRole = await access.roleOf(account, toRoleScope({ ...command, cluster }, account))
-    if (isRoleAtLeast(heldRole, role)) return { kind: 'direct', target: account, accounts: [account] }
+    const target = directTargetOf(account)
+    const heldRole = await access.roleOf(account, toRoleScope({ ...command, cluster }, target))
+    if (isRoleAtLeast(heldRole, role)) return { kind: 'direct', target, accounts: [account] }
   }
   return undefined
 }
@@ -285,8 +287,8 @@ async function postRequest(
   }
   const seenAtSeconds = refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.get(cluster ?? '')))
   const mentions = accounts.filter((account) => canMention(account, target))
-  if (isNew)
-    await outbox.put({ key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting })
+  const card = { key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting }
+  if (isNew) await outbox.put({ ...card, audience: { cluster, asker: identity } })
 
   // Reply to the asker, or send the page, whose card is then the reply.
   const title = interpolate(labels[kind], { who, channel: target })

@@ -10,6 +10,7 @@
  * After a crash, the same message is handled again. The card key and the job ID are derived from the chat event's ID,
  * so this results in the same card and the same job.
  */
+
 import type { AuditEntry } from '../../core/audit.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { approvalClasses, type ChangePlan, type Plan } from '../../core/command.ts'
@@ -21,6 +22,7 @@ import type { Order, PendingOrder } from '../../core/order.ts'
 import { roleToRequest } from '../../core/roles.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
 import { approvalsNeeded, askToApproveOffer, askToConfirm, needsTypedName } from '../approvals.ts'
+import { findAnswerAudience, isPrivateResult } from '../audience.ts'
 import { carryOutPlan, withClaim } from '../carry-out.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { showForm } from '../form.ts'
@@ -119,15 +121,17 @@ export async function followPlan(planned: Planned, services: DispatchServices, b
   const { plan, agreedPlan } = planned
   // Look up the requester's name every time, because a different user may take over an order, such as a stopped update.
   const order = { ...planned.order, requesterName: services.access.nameOf(planned.order.requester) }
+  const addressed = isPrivateResult(order, plan, services) ? toRequesterOnly(order) : order
 
   if (plan.kind === 'answer') {
-    const { isPrivate, ...answer } = plan.answer
+    const { isPrivate: _isPrivate, ...answer } = plan.answer
     const withNextStep = await services.nextSteps.addToResult({ state: 'info', ...answer }, order, services)
     const message = await withLead(await withPageButton(withNextStep, order, services), order, services)
-    await showOnCard(isPrivate ? toRequesterOnly(order) : order, message, chooseStage(message, before), services)
+    const audience = await findAnswerAudience(order, services)
+    await showOnCard({ ...addressed, audience }, message, chooseStage(message, before), services)
   } else if (order.explain) {
     const message = explainedCard(order, plan, services.strings[order.language])
-    await showOnCard(order, message, chooseStage(message, before), services)
+    await showOnCard(addressed, message, chooseStage(message, before), services)
   } else {
     await askOrCarryOut({ order, plan, agreedPlan }, services, before)
   }

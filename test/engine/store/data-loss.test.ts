@@ -9,6 +9,7 @@ import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { markRedis, writeAtOnce } from '../../fixtures/redis-rollback.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
+import { openWebChat } from '../../fixtures/web-chat.ts'
 import { until } from '../../until.ts'
 
 let testRedis: TestRedis
@@ -40,7 +41,7 @@ test('a message of the web chat that Redis loses before it counts as sent is wri
   const channels = new ChannelLog(redis, testRedis.connection(), prefix, recordCrypto, Date.now)
   const [cards, outbox] = [new CardStore(redis, prefix, recordCrypto), new BullOutbox(redis, prefix, recordCrypto)]
   await outbox.put({ key: 'a', target: 'web:general', order: 0, message })
-  const sender = webSender(loseFirst(channels.write.bind(channels)))
+  const sender = webSender(loseFirst(channels.write.bind(channels)), openWebChat)
   const worker = startDelivery({ redis, prefix, cards, outbox, loops: createLoops(), sender, log })
   testRedis.onClose(() => Promise.all([worker.close(true), outbox.close()]))
   await until(async () => (await cards.lanes('web')).length === 0, 'the delivery')

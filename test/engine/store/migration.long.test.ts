@@ -18,7 +18,7 @@ import { assignArguments, convertArguments } from '../../../src/syntax/parse.ts'
 import { killedRedis } from '../../features/incidents/installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { prefix } from './releases/history.ts'
-import { openFixture } from './releases/installation.ts'
+import { describeOldChat, openFixture } from './releases/installation.ts'
 
 let testRedis: TestRedis
 let redis: Redis
@@ -41,6 +41,7 @@ async function load(fixture: string) {
     key,
     recordCrypto,
     tz: 'UTC',
+    webChat: await describeOldChat(),
     dataDir: newDataDir(),
     log: { info() {}, warn() {} },
     onUnreadable: (record) => void unreadable.push(record),
@@ -90,7 +91,7 @@ test('a migration that is killed halfway is finished by the next start', async (
   const expected = await contents()
   let commandCount = 0
   for (let isKilled = true; isKilled; ) {
-    commandCount += 7
+    commandCount += 23
     await load('format-1')
     isKilled = await openStore({ ...store, redis: killedRedis(redis, commandCount) }).then(
       () => false,
@@ -102,19 +103,23 @@ test('a migration that is killed halfway is finished by the next start', async (
   expect(commandCount).toBeGreaterThan(50)
 })
 
-test('data of format 2 only gets the mark', async () => {
+/** Leaves out the keys that format 5 rewrites: the mark, the web chat and the cards. */
+const withoutChat = (keys: object) =>
+  Object.entries(keys).filter(([key]) => !/^quorum:(?:format$|chan|card:(?!c-planted))/.test(key))
+
+test('data of format 2 only gets the mark and the audiences of its messages', async () => {
   await load('format-2')
   await plantCard({})
   const before = await contents()
   await openStore(store)
-  expect(await contents()).toEqual({ ...before, 'quorum:format': expect.anything() })
+  expect(Object.fromEntries(withoutChat(await contents()))).toEqual(Object.fromEntries(withoutChat(before)))
 })
 
 const readMark = async () => store.recordCrypto.verify('format', '', (await redis.get('quorum:format'))!)
 
 // The first is from 3ba1838, and the others are from da049b8a.
 test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
-  'a restored backup of %s keeps its format until the next start, which changes only the mark',
+  'a restored backup of %s keeps its format until the next start, which changes only the mark and the chat',
   async (fixture) => {
     await load(fixture)
     const backup = await openFixture(fixture)
@@ -124,16 +129,16 @@ test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
 
     await Promise.all([1, 2, 3].map(() => openStore({ ...store, redis: testRedis.connection() })))
 
-    expect(await readMark()).toEqual({ format: 4, hasAdopted: false })
-    expect(await contents()).toEqual({ ...before, 'quorum:format': expect.anything() })
+    expect(await readMark()).toEqual({ format: 5, hasAdopted: false })
+    expect(Object.fromEntries(withoutChat(await contents()))).toEqual(Object.fromEntries(withoutChat(before)))
     expect(await readDataFiles(store.dataDir, prefix)).toEqual(backup.files)
   },
 )
 
-test('format 4 remembers that the unsigned data of format 1 was adopted', async () => {
+test('format 5 remembers that the unsigned data of format 1 was adopted', async () => {
   await redis.set('quorum:format', store.recordCrypto.wrap('format', '', { format: 3, hasAdopted: true }))
   await openStore(store)
-  expect(await readMark()).toEqual({ format: 4, hasAdopted: true })
+  expect(await readMark()).toEqual({ format: 5, hasAdopted: true })
 })
 
 test('unsigned data grants nothing: no command on a button, no job, no approval', async () => {
@@ -188,9 +193,9 @@ test('a damaged record is reported and kept, and all others are migrated', async
 })
 
 test('a newer format is refused, and nothing is changed', async () => {
-  await redis.set('quorum:format', store.recordCrypto.wrap('format', '', { format: 5 }))
+  await redis.set('quorum:format', store.recordCrypto.wrap('format', '', { format: 6 }))
   const before = await contents()
-  await expect(openStore(store)).rejects.toThrow(/format 5.*Install the newer version/)
+  await expect(openStore(store)).rejects.toThrow(/format 6.*Install the newer version/)
   expect(await contents()).toEqual(before)
 })
 

@@ -88,7 +88,14 @@ export class LoopCards {
     const clusters = this.#clusters.filter((name) => name === (loop.cluster ?? name))
     for (const { target, renderContext } of clusters.flatMap(this.#channelsOf)) {
       const { language } = renderContext
-      await this.#runtime.outbox.put({ key: `loop-${cardId}-${target}`, target, order, message: messageIn(language) })
+      const key = `loop-${cardId}-${target}`
+      await this.#runtime.outbox.put({
+        key,
+        target,
+        order,
+        audience: { cluster: loop.cluster },
+        message: messageIn(language),
+      })
     }
   }
 }

@@ -50,7 +50,9 @@ export function postSchedules(
   ) => {
     for (const { target, renderContext } of listChannels(schedule)) {
       const key = toCardKey(schedule, at, target)
-      await outbox.put({ key, target, message: buildCard(renderContext), language: renderContext.language, order })
+      const { language } = renderContext
+      const audience = { cluster: schedule.cluster }
+      await outbox.put({ key, target, audience, message: buildCard(renderContext), language, order })
     }
   }
 
@@ -69,13 +71,22 @@ export function postSchedules(
         const thread = toCardKey(schedule, at, target)
         const message = { ...buildCard(renderContext), thread }
         const { language } = renderContext
-        await outbox.put({ key: `${thread}.outcome`, target, thread, message, language, order: CardStage.final })
+        const audience = { cluster: schedule.cluster }
+        await outbox.put({
+          key: `${thread}.outcome`,
+          target,
+          thread,
+          audience,
+          message,
+          language,
+          order: CardStage.final,
+        })
       }
     },
     async reportEnd(schedule) {
-      const { id, target, language } = schedule
+      const { id, target, cluster, language } = schedule
       const message = scheduleEndCard(schedule, createRenderContext(strings, access, schedule))
-      await outbox.put({ key: `over-${id}`, target, message, language, order: CardStage.final })
+      await outbox.put({ key: `over-${id}`, target, audience: { cluster }, message, language, order: CardStage.final })
     },
   }
 }

@@ -40,7 +40,8 @@ export function startDrillReminder(
     for (const { target, renderContext } of posts(cluster)) {
       const message = overdueCard(groups, drills.proofMaxAgeMs, renderContext, obstacles)
       const key = `overdue-${recordCrypto.name([cluster, monday, target]).slice(0, 12)}`
-      await outbox.put({ key, target, message, language: renderContext.language, order: CardStage.final })
+      const { language } = renderContext
+      await outbox.put({ key, target, audience: { cluster }, message, language, order: CardStage.final })
     }
   }
 

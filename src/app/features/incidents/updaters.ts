@@ -8,9 +8,11 @@
  * - a `VerdictPoster`, which explains why a node went down
  * - if the cluster has a UPS, a loop that reports power cuts
  */
+
 import { openConfigStore } from '../../../cluster/guests/config/config-store.ts'
 import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
+import { audienceOf } from '../../../core/cards/audience.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../../core/cards/replies.ts'
 import { steadyNow } from '../../../core/time.ts'
@@ -95,8 +97,10 @@ export function createIncidentUpdater(
       // Rank a step's end higher, so that a start that is posted again after a crash can't replace it.
       const order = step?.isEnd ? CardStage.final + 1 : CardStage.final
       const key = `${card}.${job}.${makeId(event.key)}`
+      const record = await runtime.runs.record(job)
+      const audience = record ? audienceOf(record) : { cluster }
       // On Slack and Discord, `routeReply` makes the replies of one topic share a message, and drops those for scripts.
-      const routed = routeReply({ ...place, key, order, message: reply })
+      const routed = routeReply({ ...place, key, order, audience, message: reply })
       if (routed) await outbox.put(routed)
     },
     windows: () => oncall.windows(),

@@ -62,11 +62,12 @@ export function startTestSchedules({ runtime, config, jobs, services }: WorkerCo
 /** Creates the scheduler's callbacks for posting. Only a skipped run and the schedule's expiry get a message. */
 function createMessageCallbacks({ outbox }: Runtime): Omit<ScheduleActions<TestSchedule>, 'checkConditions' | 'start'> {
   const post = async (
-    { id, target, language }: TestSchedule,
+    { id, target, cluster, language }: TestSchedule,
     keySuffix: string | number,
     message: Message,
   ): Promise<void> => {
-    await outbox.put({ key: `restore-test-${id}.${keySuffix}`, target, language, message, order: CardStage.final })
+    const key = `restore-test-${id}.${keySuffix}`
+    await outbox.put({ key, target, language, audience: { cluster }, message, order: CardStage.final })
   }
 
   return {

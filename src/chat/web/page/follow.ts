@@ -13,6 +13,8 @@ export type ConnectionState = 'connecting' | 'live' | 'reconnecting'
 interface Listener {
   /** Receives new and edited messages, oldest first. `isFirst` is set for the initial load of existing messages. */
   onMessages(messages: ChatMessage[], isFirst: boolean): void
+  /** Called when a card has become private to somebody else. */
+  onWithdrawn(id: string): void
   /** Called if the server has lost our messages, e.g. after a lab restart. Its current messages are delivered next. */
   onHistoryReplaced(): void
   /** Called with the current state of the connection. */
@@ -54,6 +56,11 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
       const message: ChatMessage = JSON.parse(data)
       if (bufferedEvents) bufferedEvents.push(message)
       else deliver([message])
+    })
+    eventSource.addEventListener('withdrawn', ({ data: id }) => {
+      // Don't look for this card after a reconnect, or its absence would count as a lost history.
+      if (newest?.id === id) newest = undefined
+      listener.onWithdrawn(id)
     })
     eventSource.addEventListener('error', () => handleError(eventSource))
     return eventSource

@@ -25,9 +25,9 @@ import { MessageList } from './message-list.ts'
 import { withoutTakenSteps } from './newest-step.ts'
 import { OpenIncidents } from './open-incidents.ts'
 import { type Page, PageContext } from './page-context.ts'
-import { hrefOf, type Route, useRoute } from './route.ts'
+import { hrefOf, isDirect, type Route, useRoute } from './route.ts'
 import { remember, useSettings } from './settings.ts'
-import { Sidebar } from './sidebar.ts'
+import { ChannelName, Sidebar } from './sidebar.ts'
 import { type Strings, stringsByLanguage } from './texts.ts'
 import { findThread, groupIntoThreads, withoutPicturesOfOthers } from './timeline.ts'
 
@@ -67,7 +67,8 @@ function App(): VNode {
 
   const [draft, setDraft] = useState<{ text: string }>()
   const [sentLineCount, setSentLineCount] = useState(0)
-  useDocumentAttributes(language, theme, room?.title ?? `#${channel}`)
+  const channelTitle = isDirect(channel) ? stringsByLanguage[language].directMessages : `#${channel}`
+  useDocumentAttributes(language, theme, room?.title ?? channelTitle)
 
   // The context through which all components get the language and send clicks.
   const page = useMemo<Page>(
@@ -185,8 +186,7 @@ function Heading({
   room: Room | undefined
   strings: Strings
 }): VNode {
-  const name =
-    room?.title ?? html`<span class="hash" aria-hidden="true">#</span><span class="channel-name">${channel}</span>`
+  const name = room?.title ?? html`<${ChannelName} name=${channel} />`
   if (thread === undefined) return html`<h1>${name}</h1>`
   return html`<h1><a href=${hrefOf(channel)}><${Icon} name="back" />${name}</a><span class="where">${strings.thread}</span></h1>`
 }

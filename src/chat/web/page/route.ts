@@ -12,6 +12,9 @@ export interface Route {
   tab?: 'cluster' | 'panel'
 }
 
+/** Returns whether a channel's name stands for a user's direct messages, as `@ana` does. */
+export const isDirect = (channel: string): boolean => channel.startsWith('@')
+
 /** Returns the link to a channel, or to one of its threads. `thread` can also be the name of a tab. */
 export function hrefOf(channel: string, thread?: string): string {
   return `#${encodeURIComponent(channel)}${thread === undefined ? '' : `/${encodeURIComponent(thread)}`}`

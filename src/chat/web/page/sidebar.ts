@@ -11,7 +11,7 @@ import type { ChannelMark } from './hooks/use-unread.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
-import { hrefOf } from './route.ts'
+import { hrefOf, isDirect } from './route.ts'
 import { labPeople, type Settings, type Theme } from './settings.ts'
 
 interface SidebarProps {
@@ -64,28 +64,41 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
   const [name, setName] = useState('')
   const add = (event: Event) => {
     event.preventDefault()
-    const channel = name.trim().replace(/^#+/, '').replace(/\s+/g, '-')
+    const channel = name
+      .trim()
+      .replace(/^[#@]+/, '')
+      .replace(/\s+/g, '-')
     if (channel === '') return
     setName('')
     location.hash = hrefOf(channel)
     onClose()
   }
+  // With sign-in, the server only lists the user's own direct messages. They come first, because alerts arrive there.
+  const direct = channels.filter(({ name }) => isDirect(name))
   const renderLink = ({ name, unread }: ChannelMark) =>
     html`<li key=${name}>
       <a href=${hrefOf(name)} class=${unread ? 'has-unread' : ''} aria-current=${name === open ? 'page' : undefined} onClick=${onClose}>
-        <span class="hash" aria-hidden="true">#</span><span class="channel-name">${name}</span>
+        <${ChannelName} name=${name} />
         ${unread && html`<span class="unread"><span class="unseen">${strings.unread}</span></span>`}
       </a>
     </li>`
   return html`<nav class="channels" aria-label=${strings.channels}>
+    ${direct.length > 0 && html`<ul class="direct">${direct.map(renderLink)}</ul>`}
     <h2>${strings.channels}</h2>
-    <ul>${channels.map(renderLink)}</ul>
+    <ul>${channels.filter(({ name }) => !isDirect(name)).map(renderLink)}</ul>
     <form class="new-channel" onSubmit=${add}>
       <input type="text" value=${name} maxlength="64" placeholder=${strings.newChannel} aria-label=${strings.newChannel}
         onInput=${(event: Event) => setName((event.currentTarget as HTMLInputElement).value)} />
       ${name.trim() !== '' && html`<button type="submit" class="button">${strings.add}</button>`}
     </form>
   </nav>`
+}
+
+/** Shows a channel as `# general`, and the user's direct messages as `@ Direct messages`. */
+export function ChannelName({ name }: { name: string }): VNode {
+  const { strings } = usePage()
+  const [sign, label] = isDirect(name) ? ['@', strings.directMessages] : ['#', name]
+  return html`<span class="hash" aria-hidden="true">${sign}</span><span class="channel-name">${label}</span>`
 }
 
 /** Lets the user speak as one of the lab's predefined users, or under a custom name. */

@@ -10,6 +10,7 @@
  * crash in between, we store that again under the same key, so no duplicate results.
  */
 
+import { audienceOf } from '../../../core/cards/audience.ts'
 import { orderCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -217,6 +218,7 @@ async function postCard({ order, vmid, dueAt }: ScheduledExpiry, message: Messag
     target,
     language,
     cluster,
+    audience: audienceOf(order),
     seenAtSeconds,
     message: { ...message, fields },
     // `order` here is the message's stage, not a command. This message is never updated.

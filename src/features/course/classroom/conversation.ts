@@ -40,5 +40,8 @@ export function courseChannelOf(identity: Identity): string {
 
 export const isCourseChannel = (target: Target): boolean => target.startsWith(webPrefix)
 
-export const isInOwnConversation = ({ identity, target, isDirect = false }: LineOrigin): boolean =>
-  isDirect || isDirectMessage({ identity, target }) || target === conversationOf(identity)
+export function isInOwnConversation({ identity, target, isDirect = false }: LineOrigin): boolean {
+  if (target === conversationOf(identity)) return true
+  // In the web chat the course has its own channel, so direct messages are always about the real clusters.
+  return !identity.startsWith('web:') && (isDirect || isDirectMessage({ identity, target }))
+}

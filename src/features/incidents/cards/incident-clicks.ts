@@ -27,6 +27,7 @@ import { acceptHandoverAction, handOverAction, takeOverAction, toShowLine } from
 import { createRenderContext } from './incident-lines.ts'
 import { describeIncidentOutlook } from './incident-outlook.ts'
 import { incidentTitle } from './incident-title.ts'
+import { cardKey } from './post-incident.ts'
 import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
 
 const noteField = 'text'
@@ -41,7 +42,9 @@ export function channelsOf(
   posts: readonly Target[],
 ): Target[] {
   // The key of a direct message begins with the incident's ID and ends with its recipient, such as `.slack.U123`.
-  const isOwnDirectMessage = card.startsWith(`${incident}.`) && card.endsWith(`.${identity.replace(':', '.')}`)
+  const namesUser = card.startsWith(`${incident}.`) && card.endsWith(`.${identity.replace(':', '.')}`)
+  // In the web chat, so does the key of the card in a channel that has the user's name.
+  const isOwnDirectMessage = namesUser && card !== cardKey(incident, identity)
   return isOwnDirectMessage ? [target, ...posts] : [target]
 }
 

@@ -32,13 +32,14 @@ export async function postIncident(
   // Only the buttons of a power cut need the cluster to be stored with the card. Other buttons get it from the
   // incident.
   const cluster = findButtonCluster(incident)
+  const audience = { cluster: incident.cluster }
 
   for (const channel of channels) {
     const { target, renderContext } = channel
     const message = incidentCard(incident, renderContext)
     // Queue the card first, because the replies go into its thread.
-    await outbox.put({ key: cardKey(incident.id, target), target, cluster, message, order: incident.version })
-    for (const reply of buildReplies(incident, newEntries, channel)) await outbox.put(reply)
+    await outbox.put({ key: cardKey(incident.id, target), target, cluster, audience, message, order: incident.version })
+    for (const reply of buildReplies(incident, newEntries, channel)) await outbox.put({ ...reply, audience })
   }
 
   // Do this last. After a crash above, the incident is still marked as not shown, so a worker posts it again.

@@ -38,6 +38,7 @@ export async function askToResolve(
     key: thread.replace('.', questionKeyInfix),
     target,
     thread,
+    audience: { cluster: incident.cluster },
     language: locale.language,
     order,
     message,
@@ -53,5 +54,6 @@ export async function closeQuestion(
 ): Promise<void> {
   const thread = key.replace(questionKeyInfix, '.')
   const message = { title, state: 'info', thread } as const
-  await outbox.put({ key, target, thread, language, order: CardStage.decided, message })
+  const audience = (await outbox.find(key))?.audience
+  await outbox.put({ key, target, thread, audience, language, order: CardStage.decided, message })
 }

@@ -9,7 +9,9 @@
  * A person can have several chat accounts, which we try in turn. For example, if Slack hasn't accepted the message
  * after 30 seconds, we try their Discord account. The result is recorded in the incident's timeline.
  */
+
 import type { Outbox } from '../../../core/cards/outbox.ts'
+import { directTargetOf } from '../../../core/direct-messages.ts'
 import { interpolate } from '../../../core/language.ts'
 import { buttonId } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
@@ -156,7 +158,8 @@ export class OncallNotifier {
     }
 
     const cluster = findButtonCluster(incident)
-    await outbox.put({ key, target: identity, cluster, message, order: incident.version, language: context.language })
+    const target = directTargetOf(identity)
+    await outbox.put({ key, target, cluster, message, order: incident.version, language: context.language })
   }
 
   /** Sends a page to its person, or to the channels if it has no person. Skips a page that was already sent. */
@@ -196,7 +199,13 @@ export class OncallNotifier {
       })
       const title = nameClusterInTitle(reminder, incident.cluster, clusterNames)
       const message = { title, state, incident: incident.id } as const
-      await outbox.put({ key: cardKey(page, target), target, message, order: 0 })
+      await outbox.put({
+        key: cardKey(page, target),
+        target,
+        audience: { cluster: incident.cluster },
+        message,
+        order: 0,
+      })
     }
   }
 

@@ -78,6 +78,18 @@ export function rootSettings({ endpoints, readToken, token, fingerprints, root }
   return { clusters: [cluster] }
 }
 
+/** A team with every kind of limit. The account `web:alerts` has the name of a channel. */
+export const teamSettings = {
+  people: ['admin', 'second', 'ana', 'alerts', 'vera', 'cleo', 'pia'].map((name) => ({ name, ids: [`web:${name}`] })),
+  roles: [
+    ...settings.roles,
+    { role: 'operator', who: ['ana', 'alerts'], channels: ['web:alerts'] },
+    { role: 'viewer', who: ['vera'] },
+    { role: 'operator', who: ['cleo'], clusters: ['main'] },
+    { role: 'operator', who: ['pia'], pools: ['web'] },
+  ],
+}
+
 export const classSettings = { classroom: { students: ['web:ana'] } }
 
 export async function setPower(sim: RunningSim, node: string, power: 'on' | 'off'): Promise<void> {

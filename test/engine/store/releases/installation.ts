@@ -5,7 +5,9 @@
 import { readFile } from 'node:fs/promises'
 import { vi } from 'vitest'
 import { localMembership } from '../../../../src/app/membership.ts'
-import { loadConfig, readEnvironment } from '../../../../src/config.ts'
+import { loadCatalogue } from '../../../../src/app/runtime.ts'
+import { describeWebChat } from '../../../../src/app/store.ts'
+import { type Config, loadConfig, readEnvironment } from '../../../../src/config.ts'
 import { readBackupFile } from '../../../../src/engine/store/backup-file.ts'
 import { restoreDataFiles } from '../../../../src/engine/store/data-files.ts'
 import { RecordCrypto } from '../../../../src/engine/store/record-crypto.ts'
@@ -14,7 +16,15 @@ import { writeSnapshot } from '../../../../src/engine/store/snapshot.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { shortTakeoverMs, TestInstallation } from '../../../fixtures/test-installation.ts'
 import { Chat, isAnswer } from '../../../fixtures/web-chat.ts'
-import { type ClusterHistory, currentSettings, prefix, replay, rootSettings, upsSettings } from './history.ts'
+import {
+  type ClusterHistory,
+  currentSettings,
+  prefix,
+  replay,
+  rootSettings,
+  teamSettings,
+  upsSettings,
+} from './history.ts'
 
 const usualDowntimeMs = 60_000
 
@@ -33,6 +43,12 @@ export async function openFixture(name: string, downtimeMs = usualDowntimeMs) {
   vi.spyOn(Date, 'now').mockImplementation(() => Math.round(offsetMs + performance.now()))
   const key = Buffer.from(backup.keyHex!, 'hex')
   return { ...backup, key, recordCrypto: new RecordCrypto(key) }
+}
+
+/** Describes the web chat of the recordings to a migration, as if it had sign-in. */
+export async function describeOldChat() {
+  const config = { chat: {}, channels: currentSettings.channels, people: teamSettings.people }
+  return describeWebChat(config as unknown as Config, await loadCatalogue())
 }
 
 /** Starts the current bot and worker on the data of the recording `name`. */

@@ -29,6 +29,7 @@ import {
   scheduledLines,
   setPower,
   settings,
+  teamSettings,
   upsSettings,
 } from './history.ts'
 import { askAsStudent } from './student.ts'
@@ -48,6 +49,7 @@ function chooseSettings(folder: string): object {
   if (ups) return { ...currentSettings, ...upsSettings(installation.sim, ups.address.port) }
   if (hasRootWorker) return { ...currentSettings, ...rootSettings(installation.sim) }
   if (story === 'records' || story === 'team') return { ...currentSettings, ...classSettings }
+  if (story === 'chat') return { ...currentSettings, ...teamSettings }
   const hasMonitoringListener = ['src/http', 'src/chat/http'].some((http) =>
     existsSync(join(folder, http, 'monitoring.ts')),
   )
@@ -114,6 +116,33 @@ const changes: Change[] = [
   post(1, '/nodes/pve2/qemu', vm(102, 'web1')),
   post(30, '/cluster/ha/resources', { sid: 'vm:100', state: 'started' }),
 ]
+
+if (story === 'chat') {
+  changes.push(post(31, '/pools', { poolid: 'web' }))
+  changes.push({ atSeconds: startSeconds + 32, method: 'PUT', path: '/pools', params: { poolid: 'web', vms: '102' } })
+}
+
+/** Leaves a web chat with direct messages, answers for several roles, and changes inside and outside a pool. */
+async function webChat({ chat }: Release): Promise<void> {
+  await order(chat, 'alerts', 'vm start web1', 'ok')
+  await order(chat, 'general', 'vm start db1', 'ok')
+  for (const line of ['vm list', 'node log pve1', 'audit export', 'job list', 'node list\nteam list'])
+    await chat.answerTo('admin', line)
+  await chat.card(({ title }) => title.includes('Team'), 'the second line of the block')
+  await chat.answerTo('pia', 'vm list')
+
+  await order(chat, 'rotation', 'oncall rotation ana', 'ok')
+  for (const name of ['ana', 'alerts']) {
+    await chat.say('admin', `page ${name} please call the vendor`, 'pages')
+    await chat.card((_, { id }) => id.startsWith('page.'), 'the page', name)
+  }
+  await chat.answerTo('ana', 'whoami', 'ana')
+
+  changes.push({ atSeconds: clock.now(), failedNode: 'pve3' })
+  await setPower(installation.sim, 'pve3', 'off')
+  clock.setSpeed(5)
+  await chat.card(({ incident }) => incident !== undefined, 'the alert', 'ana')
+}
 
 /** Leaves finished, running and queued jobs, a pending approval, a schedule and an open incident. */
 async function office({ chat, killWorker }: Release): Promise<void> {
@@ -281,7 +310,7 @@ try {
     return params.name === 'unanswered' ? new Promise(() => {}) : reply
   }
   clock.setSpeed(1)
-  await { office, queue, drill, records, maintenance, update, team, outage, proofs }[story]!(
+  await { office, queue, drill, records, maintenance, update, team, outage, proofs, chat: webChat }[story]!(
     await startRelease(release),
   )
   await killAll()

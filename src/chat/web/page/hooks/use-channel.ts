@@ -63,6 +63,10 @@ export function useChannel(channel: string, readUntil: string | undefined): Chan
           }
         })
       },
+      onWithdrawn(id) {
+        const without = (timeline: Timeline): Timeline => new Map([...timeline].filter(([key]) => key !== id))
+        setState((previous) => ({ ...previous, timeline: without(previous.timeline) }))
+      },
       onHistoryReplaced: () => setState({ ...initialState, isHistoryReplaced: true }),
       onLink: (link) => setState((previous) => ({ ...previous, link })),
       onFault: (fault) => setState((previous) => ({ ...previous, fault })),

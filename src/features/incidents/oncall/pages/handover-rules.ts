@@ -2,6 +2,7 @@
  * Helps the `page` command with handovers, in which a user asks a colleague to take over an incident. Picks the
  * incidents that the user may mean, and checks that the colleague has the role needed to accept.
  */
+import { directTargetOf } from '../../../../core/direct-messages.ts'
 import type { Target } from '../../../../core/message.ts'
 import { type Identity, isRoleAtLeast } from '../../../../core/roles.ts'
 import type { Services } from '../../../../core/services.ts'
@@ -27,8 +28,7 @@ export async function listOperatorAccounts(
   const operators: Identity[] = []
   for (const account of pages.reachOf(person).accounts) {
     const roles = await Promise.all(
-      // An account's ID is also the target of its direct messages.
-      [channel, account].map((place) => access.roleOf(account, { cluster, channel: place })),
+      [channel, directTargetOf(account)].map((place) => access.roleOf(account, { cluster, channel: place })),
     )
     if (roles.some((role) => isRoleAtLeast(role, 'operator'))) operators.push(account)
   }

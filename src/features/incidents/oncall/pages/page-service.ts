@@ -9,8 +9,10 @@
  * The key of every message and push notification is derived from the page's ID, and messages are rendered from the
  * stored page. Repeating a call after a crash, or in several workers at once, therefore never creates a duplicate.
  */
+
 import type { WriteAudit } from '../../../../core/audit.ts'
 import { CardStage, type Outbox } from '../../../../core/cards/outbox.ts'
+import { directTargetOf } from '../../../../core/direct-messages.ts'
 import type { Language } from '../../../../core/language.ts'
 import type { Target } from '../../../../core/message.ts'
 import type { Strings } from '../../../../core/ports.ts'
@@ -190,7 +192,7 @@ export class PageService implements Pages {
     const putNotice = async (key: string): Promise<void> => {
       const { language } = await renderContextOf(by, by)
       const message = writeSenderNotice(page, language)
-      await outbox.put({ key, target: by, message, language, order: getCardOrder(page) })
+      await outbox.put({ key, target: directTargetOf(by), message, language, order: getCardOrder(page) })
     }
 
     const reminderKey = `handover.${id}.unanswered`
@@ -206,7 +208,7 @@ export class PageService implements Pages {
     const context = await renderContextOf(page.request.person, account)
     await outbox.put({
       key: toPageCardKey(page.request.id, account),
-      target: account,
+      target: directTargetOf(account),
       message: writeDirectMessage(page, context),
       language: context.language,
       order: getCardOrder(page),
@@ -222,12 +224,12 @@ export class PageService implements Pages {
     const commandReply = await cards.get(page.request.id)
     if (!commandReply?.message.request) return
 
-    const { key, target, thread, language = 'en' } = commandReply
+    const { key, target, thread, audience, language = 'en' } = commandReply
     const message = {
       ...writeStatusCard(page, { language, strings: strings[language] }),
       request: commandReply.message.request,
     }
-    const card = { key, target, language, message, order: getCardOrder(page) }
+    const card = { key, target, audience, language, message, order: getCardOrder(page) }
     await outbox.put(thread === undefined ? card : { ...card, thread, message: { ...message, thread } })
   }
 }

@@ -3,7 +3,9 @@
  * acknowledgement by polling the message's "receipt", which bypasses the chat and its role check, so we check the role
  * here instead.
  */
+
 import { isGroup } from '../../../../config/people-kinds.ts'
+import { directTargetOf } from '../../../../core/direct-messages.ts'
 import type { Target } from '../../../../core/message.ts'
 import type { Access, Identity } from '../../../../core/roles.ts'
 
@@ -20,8 +22,9 @@ export function mayAcknowledgeByReceipt(
   const accounts = access.accountsOf(person)
   if (accounts.length === 0) return true
 
-  // A direct message is a channel too, identified by the recipient's account.
-  const operators = [...accounts, ...channels].flatMap((channel) => access.whoMay('operator', { cluster, channel }))
+  // A role in the person's direct messages counts too.
+  const places = [...accounts.map(directTargetOf), ...channels]
+  const operators = places.flatMap((channel) => access.whoMay('operator', { cluster, channel }))
   return operators.some((who) => accounts.some((account) => mayIncludeAccount(who, account, access)))
 }
 

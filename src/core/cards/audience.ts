@@ -1,0 +1,33 @@
+/**
+ * Describes who may read a card in the web chat, where Quorum decides that for each message. In Slack and Discord,
+ * every member of a channel reads its cards unless they have `onlyTo`.
+ */
+import type { Order } from '../order.ts'
+import { type Identity, isRoleAtLeast, type RequiredRole, type Role, roleToRequest } from '../roles.ts'
+
+/** What a message is about. A reader's role must cover all of it, so `{}` is only for roles without such limits. */
+export interface Audience {
+  /** The only cluster that the message is about. */
+  cluster?: string | undefined
+  /** The pools of all the guests that the message names. */
+  pools?: readonly string[] | undefined
+  /** The user whose request the message answers, who reads it whatever their role covers. */
+  asker?: Identity | undefined
+  /** The role that other readers need. Defaults to viewer. */
+  role?: Role | undefined
+}
+
+/** Returns the audience of the cards about an order or its job. */
+export function audienceOf(order: Pick<Order, 'requester' | 'cluster' | 'everything' | 'within'>): Audience {
+  const { requester: asker, cluster, everything, within } = order
+  if (everything || cluster === '') return { asker }
+  if (within === undefined) return { asker, cluster }
+
+  const pools = [...within.guests.map(({ pool }) => pool), ...within.pools]
+  // No role that is limited to pools covers a guest without a pool.
+  return pools.every((pool) => pool !== undefined) ? { asker, cluster, pools } : { asker, cluster }
+}
+
+/** Returns whether a viewer is refused this command, and so must not read its answers to somebody else either. */
+export const needsMoreThanViewer = (command: { role: RequiredRole; requesterRole?: Role }): boolean =>
+  !isRoleAtLeast('viewer', roleToRequest(command))
