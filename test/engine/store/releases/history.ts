@@ -19,6 +19,7 @@ export type Change =
   | { atSeconds: number; outdatedNode: string }
   | { atSeconds: number; updatedNode: string }
   | { atSeconds: number; crashedVmid: number }
+  | { atSeconds: number; pool: string; pooledVmid: number }
 
 export interface ClusterHistory {
   startSeconds: number
@@ -108,6 +109,7 @@ export async function replay(sim: RunningSim, { changes, endSeconds }: ClusterHi
     else if ('outdatedNode' in change) publishUpdates(sim.cluster, nodeByName(sim.cluster, change.outdatedNode)!)
     else if ('updatedNode' in change) installUpdates(sim, change.updatedNode)
     else if ('crashedVmid' in change) crashGuest(sim.cluster, change.crashedVmid)
+    else if ('pool' in change) addPool(sim, change.pool, change.pooledVmid)
     else {
       // Drop the digest. A guest that the release created gets different random IDs here, so it wouldn't match.
       const { digest: _digest, ...params } = change.params
@@ -117,6 +119,10 @@ export async function replay(sim: RunningSim, { changes, endSeconds }: ClusterHi
   }
   await clock.advance(Math.max(0, endSeconds - clock.now()))
   caller.player.close()
+}
+
+function addPool({ cluster }: RunningSim, poolid: string, vmid: number): void {
+  cluster.nodes[0]!.config.access.pools.set(poolid, { poolid, vmids: new Set([vmid]), storages: new Set() })
 }
 
 /** Marks a node's updates as installed. apt did this in a terminal, so it isn't among the recorded API calls. */

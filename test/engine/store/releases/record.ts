@@ -117,10 +117,7 @@ const changes: Change[] = [
   post(30, '/cluster/ha/resources', { sid: 'vm:100', state: 'started' }),
 ]
 
-if (story === 'chat') {
-  changes.push(post(31, '/pools', { poolid: 'web' }))
-  changes.push({ atSeconds: startSeconds + 32, method: 'PUT', path: '/pools', params: { poolid: 'web', vms: '102' } })
-}
+if (story === 'chat') changes.push({ atSeconds: startSeconds + 31, pool: 'web', pooledVmid: 102 })
 
 /** Leaves a web chat with direct messages, answers for several roles, and changes inside and outside a pool. */
 async function webChat({ chat }: Release): Promise<void> {
