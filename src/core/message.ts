@@ -6,7 +6,7 @@
  * read the message as JSON through the web chat, so its keys and values must stay stable. People read it in a chat and
  * may see less: `abridged` and each `Mark` change what is displayed, but never the values themselves.
  */
-import type { Audience } from './cards/audience.ts'
+import type { Audience } from './audience.ts'
 import type { TimestampStyle } from './time.ts'
 
 /**

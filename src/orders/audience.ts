@@ -5,7 +5,7 @@
  * role there. In the web chat, a card's `audience` also keeps it from roles that don't cover what it is about.
  */
 
-import { type Audience, audienceOf, needsMoreThanViewer } from '../core/cards/audience.ts'
+import { type Audience, audienceOf, needsMoreThanViewer } from '../core/audience.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Plan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'

@@ -33,7 +33,7 @@ export async function showOnCard(
 ): Promise<'shown' | 'outdated'> {
   const { outbox, clusters, catalogue } = services
   const { card: key, target, thread, language, cluster } = order
-  const seenAtSeconds = await readButtonTimestamp(message, () => clusters.get(cluster))
+  const seenAtSeconds = await readButtonTimestamp(message, () => clusters.withoutNames(cluster))
 
   const card: Card = {
     key,

@@ -10,6 +10,7 @@ import type { ClassroomPorts } from '../../chat/web/classroom.ts'
 import type { Gradebook, GradebookEntry } from '../../chat/web/page/wire.ts'
 import type { WebPorts } from '../../chat/web/server.ts'
 import type { Language } from '../../core/language.ts'
+import { autocomplete } from '../../dialog/autocomplete.ts'
 import { conversationOf, isCourseChannel } from '../../features/course/classroom/conversation.ts'
 import {
   abbreviateEntry,
@@ -22,7 +23,6 @@ import {
 import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
 import { isPassing, passMark } from '../../features/course/grades.ts'
 import { viewOpenPart } from '../../features/course/parts/open-part.ts'
-import { complete } from '../../syntax/complete.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
@@ -34,10 +34,23 @@ const isOwnChannel = (identity: string, channel: string): boolean => conversatio
 const isPrivate = (channel: string): boolean => isCourseChannel(`web:${channel}`)
 
 /**
- * Adds the course to the web chat. A student's channel is never listed, and nobody else can read or write it, whatever
- * their role. Only teachers can list and read the teachers' channel.
+ * Reserves each student's channel for that student, whatever the role of anybody else. This also applies while the
+ * course is turned off, because the channels remain.
  */
-export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { classroom: ClassroomPorts } {
+export function withStudentChannels(ports: WebPorts): WebPorts {
+  return {
+    ...ports,
+    isProvided: (channel) => isPrivate(channel) || ports.isProvided(channel),
+    async standingIn(identity, channel) {
+      if (!isPrivate(channel)) return ports.standingIn(identity, channel)
+      return isOwnChannel(identity, channel) ? 'owner' : 'barred'
+    },
+  }
+}
+
+/** Adds the course to the web chat. A student's channel is never listed. Only teachers have the teachers' channel. */
+export function withCourse(chatPorts: WebPorts, registry: Registry): WebPorts & { classroom: ClassroomPorts } {
+  const ports = withStudentChannels(chatPorts)
   return {
     ...ports,
     classroom: createClassroomPorts(registry),
@@ -51,17 +64,7 @@ export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { cl
       if (!isCourseChannel(request.channel)) return ports.complete(request)
 
       const lab = await registry.seatOf(request.identity)?.open()
-      if (!lab) return []
-
-      const language = (await lab.services.preferences.language(request.identity)) ?? 'en'
-      const proxmox = lab.student.cluster.proxmox()
-      return complete(request.text, lab.services.catalogue, {
-        language,
-        proxmox,
-        lists: lab.services,
-        may: () => true,
-        limit: 20,
-      })
+      return lab ? autocomplete({ ...request, channel: conversationOf(request.identity) }, lab.services) : []
     },
   }
 }

@@ -34,8 +34,8 @@ export function webSender(channels: { write(log: string, entry: MessageEntry): P
 }
 
 function toEntry({ key, target, thread, onlyTo, audience, cluster, message }: ShownCard): MessageEntry {
-  const entry: MessageEntry = { id: key, author: 'quorum', audience: audience ?? { cluster }, message }
-  if (thread !== undefined) entry.threadId = thread
+  const inThread = thread === undefined ? {} : { threadId: thread }
+  const entry: MessageEntry = { id: key, author: 'quorum', ...inThread, audience: audience ?? { cluster }, message }
 
   const onlyReader = webRecipientOf(target) ?? onlyTo
   if (onlyReader !== undefined) entry.onlyTo = onlyReader

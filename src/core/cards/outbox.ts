@@ -5,11 +5,12 @@
  * A card is a chat message with a key. Putting the same key again edits that message, for example from "queued" to
  * "running" to the result. `src/engine/messaging` stores and delivers the cards.
  */
+
+import type { Audience } from '../audience.ts'
 import type { Language } from '../language.ts'
 import type { Message, Target } from '../message.ts'
 import type { ArgumentDefaults, Order, PressedButton, ShownPlan } from '../order.ts'
 import type { Identity } from '../roles.ts'
-import type { Audience } from './audience.ts'
 
 /** One message in a chat, which is edited whenever its state changes. */
 export interface Card {

@@ -9,8 +9,10 @@
  * While Redis isn't accepting writes, the messages about that failure are held in memory (`HeldMessages`) and listed
  * along with the stored ones.
  */
+
 import type { MessageEntry, StoredMessage } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
+import { channelKeys, channelListKey, type MessageBody } from '../store/channel-keys.ts'
 import { lossKey, lossTimeLua } from '../store/data-loss.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
@@ -81,24 +83,6 @@ const unlistScript = `if redis.call('EXISTS', KEYS[1]) == 0 then return redis.ca
 
 /** How many values `readScript` returns for each message. */
 const valuesPerMessage = 5
-
-/** The signed part of a stored message. */
-export type MessageBody = Omit<MessageEntry, 'id'>
-
-/** Returns the Redis keys of a channel's messages. */
-export function channelKeys(prefix: string, channel: string) {
-  const base = `${prefix}:chan:${channel}`
-  return {
-    counter: `${base}:seq`,
-    order: `${base}:order`,
-    bodies: `${base}:bodies`,
-    revisions: `${base}:revisions`,
-    times: `${base}:times`,
-  }
-}
-
-/** Returns the key of the hash that maps each channel to the time of its newest message. */
-export const channelListKey = (prefix: string): string => `${prefix}:channel-times`
 
 export class ChannelLog {
   readonly #redis: Redis

@@ -18,7 +18,7 @@ import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { type ActionId, type Message, runAction, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
-import { any, type Identity, isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
+import { any, type Identity, roles, roleToRequest } from '../../core/roles.ts'
 import { assignArguments } from '../../syntax/parse.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { isComplete } from '../../syntax/repair-hint.ts'
@@ -208,8 +208,8 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
   for (const account of access.people.flatMap(({ name }) => pages.reachOf(name).accounts)) {
     if (access.samePerson(account, asker.identity)) continue
     const target = directTargetOf(account)
-    const heldRole = await access.roleOf(account, toRoleScope({ ...command, cluster }, target))
-    if (isRoleAtLeast(heldRole, role)) return { kind: 'direct', target, accounts: [account] }
+    const hasRole = await access.may(account, role, toRoleScope({ ...command, cluster }, target))
+    if (hasRole) return { kind: 'direct', target, accounts: [account] }
   }
   return undefined
 }
@@ -285,7 +285,8 @@ async function postRequest(
     request: { by: asker, line },
     actions: [{ id: takeAction, label: labels.run, line, style: 'primary' }],
   }
-  const seenAtSeconds = refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.get(cluster ?? '')))
+  const seenAtSeconds =
+    refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.withoutNames(cluster ?? '')))
   const mentions = accounts.filter((account) => canMention(account, target))
   const card = { key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting }
   if (isNew) await outbox.put({ ...card, audience: { cluster, asker: identity } })

@@ -7,9 +7,9 @@ import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { setPower } from '../../engine/store/releases/history.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
-import { signInTo, type Visitor } from '../../fixtures/signed-in-chat.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
+import { signInTo, type Visitor } from './visitor.ts'
 
 const prefix = 'audience'
 /** `ops` has the name of a channel, and `eva` has no role. */

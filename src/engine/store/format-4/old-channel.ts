@@ -4,7 +4,7 @@
  * We go by what is still stored: the typed line that a card answers, and the card's order, job or incident. If none of
  * them tells us what a message is about, only roles that aren't limited to clusters or pools read it.
  */
-import { type Audience, audienceOf, needsMoreThanViewer } from '../../../core/cards/audience.ts'
+import { type Audience, audienceOf, needsMoreThanViewer } from '../../../core/audience.ts'
 import { firstCardOfBlock, isOrderCardKey, orderCardKey, originalCard } from '../../../core/cards/card-keys.ts'
 import type { Card } from '../../../core/cards/outbox.ts'
 import type { Command } from '../../../core/command.ts'
@@ -28,7 +28,7 @@ export interface WebChatContext extends StoreContext {
   }
 }
 
-export interface Readers {
+export interface MessageReaders {
   audience: Audience
   onlyTo?: Identity | undefined
   /** Whether the message belongs among the direct messages of the account that has the channel's name. */
@@ -66,7 +66,7 @@ export class OldChannel {
   }
 
   /** @param card the card that the message shows, if it is still stored */
-  async findReaders(entry: MessageEntry, card: Pick<Card, 'cluster'> | undefined): Promise<Readers> {
+  async findReaders(entry: MessageEntry, card: Pick<Card, 'cluster'> | undefined): Promise<MessageReaders> {
     const { author, message } = entry
     const isLine = author !== 'quorum'
     const audience = isLine ? {} : await this.#findAudience(entry, card)

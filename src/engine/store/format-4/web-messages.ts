@@ -4,16 +4,16 @@
  *
  * A message that has an `audience` is already converted. Each one is rewritten atomically, and only if it is unchanged.
  */
+import { firstCardOfBlock } from '../../../core/cards/card-keys.ts'
 import type { Card } from '../../../core/cards/outbox.ts'
 import { directTargetOf } from '../../../core/direct-messages.ts'
 import type { Message, MessageEntry } from '../../../core/message.ts'
-import { channelKeys, channelListKey, type MessageBody } from '../../messaging/channel-log.ts'
-import { laneOf } from '../../messaging/outbox.ts'
+import { channelKeys, channelListKey, type MessageBody } from '../channel-keys.ts'
 import type { Conversion } from '../migration.ts'
 import { readRecord } from '../records.ts'
 import { rewriteHash } from '../rewrite.ts'
 import { scanKeys } from '../scan.ts'
-import { OldChannel, type Readers, type WebChatContext } from './old-channel.ts'
+import { type MessageReaders, OldChannel, type WebChatContext } from './old-channel.ts'
 
 /**
  * Moves a message to another log, with its number, revision and time. A channel that this leaves empty is unlisted.
@@ -108,14 +108,15 @@ const upgradeMessage = (message: Message): Message => message
 
 async function convertCard(
   { key, content, sealed }: OldCard,
-  { audience, onlyTo, isDirect }: Readers,
+  { audience, onlyTo, isDirect }: MessageReaders,
   { redis, prefix, recordCrypto }: WebChatContext,
 ): Promise<void> {
   const converted = { ...content, audience, message: upgradeMessage(content.message) }
   if (isDirect) converted.target = directTargetOf(content.target)
   else if (onlyTo !== undefined) converted.onlyTo = onlyTo
 
-  const [oldLane, lane] = [laneOf({ ...content, key }), laneOf({ ...converted, key })]
+  const laneIn = (target: string): string => `${target}|${firstCardOfBlock(content.thread ?? key)}`
+  const [oldLane, lane] = [laneIn(content.target), laneIn(converted.target)]
   const keys = [`${prefix}:card:${key}`, `${prefix}:lane:${oldLane}`, `${prefix}:lane:${lane}`, `${prefix}:lanes:web`]
   await redis.eval(cardScript, keys.length, ...keys, key, sealed, recordCrypto.wrap('card', key, converted), lane)
 }

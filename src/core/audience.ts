@@ -2,8 +2,8 @@
  * Describes who may read a card in the web chat, where Quorum decides that for each message. In Slack and Discord,
  * every member of a channel reads its cards unless they have `onlyTo`.
  */
-import type { Order } from '../order.ts'
-import { type Identity, isRoleAtLeast, type RequiredRole, type Role, roleToRequest } from '../roles.ts'
+import type { Order } from './order.ts'
+import { type Identity, isRoleAtLeast, type RequiredRole, type Role, roleToRequest } from './roles.ts'
 
 /** What a message is about. A reader's role must cover all of it, so `{}` is only for roles without such limits. */
 export interface Audience {
