@@ -153,6 +153,7 @@ export interface RunPlan {
   essentials?: unknown
   /**
    * The risk of this particular plan. It can add confirmations and approvals to the command's, but never removes any.
+   * With `reads`, the job's result is as private as an answer of the command.
    */
   risk?: Risk | undefined
   /** The keys of the dangers that the guards have found and the plan names. Its job stops at any other danger. */

@@ -26,6 +26,8 @@ function buildCards(target: string, onlyTo: string) {
     'reposted card': card({}, { replaced: { posted: 'C1/1' } }),
     'private answer': card({}, { onlyTo }),
     refusal: card(refused('not-allowed'), { onlyTo }),
+    'confidential refusal': card(refused('not-allowed'), { onlyTo, isConfidential: true }),
+    'confidential offer': card(refused(offerCode), { onlyTo, offer, isConfidential: true }),
     question: card(refused(questionCode), { onlyTo }),
     offer: card(refused(offerCode), { onlyTo, offer }),
     'closed offer': card({}, { onlyTo, offer }),
@@ -41,6 +43,7 @@ describe('in Slack', () => {
     ['question', 'mention', 'private'],
     ['offer', 'command', 'private'],
     ['offer', 'mention', 'public'],
+    ['confidential offer', 'mention', 'private'],
     ['superseded card', 'command', 'skip'],
   ] as const)('the post of the %s after a %s: %s', (name, trigger, expected) => {
     expect(slack.choosePost(cards[name], { answersMessage: trigger === 'mention' })).toBe(expected)
@@ -77,6 +80,7 @@ describe('in Discord', () => {
     ['incident', 'text-first'],
     ['offer', 'full'],
     ['refusal', 'short'],
+    ['confidential refusal', 'direct-message'],
     ['private answer', 'direct-message'],
   ] as const)('the post of the %s without a token: %s', (name, expected) => {
     expect(discord.choosePost(cards[name])).toBe(expected)

@@ -15,7 +15,7 @@ import realmSync from '../../../workers/access/realm-sync.ts'
 export default defineCommand({
   aliases: { es: ['probar'] },
   role: 'admin',
-  risk: 'reads',
+  risk: 'changes',
   subjects: { changes: ['realm:{realm}'] },
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({
@@ -48,6 +48,8 @@ export default defineCommand({
     const { realm, ...plan } = await planSync(context, { dry: true })
     return planJob(realmSync.job({ realm, node: plan.node, remove, enable }), {
       title: translate('title', { realm }),
+      // The job only reads the directory, so its list of users is as private as an answer.
+      risk: 'reads',
       ...plan,
     })
   },

@@ -2,12 +2,14 @@ import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { promisify } from 'node:util'
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { BrowserContextOptions } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { WebSignIn } from '../../../src/cluster/access/web-sign-in.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
+import { setPower } from '../../engine/store/releases/history.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
 import { ask, form } from '../../fixtures/http.ts'
 import { barriers } from '../../fixtures/readable.ts'
@@ -414,6 +416,61 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
       expect(await page.context().cookies()).toEqual([])
     } finally {
       await browser.close()
+    }
+  })
+
+  test('a page and an alert reach their recipient, and no other menu shows them', async () => {
+    const more = {
+      people: ['ana', 'luis', 'vera'].map((name) => ({ name, ids: [`web:${name}`] })),
+      roles: [
+        { role: 'admin', who: ['luis'] },
+        { role: 'operator', who: ['ana'], channels: ['web:ops'] },
+        { role: 'viewer', who: ['vera'] },
+      ],
+      channels: [{ cluster: 'main', post: ['web:ops'] }],
+    }
+    const { url, prefix, signIn } = await bot(more)
+    await installation.localWorker(prefix, { ...settings, ...more })
+    const browser = await startBrowser()
+    onTestFinished(() => browser.close())
+    const open = async (name: string, options: BrowserContextOptions = {}) => {
+      const page = await browser.newPage(options)
+      await page.goto(`${url}/sign-in?link=${await signIn.issue(`web:${name}`)}`)
+      await page.getByRole('button').click()
+      await page.waitForURL(`${url}/#general`)
+      await page.goto(`${url}/#ops`)
+      await page.locator('.channels a[href="#general"], .channels a[href="#ops"]').first().waitFor({ state: 'attached' })
+      return page
+    }
+    const [luis, vera] = [await open('luis'), await open('vera')]
+    const phone = await open('ana', { viewport: { width: 360, height: 640 }, locale: 'es-EC' })
+
+    for (const line of ['oncall rotation ana', 'page ana call the vendor']) {
+      await luis.getByRole('combobox').fill(line)
+      await luis.getByRole('combobox').press('Enter')
+      await luis.locator('.card', { hasText: line }).first().waitFor()
+    }
+    await phone.locator('.menu .unread').waitFor()
+    await phone.locator('.menu').click()
+    await phone.getByRole('link', { name: 'Mensajes directos' }).waitFor()
+    expect(await barriers(phone)).toEqual([])
+    await phone.screenshot({ path: '/var/tmp/aud-1.png' }) //SHOT
+    await phone.getByRole('link', { name: 'Mensajes directos' }).click()
+    await phone.getByText('call the vendor').first().waitFor()
+
+    installation.sim.cluster.clock.setSpeed(20)
+    await setPower(installation.sim, 'pve3', 'off')
+    await phone.locator('.card', { hasText: 'pve3' }).getByRole('button', { name: /Acknowledge|Reconocer/ }).click({ timeout: 90_000 })
+    await vera.locator('.open-incident .icon-acknowledged').waitFor()
+    await phone.screenshot({ path: '/var/tmp/aud-2.png' }); { const en = await open('ana'); await en.getByRole('link', { name: 'Direct messages' }).click(); await en.getByText('call the vendor').first().waitFor(); await en.screenshot({ path: '/var/tmp/aud-3.png' }) } //SHOT
+
+    for (const page of [luis, vera]) {
+      await page.reload()
+      await page.locator('.channels a[href="#general"]').waitFor()
+      expect(await page.locator('.channels .channel-name').allTextContents()).toEqual(['general', 'ops'])
+      await page.goto(`${url}/#%40ana`)
+      await page.getByText('has no role in').waitFor()
+      expect(await page.locator('.card').count()).toBe(0)
     }
   })
 })

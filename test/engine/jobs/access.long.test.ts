@@ -77,6 +77,7 @@ test('realm add, test and sync: the password reaches Proxmox alone, and only wha
   const tested = await installation.carryOut('access realm test school')
   expect(tested.calls).toEqual(['syncRealm'])
   expect(field(tested.card, 'Added')).toContain('user maria@school')
+  expect(await installation.cards.get(harness.enqueued.at(-1)!.card)).toMatchObject({ onlyTo: 'web:admin' })
   expect(access().users.has('maria@school')).toBe(false)
   const next = field(tested.card, 'To synchronize')!
   expect(next).toMatch(/^access realm sync school seen:\w+$/)

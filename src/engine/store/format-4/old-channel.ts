@@ -23,7 +23,7 @@ export interface WebChatContext extends StoreContext {
     /** The accounts of the configured people. */
     accounts: readonly Identity[]
     /** Returns the commands that a typed text stands for. */
-    commandsIn(text: string): Pick<Command, 'role' | 'requesterRole' | 'risk' | 'cluster'>[]
+    commandsIn(text: string): Pick<Command, 'role' | 'requesterRole' | 'cluster'>[]
     isPrivateLine(text: string): boolean
   }
 }
@@ -104,10 +104,8 @@ export class OldChannel {
   }
 
   #isPrivateAnswer(entry: MessageEntry): boolean {
-    // The job of a command that only reads, such as `access realm test`, is as private as an answer.
-    const { command: path } = entry.message
-    const jobCommands = path === undefined ? [] : this.#context.webChat.commandsIn(path)
-    if (jobCommands.some((command) => command.risk === 'reads' && needsMoreThanViewer(command))) return true
+    // In format 4, this was the only job that just reads.
+    if (entry.message.command === 'access realm test') return true
 
     return isPlainAnswer(entry) && this.#listCommands(entry.id).some(needsMoreThanViewer)
   }
