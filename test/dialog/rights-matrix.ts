@@ -158,6 +158,7 @@ export function startDispatch() {
       remove: async ({ order }) => pendingOrders.delete(order.card),
       listOf: async () => [],
       listWaiting: async () => [],
+      listAwaitingApproval: async () => [],
       decisionOf: async () => undefined,
     },
     nextSteps,

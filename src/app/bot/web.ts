@@ -28,6 +28,7 @@ import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining, withStudentChannels } from '../classroom/web-ports.ts'
 import { listWebChannels } from '../cluster-channels.ts'
 import { createErrorExplainer } from '../explain-error.ts'
+import { subscribeToRemovals } from '../removal/notices.ts'
 import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 import { createChannelRules } from './web-channels.ts'
@@ -75,7 +76,7 @@ export async function openWeb(parts: {
  * other hosts learn about them from the audit trail, through `ends`.
  */
 export const openSignIn = (
-  { requestRedis, prefix, recordCrypto, ended, audit }: Runtime,
+  { requestRedis, prefix, recordCrypto, ended, audit, access }: Runtime,
   ends: AuditedJobEnds,
 ): WebSignIn =>
   new WebSignIn({
@@ -84,6 +85,7 @@ export const openSignIn = (
     recordCrypto,
     now: Date.now,
     random: randomBytes,
+    access,
     history: {
       has: async (id) => ((await ended.of(id)) ?? (await ends.of(id))) !== undefined,
       async add(kind, id, who) {
@@ -140,6 +142,7 @@ function createPorts({
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
     signIn: config.chat.web!.signIn,
     sessions: openSignIn(runtime, ends),
+    listenForRemovals: subscribeToRemovals(runtime),
     publicUrl: config.http.publicUrl,
     newId: () => randomUUID().replaceAll('-', '').slice(0, 20),
     explain: createErrorExplainer(config),

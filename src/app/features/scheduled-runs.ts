@@ -190,8 +190,9 @@ export function startScheduler<S extends Schedule>(
     const scheduleField = { name: strings[language].schedules.id, value: `${schedule.id}: ${schedule.when}` }
     job.shows = nameClusterInFields([scheduleField, ...planned.shows], job, { clusterNames: views.names, strings })
 
-    // Check that the requester and the approvers still have their roles.
-    const refusal = await findJobRefusal({ ...runtime, clusters: new LimitedClusters(views) }, job)
+    // Check that the requester and the approvers still have their roles, and haven't been removed in between.
+    const decidedJob = { ...job, createdAt: schedule.createdAt }
+    const refusal = await findJobRefusal({ ...runtime, clusters: new LimitedClusters(views) }, decidedJob)
     return refusal ? skipped('rights-removed') : { type: 'started', job }
   }
 }

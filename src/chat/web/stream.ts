@@ -67,6 +67,7 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
       let seq = after
       let wake = () => {}
       const stopListening = ports.channels.listen(log, () => wake())
+      const stopListeningForRemovals = ports.listenForRemovals?.(() => wake())
       stream.onAbort(() => wake())
       // Tell the browser to reconnect after 1 s if the stream breaks.
       await stream.write('retry: 1000\n\n')
@@ -99,6 +100,7 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
         if (!stream.aborted) await stream.write(heartbeat)
       }
       stopListening()
+      stopListeningForRemovals?.()
     })
   })
 }
