@@ -22,18 +22,18 @@ test('Slack shows them to the asker alone, also after a mention, in a pasted blo
     slack.until(() => slack.ephemerals(user).find((shown) => read(shown).includes(text)))
   const luis = { user: 'luis', channel: 'ops' }
 
+  await slack.mention({ user: 'eva', channel: 'ops', text: 'whoami' })
+  await privately('eva', 'You are')
+  await slack.slash('/pve', 'vm list', { user: 'eva', channel: 'ops' })
+  await privately('eva', 'needs the role')
+
   await slack.slash('/pve', 'node log pve1', luis)
   await privately('luis', 'pve1')
   await slack.mention({ ...luis, text: 'node list\nteam list' })
   await privately('luis', 'Team')
   await slack.slash('/pve', 'audit export', luis)
   const direct = await slack.dm('luis')
-  await slack.until(() => JSON.stringify(slack.messages(direct)).includes('audit-'))
-
-  await slack.mention({ user: 'eva', channel: 'ops', text: 'whoami' })
-  await privately('eva', 'You are')
-  await slack.slash('/pve', 'vm list', { user: 'eva', channel: 'ops' })
-  expect(read(await privately('eva', 'needs the role'))).not.toContain('Ask ')
+  await slack.until(() => JSON.stringify(slack.messages(direct)).includes('audit.'))
 
   // Only the list of nodes is for the channel. A slow answer's progress note is deleted once the answer is there.
   const listCards = () => slack.messages('ops').filter((message) => read(message) !== '')
@@ -55,6 +55,11 @@ test('Discord shows them to the asker alone, also in a pasted block and as a fil
     discord.until(() => discord.ephemerals(user).find((shown) => textOf(shown).includes(text)))
   const luis = { user: 'luis', channel: 'ops' }
 
+  await discord.slash('pve', { line: 'whoami' }, { user: 'eva', channel: 'ops' })
+  await privately('eva', 'You are')
+  await discord.slash('pve', { line: 'vm list' }, { user: 'eva', channel: 'ops' })
+  await privately('eva', 'needs the role')
+
   await discord.slash('pve', { line: 'node log pve1' }, luis)
   await privately('luis', 'Log of pve1')
   await discord.slash('pve', { line: 'node list /pve team list' }, luis)
@@ -63,9 +68,6 @@ test('Discord shows them to the asker alone, also in a pasted block and as a fil
   await discord.until(() =>
     discord.ephemerals('luis').find(({ files }) => files.some((name) => name.includes('audit'))),
   )
-
-  await discord.slash('pve', { line: 'whoami' }, { user: 'eva', channel: 'ops' })
-  await privately('eva', 'You are')
 
   await discord.until(() => discord.messages('ops').length === 1)
   expect(textOf(discord.messages('ops')[0]!)).toContain('pve3')

@@ -202,14 +202,14 @@ describe('a direct message', () => {
   })
 })
 
-test.each(['whoami', 'help', 'vm list cluster:main', 'language en'])(
+test.each(['whoami', 'help', 'vm stop db1 cluster:main', 'language en'])(
   'a person without a role is answered privately for %s, and creates no channel',
   async (text) => {
     const storedCount = await redis.zcard(`${prefix}:chan:general:order`)
     for (const channel of ['general', 'by-eva']) {
       const { id, line, message } = await team.eva.answerTo(channel, text)
       expect([await readersOf(channel, id), await readersOf(channel, line)]).toEqual([['eva'], ['eva']])
-      expect(message.actions?.map(({ label }) => label) ?? []).not.toContain('Ask an operator')
+      expect(message.actions?.map(({ label }) => label) ?? []).not.toContainEqual(expect.stringMatching(/^Ask /))
     }
     expect(await redis.zcard(`${prefix}:chan:general:order`)).toBe(storedCount)
     expect(await redis.keys(`${prefix}:chan:by-eva:*`)).toEqual([])

@@ -437,9 +437,9 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
       const page = await browser.newPage(options)
       await page.goto(`${url}/sign-in?link=${await signIn.issue(`web:${name}`)}`)
       await page.getByRole('button').click()
-      await page.waitForURL(`${url}/#general`)
+      await page.locator('.channels a[href="#ops"]').waitFor({ state: 'attached' })
       await page.goto(`${url}/#ops`)
-      await page.locator('.channels a[href="#general"], .channels a[href="#ops"]').first().waitFor({ state: 'attached' })
+      await page.locator('h1', { hasText: 'ops' }).waitFor()
       return page
     }
     const [luis, vera] = [await open('luis'), await open('vera')]
@@ -454,15 +454,16 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await phone.locator('.menu').click()
     await phone.getByRole('link', { name: 'Mensajes directos' }).waitFor()
     expect(await barriers(phone)).toEqual([])
-    await phone.screenshot({ path: '/var/tmp/aud-1.png' }) //SHOT
     await phone.getByRole('link', { name: 'Mensajes directos' }).click()
     await phone.getByText('call the vendor').first().waitFor()
 
     installation.sim.cluster.clock.setSpeed(20)
     await setPower(installation.sim, 'pve3', 'off')
-    await phone.locator('.card', { hasText: 'pve3' }).getByRole('button', { name: /Acknowledge|Reconocer/ }).click({ timeout: 90_000 })
+    await phone
+      .locator('.card', { hasText: 'pve3' })
+      .getByRole('button', { name: /Acknowledge|Reconocer/ })
+      .click({ timeout: 90_000 })
     await vera.locator('.open-incident .icon-acknowledged').waitFor()
-    await phone.screenshot({ path: '/var/tmp/aud-2.png' }); { const en = await open('ana'); await en.getByRole('link', { name: 'Direct messages' }).click(); await en.getByText('call the vendor').first().waitFor(); await en.screenshot({ path: '/var/tmp/aud-3.png' }) } //SHOT
 
     for (const page of [luis, vera]) {
       await page.reload()
