@@ -75,7 +75,7 @@ test('commands answer under their former names', async () => {
   await discord.slash('host list', {}, inOps)
   await shown('ops', 'pve3')
   await discord.slash('access realm-list', {}, inOps)
-  await shown('ops', 'pam')
+  await discord.until(() => discord.ephemerals('eva').find((one) => textOf(one).includes('pam')))
 })
 
 test('where the bot cannot answer nothing runs, and the person reads what to change', async () => {

@@ -209,7 +209,8 @@ test('`doctor` has Slack check the tab and the cards', async () => {
   await startBot({ roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`] }] })
   await slack.slash('/pve', 'doctor', { user: 'luis', channel: 'ops' })
 
-  expect(read(await cardWith(slack, 'ops', 'Slack: cards'))).toContain('Slack accepts all 8 kinds')
+  const card = await slack.until(() => slack.ephemerals('luis').find((one) => read(one).includes('Slack: cards')))
+  expect(read(card)).toContain('Slack accepts all 8 kinds')
 })
 
 test('the worst of cards in 30 clusters stay within every limit', () => {

@@ -105,7 +105,7 @@ test('the request for a password arrives as a direct message', async () => {
 
 test('an export is a whole file, and its card shows the beginning', async () => {
   await type('audit export json most:8', 'ops')
-  const card = await cardWith(slack, 'ops', '8 recent entries')
+  const card = await cardWith(slack, directMessages, '8 recent entries')
   const file = await slack.until(() => card.replies[0]?.files[0])
   const entries = String(await slack.file(String(file.url_private)))
     .trim()
@@ -133,5 +133,5 @@ test('an alert for a channel without the bot reaches the admins', async () => {
 test('a pasted link is planned whole, although Slack shortens its label', async () => {
   const url = `https://cdimage.debian.org/${'long-folder/'.repeat(8)}debian-13.iso`
   await slack.mention({ user: 'luis', channel: 'ops', text: `storage download ${url} --explain` })
-  await cardWith(slack, 'ops', `--url ${url}`)
+  await shownAlone(`--url ${url}`)
 })

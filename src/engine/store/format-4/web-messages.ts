@@ -125,7 +125,8 @@ async function convertCard(
 async function readMessages(name: string, undelivered: readonly OldCard[], context: WebChatContext) {
   const { redis, prefix, recordCrypto } = context
   const keys = channelKeys(prefix, name)
-  const [bodies, times] = await Promise.all([redis.hgetall(keys.bodies), redis.hgetall(keys.times)])
+  const bodies = await redis.hgetall(keys.bodies)
+  const times = await redis.hgetall(keys.times)
 
   const messages: OldMessage[] = []
   for (const [id, sealed] of Object.entries(bodies)) {

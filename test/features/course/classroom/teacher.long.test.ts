@@ -185,7 +185,5 @@ test("a signed-in viewer gets neither the teachers' channel nor an export in ano
   expect(await readAs('web:admin', 'messages?channel=general')).toContain('.xlsx')
   expect(JSON.parse(await readAs('web:ana', 'channels')).channels).toMatchObject([{ name: 'general' }])
   expect(await readAs('web:ana', 'messages?channel=class')).toContain('no-role')
-  expect(JSON.parse(await readAs('web:ana', 'messages?channel=general')).messages).toMatchObject([
-    { author: 'web:admin' },
-  ])
+  expect(JSON.parse(await readAs('web:ana', 'messages?channel=general')).messages).toEqual([])
 })

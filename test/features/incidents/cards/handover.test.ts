@@ -55,7 +55,7 @@ const readHolder = async () => (await harness.incidents.get(id))?.ack?.by
 const listSentTo = (target: string) => [...harness.outbox.cards.values()].filter((card) => card.target === target)
 const listTitles = (target: string) => listSentTo(target).map(({ message }) => message.title)
 const runWorker = () => pages.follow({ add: async () => {} })
-const acceptAsAdmin = () => harness.click(listSentTo('web:admin')[0]!.key, 'ack', 'admin')
+const acceptAsAdmin = () => harness.click(listSentTo('web:@admin')[0]!.key, 'ack', 'admin')
 
 test("an incident stays the first person's until the colleague accepts", async () => {
   expect((await readCard()).actions).toContainEqual({ id: 'run.page.handover', label: 'Hand over' })
@@ -67,14 +67,14 @@ test("an incident stays the first person's until the colleague accepts", async (
   expect(visibleText(await harness.say('incident show'))).toMatch(
     /operator asked admin to take over .*Not accepted yet/,
   )
-  expect(listTitles('web:admin')).toEqual(['operator asks you to take over an incident'])
+  expect(listTitles('web:@admin')).toEqual(['operator asks you to take over an incident'])
   expect((await harness.click(channelCard, 'run.page.accept', 'ana')).reply?.error?.code).toBe('not-offered')
 
   await acceptAsAdmin()
   expect((await acceptAsAdmin()).reply).toBeUndefined()
   expect(await readHolder()).toBe('web:admin')
-  expect(listTitles('web:admin')).toEqual(['You accepted the handover from operator'])
-  expect(listTitles('web:operator')).toEqual(['admin accepted the handover'])
+  expect(listTitles('web:@admin')).toEqual(['You accepted the handover from operator'])
+  expect(listTitles('web:@operator')).toEqual(['admin accepted the handover'])
   const shown = visibleText(await harness.say('incident show'))
   expect(shown).toContain('admin accepted the handover from operator')
   expect(shown).not.toContain('Not accepted yet')
@@ -83,16 +83,16 @@ test("an incident stays the first person's until the colleague accepts", async (
 test('the sender is told after ten minutes of silence, and the colleague can still accept on the card', async () => {
   await harness.say('page admin handover:true')
   await runWorker()
-  expect(listTitles('web:operator')).toEqual([])
+  expect(listTitles('web:@operator')).toEqual([])
 
   elapsedMs = 600_000
   await runWorker()
-  expect(listTitles('web:operator')).toEqual(['admin did not accept the handover within 10 minutes'])
+  expect(listTitles('web:@operator')).toEqual(['admin did not accept the handover within 10 minutes'])
   expect(await readHolder()).toBe('web:operator')
 
   await harness.click(channelCard, 'run.page.accept', 'admin')
   expect(await readHolder()).toBe('web:admin')
-  expect(listTitles('web:operator').at(-1)).toBe('admin accepted the handover')
+  expect(listTitles('web:@operator').at(-1)).toBe('admin accepted the handover')
 })
 
 test.each([
@@ -104,7 +104,7 @@ test.each([
   await harness.say(line, who)
   expect((await acceptAsAdmin()).reply?.error?.code).toBe('not-offered')
   await runWorker()
-  expect(listTitles('web:admin')).toEqual([`Handover from operator ended: ${ending}`])
+  expect(listTitles('web:@admin')).toEqual([`Handover from operator ended: ${ending}`])
   expect(await readHolder()).toBe(holder)
 })
 
@@ -113,7 +113,7 @@ test('an incident that resolves ends its handover', async () => {
   await harness.incidents.act(id, { kind: 'resolve', by: 'web:ana' })
   await runWorker()
   expect(listTitles('web:general')).toContain('Handover to admin ended: the incident is resolved')
-  expect(listSentTo('web:admin')[0]?.message.actions?.map(({ label }) => label)).toEqual(['Show incident'])
+  expect(listSentTo('web:@admin')[0]?.message.actions?.map(({ label }) => label)).toEqual(['Show incident'])
   expect((await harness.say('page admin handover:true')).error?.code).toBe('nothing-to-hand-over')
 })
 
