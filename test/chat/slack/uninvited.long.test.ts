@@ -107,7 +107,7 @@ test('an export is a whole file, and its card shows the beginning', async () => 
   await type('audit export json most:8', 'ops')
   const card = await cardWith(slack, directMessages, '8 recent entries')
   const file = await slack.until(() => card.replies[0]?.files[0])
-  const entries = String(await slack.file(String(file.url_private)))
+  const entries = String(await slack.file(String(file.url_private), 'luis'))
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line))
