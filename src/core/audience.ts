@@ -2,6 +2,7 @@
  * Describes who may read a card in the web chat, where Quorum decides that for each message. In Slack and Discord,
  * every member of a channel reads its cards unless they have `onlyTo`.
  */
+import type { Command } from './command.ts'
 import type { Order } from './order.ts'
 import { type Identity, isRoleAtLeast, type RequiredRole, type Role, roleToRequest } from './roles.ts'
 
@@ -28,6 +29,15 @@ export function audienceOf(order: Pick<Order, 'requester' | 'cluster' | 'everyth
   return pools.every((pool) => pool !== undefined) ? { asker, cluster, pools } : { asker, cluster }
 }
 
-/** Returns whether a viewer is refused this command, and so must not read its answers to somebody else either. */
+/** Returns whether a viewer is refused this command. */
 export const needsMoreThanViewer = (command: { role: RequiredRole; requesterRole?: Role }): boolean =>
   !isRoleAtLeast('viewer', roleToRequest(command))
+
+/**
+ * Returns whether a command's answers go only to the asker. An operator's command that is only for changes doesn't
+ * qualify, because its answers, such as "already running", show nothing that a viewer couldn't read.
+ */
+export function answersPrivately(command: Pick<Command, 'role' | 'requesterRole' | 'risk' | 'readsWithout'>): boolean {
+  const canRead = command.risk === 'reads' || command.readsWithout !== undefined
+  return canRead ? needsMoreThanViewer(command) : roleToRequest(command) === 'admin'
+}

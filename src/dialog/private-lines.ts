@@ -1,5 +1,5 @@
 /** Decides whether a line that a user types in the web chat is as private as its answer. */
-import { needsMoreThanViewer } from '../core/audience.ts'
+import { answersPrivately } from '../core/audience.ts'
 import { tryReadLine } from '../orders/read-order.ts'
 import type { Catalogue, Entry } from '../syntax/catalogue.ts'
 import { guessCommand } from './resolver/guess-line.ts'
@@ -21,8 +21,6 @@ export function listTypedCommands(text: string, catalogue: Catalogue): Entry[] {
  * change, the channel still sees the command on that change's card.
  */
 export function isPrivateLine(text: string, catalogue: Catalogue): boolean {
-  return listTypedCommands(text, catalogue).some(({ command, path }) => {
-    const canAnswer = command.risk === 'reads' || command.readsWithout !== undefined
-    return path.startsWith('class ') || (canAnswer && needsMoreThanViewer(command))
-  })
+  const commands = listTypedCommands(text, catalogue)
+  return commands.some(({ command, path }) => path.startsWith('class ') || answersPrivately(command))
 }

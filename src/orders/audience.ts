@@ -5,7 +5,7 @@
  * role there. In the web chat, a card's `audience` also keeps it from roles that don't cover what it is about.
  */
 
-import { type Audience, audienceOf, needsMoreThanViewer } from '../core/audience.ts'
+import { type Audience, answersPrivately, audienceOf, needsMoreThanViewer } from '../core/audience.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Plan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
@@ -18,7 +18,7 @@ import { requesterRights } from './rights.ts'
 /** Returns whether the result of a plan goes only to the requester. */
 export function isPrivateResult(order: Order, plan: Plan, { catalogue }: Pick<DispatchServices, 'catalogue'>): boolean {
   const command = catalogue.commandAt(order.path)
-  if (plan.kind === 'answer') return plan.answer.isPrivate === true || needsMoreThanViewer(command)
+  if (plan.kind === 'answer') return plan.answer.isPrivate === true || answersPrivately(command)
   if (order.explain) return needsMoreThanViewer(command)
   if (plan.kind === 'act' && plan.isPrivate) return true
 

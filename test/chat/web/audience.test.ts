@@ -156,14 +156,26 @@ describe('a message in a channel', () => {
   })
 })
 
-test.each(['node log pve1', 'audit list', 'audit export', 'access list', 'team list', 'node network pve1'])(
-  'the answer to %s needs more than viewer, so it and its line are only for the asker',
-  async (text) => {
-    const { id, line, message } = await team.admin.answerTo('ops', text)
-    expect(message.error).toBeUndefined()
-    expect([await readersOf('ops', id), await readersOf('ops', line)]).toEqual([['admin'], ['admin']])
-  },
-)
+test.each([
+  'node log pve1',
+  'audit list',
+  'audit export',
+  'access list',
+  'team list',
+  'node network pve1',
+  'ha policy',
+  'oncall rotation',
+])('the answer to %s needs more than viewer, so it and its line are only for the asker', async (text) => {
+  const { id, line, message } = await team.admin.answerTo('ops', text)
+  expect(message.error).toBeUndefined()
+  expect([await readersOf('ops', id), await readersOf('ops', line)]).toEqual([['admin'], ['admin']])
+})
+
+test('an answer that a change is not needed is for the channel, like the change', async () => {
+  const { id, message } = await team.admin.answerTo('all', 'vm stop db1 cluster:main')
+  expect(message.title).toContain('already')
+  expect(await readersOf('all', id)).toEqual(['admin', 'vera', 'cleo'])
+})
 
 describe('a direct message', () => {
   test.each(['ana', 'ops'] as const)('to %s is read by nobody else', async (name) => {
