@@ -172,7 +172,7 @@ test.each([
 })
 
 test('an answer that a change is not needed is for the channel, like the change', async () => {
-  const { id, message } = await team.admin.answerTo('all', 'vm stop db1 cluster:main')
+  const { id, message } = await team.admin.answerTo('all', 'vm migrate db1 pve1 cluster:main')
   expect(message.title).toContain('already')
   expect(await readersOf('all', id)).toEqual(['admin', 'vera', 'cleo'])
 })

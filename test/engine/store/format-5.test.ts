@@ -136,6 +136,14 @@ test('the chat opens whole, and each message is then only for those who may read
   expect(await cards.get(find(({ id }) => /^page\..*\.ana$/.test(id)).id)).toMatchObject({ target: 'web:@ana' })
 })
 
+test('a password that was typed by mistake is removed', async () => {
+  await load()
+  const title = 'storage add s1 type:cifs username:bob password:hunter4x'
+  await channels.write('general', { id: 'm-typo', author: 'web:admin', message: { title, state: 'info' } })
+  await openStore(store)
+  expect((await channels.find('general', 'm-typo'))?.message.title).toBe(title.replace('hunter4x', '[secret]'))
+})
+
 test('a direct message that was still waiting for delivery goes to its recipient', async () => {
   await load()
   const outbox = new BullOutbox(redis, prefix, store.recordCrypto)

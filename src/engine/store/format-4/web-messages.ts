@@ -1,13 +1,16 @@
 /**
  * Gives each web chat message of format 4 an audience, and moves direct messages out of the channel that has their
  * recipient's name. The message's card gets the same readers, so that showing it again doesn't make it public.
+ * Both lose the secrets in their texts, which format 4 stored as they were typed.
  *
  * A message that has an `audience` is already converted. Each one is rewritten atomically, and only if it is unchanged.
  */
+
 import { firstCardOfBlock } from '../../../core/cards/card-keys.ts'
 import type { Card } from '../../../core/cards/outbox.ts'
 import { directTargetOf } from '../../../core/direct-messages.ts'
-import type { Message, MessageEntry } from '../../../core/message.ts'
+import type { MessageEntry } from '../../../core/message.ts'
+import { redactMessage } from '../../../core/redact.ts'
 import { channelKeys, channelListKey, type MessageBody } from '../channel-keys.ts'
 import type { Conversion } from '../migration.ts'
 import { readRecord } from '../records.ts'
@@ -91,7 +94,7 @@ async function convert({ entry, sealed }: OldMessage, name: string, channel: Old
   if (card?.content.target === `web:${name}`) await convertCard(card, readers, context)
   if (sealed === undefined) return
 
-  const body: MessageBody = { ...oldBody, audience: readers.audience, message: upgradeMessage(oldBody.message) }
+  const body: MessageBody = { ...oldBody, audience: readers.audience, message: redactMessage(oldBody.message) }
   if (readers.onlyTo !== undefined) body.onlyTo = readers.onlyTo
   const log = readers.isDirect && webChat.hasSignIn ? `@${name}` : name
   const signedBody = recordCrypto.wrap('message', `${log}/${id}`, body)
@@ -103,15 +106,12 @@ async function convert({ entry, sealed }: OldMessage, name: string, channel: Old
   await redis.eval(moveScript, keys.length, ...keys, id, sealed, signedBody, name, log, signedTime)
 }
 
-/** Returns the content of an old message or card as format 5 stores it. */
-const upgradeMessage = (message: Message): Message => message
-
 async function convertCard(
   { key, content, sealed }: OldCard,
   { audience, onlyTo, isDirect }: MessageReaders,
   { redis, prefix, recordCrypto }: WebChatContext,
 ): Promise<void> {
-  const converted = { ...content, audience, message: upgradeMessage(content.message) }
+  const converted = { ...content, audience, message: redactMessage(content.message) }
   if (isDirect) converted.target = directTargetOf(content.target)
   else if (onlyTo !== undefined) converted.onlyTo = onlyTo
 
