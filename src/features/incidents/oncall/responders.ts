@@ -5,7 +5,9 @@
  * channels. That is also what the buttons of an alert require, so nobody is woken by an alert that they can't
  * acknowledge. Roles change at any time, so every sender asks here at the moment of sending.
  */
+
 import { isGroup } from '../../../config/people-kinds.ts'
+import { directTargetOf } from '../../../core/direct-messages.ts'
 import type { Target } from '../../../core/message.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { Access, Identity } from '../../../core/roles.ts'
@@ -41,7 +43,7 @@ const groupLookupMs = 3000
  */
 export async function mayRespond(
   account: Identity,
-  { cluster, target = account }: { cluster: string; target?: Target },
+  { cluster, target = directTargetOf(account) }: { cluster: string; target?: Target },
   { access, channels }: RoleSource,
 ): Promise<boolean> {
   const places = [target, ...channels.posts(cluster)]
@@ -91,7 +93,7 @@ export function judgeByGrants(
 function listHolders(recipient: string, cluster: string | undefined, { access, channels }: RoleSource): string[] {
   if (cluster === undefined) return access.grants.flatMap(({ who }) => who)
 
-  const places = [recipient, ...channels.posts(cluster)]
+  const places = [directTargetOf(recipient), ...channels.posts(cluster)]
   return places.flatMap((channel) => access.whoMay('operator', { cluster, channel, caller: recipient }))
 }
 
