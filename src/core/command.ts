@@ -153,6 +153,7 @@ export interface RunPlan {
   essentials?: unknown
   /**
    * The risk of this particular plan. It can add confirmations and approvals to the command's, but never removes any.
+   * With `reads`, the job's result is as private as an answer of the command.
    */
   risk?: Risk | undefined
   /** The keys of the dangers that the guards have found and the plan names. Its job stops at any other danger. */
@@ -198,7 +199,7 @@ export interface ActPlan {
   defaults?: ArgumentDefaults | undefined
   /**
    * Shows the result only to the requester. If the action had to be confirmed, the public card still shows the result,
-   * but without its image and buttons.
+   * but without its image and buttons. A command that only reads and needs more than the role viewer can omit this.
    */
   isPrivate?: true
   /**
@@ -217,7 +218,7 @@ export const answer = (message: Answer): Plan => ({ kind: 'answer', answer: mess
 
 /**
  * Builds an answer that only the requester sees, including its files. If the chat can't show it privately, we don't
- * send it and tell the requester so.
+ * send it and tell the requester so. `answersPrivately` (audience.ts) says which commands always answer like this.
  */
 export const answerPrivately = (message: Answer): Plan => answer({ ...message, isPrivate: true })
 

@@ -48,6 +48,8 @@ export default defineCommand({
     const { realm, ...plan } = await planSync(context, { dry: true })
     return planJob(realmSync.job({ realm, node: plan.node, remove, enable }), {
       title: translate('title', { realm }),
+      // The job only reads the directory, so its list of users is as private as an answer.
+      risk: 'reads',
       ...plan,
     })
   },

@@ -34,19 +34,32 @@ const isOwnChannel = (identity: string, channel: string): boolean => conversatio
 const isPrivate = (channel: string): boolean => isCourseChannel(`web:${channel}`)
 
 /**
- * Adds the course to the web chat. A student's channel is never listed, and nobody else can read or write it, whatever
- * their role. Only teachers can list and read the teachers' channel.
+ * Reserves each student's channel for that student, whatever the role of anybody else. This also applies while the
+ * course is turned off, because the channels remain.
  */
-export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { classroom: ClassroomPorts } {
+export function withStudentChannels(ports: WebPorts): WebPorts {
+  return {
+    ...ports,
+    isProvided: (channel) => isPrivate(channel) || ports.isProvided(channel),
+    async standingIn(identity, channel) {
+      if (!isPrivate(channel)) return ports.standingIn(identity, channel)
+      return isOwnChannel(identity, channel) ? 'owner' : 'barred'
+    },
+  }
+}
+
+/** Adds the course to the web chat. A student's channel is never listed. Only teachers have the teachers' channel. */
+export function withCourse(chatPorts: WebPorts, registry: Registry): WebPorts & { classroom: ClassroomPorts } {
+  const ports = withStudentChannels(chatPorts)
   return {
     ...ports,
     classroom: createClassroomPorts(registry),
-    listChannels: async () => (await ports.listChannels()).filter(({ name }) => !isPrivate(name)),
-    async mayRead(identity, channel) {
-      if (channel === teachersChannel) return registry.isTeacher(identity)
-      return isPrivate(channel) ? isOwnChannel(identity, channel) : ports.mayRead(identity, channel)
+    listChannels: async () => (await ports.listChannels()).filter((name) => !isPrivate(name)),
+    isProvided: (channel) => channel === teachersChannel || ports.isProvided(channel),
+    async standingIn(identity, channel) {
+      if (channel !== teachersChannel) return ports.standingIn(identity, channel)
+      return (await registry.isTeacher(identity)) ? 'owner' : 'outsider'
     },
-    mayWrite: (identity, channel) => !isPrivate(channel) || isOwnChannel(identity, channel),
     async complete(request) {
       if (!isCourseChannel(request.channel)) return ports.complete(request)
 
@@ -63,8 +76,10 @@ export function withJoining(ports: WebPorts, registry: Registry, keys: ClassKeys
     ...coursePorts,
     classroom: { ...coursePorts.classroom, invitation: { url: `${ports.publicUrl}/join`, pin: keys.pin } },
     admit: (applicant) => admit(applicant, keys, registry),
-    mayWrite: (identity, channel) =>
-      isOwnChannel(identity, channel) || (identity === teacherIdentity && !isPrivate(channel)),
+    async standingIn(identity, channel) {
+      const isAdmitted = identity === teacherIdentity || isOwnChannel(identity, channel)
+      return isAdmitted ? coursePorts.standingIn(identity, channel) : 'barred'
+    },
   }
 }
 

@@ -19,6 +19,7 @@ export type Change =
   | { atSeconds: number; outdatedNode: string }
   | { atSeconds: number; updatedNode: string }
   | { atSeconds: number; crashedVmid: number }
+  | { atSeconds: number; pool: string; pooledVmid: number }
 
 export interface ClusterHistory {
   startSeconds: number
@@ -78,6 +79,18 @@ export function rootSettings({ endpoints, readToken, token, fingerprints, root }
   return { clusters: [cluster] }
 }
 
+/** A team with every kind of limit. The account `web:alerts` has the name of a channel. */
+export const teamSettings = {
+  people: ['admin', 'second', 'ana', 'alerts', 'vera', 'cleo', 'pia'].map((name) => ({ name, ids: [`web:${name}`] })),
+  roles: [
+    ...settings.roles,
+    { role: 'operator', who: ['ana', 'alerts'], channels: ['web:alerts'] },
+    { role: 'viewer', who: ['vera'] },
+    { role: 'operator', who: ['cleo'], clusters: ['main'] },
+    { role: 'operator', who: ['pia'], pools: ['web'] },
+  ],
+}
+
 export const classSettings = { classroom: { students: ['web:ana'] } }
 
 export async function setPower(sim: RunningSim, node: string, power: 'on' | 'off'): Promise<void> {
@@ -96,6 +109,7 @@ export async function replay(sim: RunningSim, { changes, endSeconds }: ClusterHi
     else if ('outdatedNode' in change) publishUpdates(sim.cluster, nodeByName(sim.cluster, change.outdatedNode)!)
     else if ('updatedNode' in change) installUpdates(sim, change.updatedNode)
     else if ('crashedVmid' in change) crashGuest(sim.cluster, change.crashedVmid)
+    else if ('pool' in change) addPool(sim, change.pool, change.pooledVmid)
     else {
       // Drop the digest. A guest that the release created gets different random IDs here, so it wouldn't match.
       const { digest: _digest, ...params } = change.params
@@ -105,6 +119,10 @@ export async function replay(sim: RunningSim, { changes, endSeconds }: ClusterHi
   }
   await clock.advance(Math.max(0, endSeconds - clock.now()))
   caller.player.close()
+}
+
+function addPool({ cluster }: RunningSim, poolid: string, vmid: number): void {
+  cluster.nodes[0]!.config.access.pools.set(poolid, { poolid, vmids: new Set([vmid]), storages: new Set() })
 }
 
 /** Marks a node's updates as installed. apt did this in a terminal, so it isn't among the recorded API calls. */

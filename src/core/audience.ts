@@ -1,0 +1,43 @@
+/**
+ * Describes who may read a card in the web chat, where Quorum decides that for each message. In Slack and Discord,
+ * every member of a channel reads its cards unless they have `onlyTo`.
+ */
+import type { Command } from './command.ts'
+import type { Order } from './order.ts'
+import { type Identity, isRoleAtLeast, type RequiredRole, type Role, roleToRequest } from './roles.ts'
+
+/** What a message is about. A reader's role must cover all of it, so `{}` is only for roles without such limits. */
+export interface Audience {
+  /** The only cluster that the message is about. */
+  cluster?: string | undefined
+  /** The pools of all the guests that the message names. */
+  pools?: readonly string[] | undefined
+  /** The user whose request the message answers, who reads it whatever their role covers. */
+  asker?: Identity | undefined
+  /** The role that other readers need. Defaults to viewer. */
+  role?: Role | undefined
+}
+
+/** Returns the audience of the cards about an order or its job. */
+export function audienceOf(order: Pick<Order, 'requester' | 'cluster' | 'everything' | 'within'>): Audience {
+  const { requester: asker, cluster, everything, within } = order
+  if (everything || cluster === '') return { asker }
+  if (within === undefined) return { asker, cluster }
+
+  const pools = [...within.guests.map(({ pool }) => pool), ...within.pools]
+  // No role that is limited to pools covers a guest without a pool.
+  return pools.every((pool) => pool !== undefined) ? { asker, cluster, pools } : { asker, cluster }
+}
+
+/** Returns whether a viewer is refused this command. */
+export const needsMoreThanViewer = (command: { role: RequiredRole; requesterRole?: Role }): boolean =>
+  !isRoleAtLeast('viewer', roleToRequest(command))
+
+/**
+ * Returns whether a command's answers go only to the asker. An operator's command that is only for changes doesn't
+ * qualify, because its answers, such as "already running", show nothing that a viewer couldn't read.
+ */
+export function answersPrivately(command: Pick<Command, 'role' | 'requesterRole' | 'risk' | 'readsWithout'>): boolean {
+  const canRead = command.risk === 'reads' || command.readsWithout !== undefined
+  return canRead ? needsMoreThanViewer(command) : roleToRequest(command) === 'admin'
+}
