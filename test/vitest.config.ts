@@ -37,6 +37,7 @@ const earlyFiles = [
 
 /** These are small too, and take up to a few minutes. They start halfway, so that none is left for the end. */
 const slowFiles = [
+  '/access/access.long.test.ts',
   '/app/installed.long.test.ts',
   '/app/loops.long.test.ts',
   '/app/manual.long.test.ts',

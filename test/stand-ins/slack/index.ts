@@ -148,8 +148,8 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     advance(ms) {
       offsetMs += ms
     },
-    async file(url) {
-      const answer = await fetch(url, { headers: { authorization: 'Bearer xoxp-admin' } })
+    async file(url, user = 'admin') {
+      const answer = await fetch(url, { headers: { authorization: `Bearer xoxp-${user}` } })
       if (!answer.ok) throw new Error(`${url}: ${answer.status}`)
       return Buffer.from(await answer.arrayBuffer())
     },
