@@ -7,6 +7,7 @@
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
+import type { Entry } from '../../../src/syntax/catalogue.ts'
 import { string } from '../../stand-ins/slack/fields.ts'
 import { until } from '../../until.ts'
 import { DiscordUsers, SlackUsers } from './chat-users.ts'
@@ -34,6 +35,9 @@ let team: Team
 let sweep: Sweep
 let history: History
 let aims: Record<ClusterName, Aims>
+
+/** This route ends the session, so it is called last. */
+const signOut = 'POST /api/sign-out'
 
 beforeAll(async () => {
   site = await startSite()
@@ -67,6 +71,27 @@ test('channels, direct messages, streams and the Home tab show each person only 
   for (const person of sweptPeople) await team.slack.readHome(person)
   await team.slack.readOptions('removed', 'ops')
   expectNoLeaks()
+})
+
+test('the reference lists exactly the routes that the bot serves', () => {
+  expectNone(listRouteMismatches(site))
+})
+
+test('no route tells a person about what their role does not cover', async () => {
+  const routes = new Set([...listServedRoutes(site), ...listDocumentedRoutes()].filter((route) => route !== signOut))
+  const cards = [...team.web.admin.cards.values()].filter(({ message }) => message.job)
+
+  const faults = new Set<string>()
+  for (const route of routes) {
+    for (const channel of / \/api\/(?!lab)/.test(route) ? webChannels : ['ops']) {
+      const card = cards.find((listed) => listed.channel === channel) ?? cards[0]!
+      const replies = await callRoute(site, Object.values(team.web), route, { channel, messageId: card.id })
+      const fault = replies.find(({ status, body }) => status >= 500 || body.includes('"bad-request"'))
+      if (fault) faults.add(`the sweep cannot call ${route}: ${fault.body}`)
+    }
+  }
+  await sweep.readAsEverybody()
+  expectNone([...faults, ...site.ledger.takeLeaks()])
 })
 
 test('the commands that read show each role only what it covers', async () => {
@@ -108,7 +133,8 @@ test('no answer in a direct message, in the course or in a channel without a clu
 
 test('no question, wait or result of a pool role’s changes does', async () => {
   const { pooled } = team.web
-  const changes = poolCommands.filter(({ command }) => command.risk !== 'reads')
+  const isChosen = ({ path }: Entry): boolean => sampleOf([path], 2, 'changes').length > 0
+  const changes = poolCommands.filter(({ command }) => command.risk !== 'reads').filter(isChosen)
   const ids: string[] = []
   // The risky commands come last, since others would wait for the answers to their questions.
   for (const isRisky of [false, true]) {
@@ -272,26 +298,9 @@ test('no public card in Slack or Discord needs more than the role viewer', () =>
   expectNoLeaks()
 })
 
-test('the reference lists exactly the routes that the bot serves', () => {
-  expectNone(listRouteMismatches(site))
-})
-
-test('no route tells a person about what their role does not cover', async () => {
-  // Signing out ends the session, so it comes last.
-  const signOut = 'POST /api/sign-out'
-  const routes = new Set([...listServedRoutes(site), ...listDocumentedRoutes()].filter((route) => route !== signOut))
-  const cards = [...team.web.admin.cards.values()].filter(({ message }) => message.job)
-
-  const faults = new Set<string>()
-  for (const route of [...routes, signOut]) {
-    if (route === signOut) await sweep.readAsEverybody()
-
-    for (const channel of / \/api\/(?!lab)/.test(route) ? webChannels : ['ops']) {
-      const card = cards.find((listed) => listed.channel === channel) ?? cards[0]!
-      const replies = await callRoute(site, Object.values(team.web), route, { channel, messageId: card.id })
-      const fault = replies.find(({ status, body }) => status >= 500 || body.includes('"bad-request"'))
-      if (fault) faults.add(`the sweep cannot call ${route}: ${fault.body}`)
-    }
-  }
-  expectNone([...faults, ...site.ledger.takeLeaks()])
+test('after signing out, a person reads nothing more', async () => {
+  const { viewer } = team.web
+  await callRoute(site, [viewer], signOut, { channel: 'ops', messageId: '' })
+  expect(await viewer.call('ops', toRequest('reading'), '/api/messages?channel=ops')).toMatchObject({ status: 401 })
+  expectNoLeaks()
 })

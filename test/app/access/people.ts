@@ -57,6 +57,8 @@ const ranks: Record<Role, number> = { viewer: 1, operator: 2, admin: 3 }
 
 export function maySee(roles: Roles, person: PersonName, channel: string, plant: Plant): boolean {
   if (plant.readers?.includes(person)) return true
+  // The limits of a person's own role are no secret from them.
+  if (roles[person].some(({ pools }) => pools?.includes(plant.name))) return true
 
   // The text of a page is also in the line that sent it. Others may read that line, but not the direct message.
   const isInPublicLine = plant.cluster !== undefined && channel === 'ops'

@@ -80,7 +80,7 @@ export interface SlackStandIn extends Person, Modal, FaultControls, ClosureContr
   outage(on: boolean | 'silent'): void
   /** Moves the server's clock forward, for example to make trigger IDs and response URLs expire. */
   advance(ms: number): void
-  /** Downloads an uploaded file from the URL in its message. A file in a direct message needs its recipient as `user`. */
+  /** Downloads an uploaded file from the URL in its message. For a direct message, pass its recipient as `user`. */
   file(url: string, user?: string): Promise<Buffer>
   /** Every rule that the bot broke, and every time a user would have seen "did not respond". Should end up empty. */
   violations: string[]
