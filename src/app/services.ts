@@ -22,6 +22,7 @@ import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Access, Identity, Person } from '../core/roles.ts'
 import type { HostMeasurements, Jobs, KnownHost, Preferences } from '../core/services.ts'
+import type { HiddenUrls } from '../core/values/hidden-urls.ts'
 import type { PastedLines } from '../core/work/arrivals.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import type { Proxmox } from '../proxmox/port.ts'
@@ -40,6 +41,7 @@ declare module '../core/services.ts' {
      * Whether the clusters are simulated (the lab or a student's). If so, users can't make Quorum contact other hosts.
      */
     isSimulated: boolean
+    channels: { clusterOf(target: string): string | undefined; posts(cluster: string): readonly string[] }
     /** The hosts in quorum.yaml, whether or not they have joined a cluster. */
     hosts: readonly KnownHost[]
     /**
@@ -75,6 +77,7 @@ declare module '../core/services.ts' {
     jobs: Jobs
     work: OwnWork
     pastedLines: PastedLines
+    urls: HiddenUrls
     trail: AuditTrail
     /** Returns the error code for a line in a Proxmox task's log, if we recognize the line. */
     explainLine(line: string): { code: string; values?: Values } | undefined
@@ -104,6 +107,7 @@ declare module '../core/worker.ts' {
   interface RunServices {
     drafts: Drafts
     drains: Drains
+    urls: HiddenUrls
     expiries: {
       /** Schedules an expiry reminder for a guest or snapshot, to be posted in this job's channel. */
       add(job: string, expiry: Expiry): Promise<void>

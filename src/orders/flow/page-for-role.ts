@@ -70,7 +70,7 @@ export async function findRolePage(
   })
   if (!mayPage) return undefined
 
-  const person = await findHolder(wish, asker, services)
+  const person = await findHolder(wish, incident.cluster, asker, services)
   return person === undefined ? undefined : { person, incident: incident.id }
 }
 
@@ -94,7 +94,12 @@ async function findOpenIncident(cluster: string | undefined, asker: Conversation
 }
 
 /** Returns the first reachable person, other than the asker, who has the role. Those on call are tried first. */
-async function findHolder(wish: Wish, asker: Conversation, services: DispatchServices): Promise<string | undefined> {
+async function findHolder(
+  wish: Wish,
+  incidentCluster: string,
+  asker: Conversation,
+  services: DispatchServices,
+): Promise<string | undefined> {
   const { access, alerts, catalogue, channels, pages } = services
   const { line, role, cluster = '' } = wish
   const { command } = readLine(line, catalogue).entry
@@ -109,6 +114,8 @@ async function findHolder(wish: Wish, asker: Conversation, services: DispatchSer
   const onCall = (await alerts?.listPeopleOnCall()) ?? []
   const grantees = access.grants.flatMap(({ who }) => who)
   for (const person of new Set([...onCall, ...access.people.map(({ name }) => name), ...grantees])) {
+    if (alerts && !(await alerts.isResponder(person, incidentCluster))) continue
+
     for (const account of pages.reachOf(person).accounts) {
       if (!access.samePerson(account, asker.identity) && (await holdsRole(account))) return person
     }

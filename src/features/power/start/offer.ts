@@ -11,6 +11,7 @@ import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton } from '../../../core/message.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
+import { mayBeAlerted } from '../../incidents/oncall/responders.ts'
 import type { EventLog } from '../../watch/event-log.ts'
 import type { WatchState } from '../../watch/state.ts'
 import { isPowerJob } from '../planned-outage.ts'
@@ -32,7 +33,7 @@ const offerTexts = defineTexts({
   },
 })
 
-type Services = Pick<DispatchServices, 'power' | 'jobs' | 'work' | 'outbox' | 'hash'>
+type Services = Pick<DispatchServices, 'power' | 'jobs' | 'work' | 'outbox' | 'hash' | 'access' | 'channels'>
 type Watch = Pick<EventLog<WatchState>, 'view' | 'loadState'>
 
 /** Posts the suggestion if it is due. Only queries Proxmox if the cluster watcher sees a node that we shut down. */
@@ -60,7 +61,8 @@ export async function suggestStart(
 
   const card = buildOffer(record, { key, cluster, nodes: returned.map(({ name }) => name).join(', ') })
   const shutdownJob = await services.jobs.get(record.shown.job)
-  if (shutdownJob && record.orderedBy === 'person') card.mentions = [shutdownJob.requester]
+  const requester = record.orderedBy === 'person' ? shutdownJob?.requester : undefined
+  if (requester && (await mayBeAlerted(requester, cluster, services))) card.mentions = [requester]
   await services.outbox.put(card)
 }
 
