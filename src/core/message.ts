@@ -6,7 +6,7 @@
  * read the message as JSON through the web chat, so its keys and values must stay stable. People read it in a chat and
  * may see less: `abridged` and each `Mark` change what is displayed, but never the values themselves.
  */
-import type { Audience } from './audience.ts'
+import type { Role } from './roles.ts'
 import type { TimestampStyle } from './time.ts'
 
 /**
@@ -427,6 +427,18 @@ export interface ListedMessage {
   at: string
   /** The only user who sees the message, provided that the chat knows who is reading. */
   onlyTo?: string
+}
+
+/** What a message is about. A reader's role must cover all of it, so `{}` is only for roles without such limits. */
+export interface Audience {
+  /** The only cluster that the message is about. */
+  cluster?: string | undefined
+  /** The pools of all the guests that the message names. */
+  pools?: readonly string[] | undefined
+  /** The user whose request the message answers, who reads it whatever their role covers. */
+  asker?: string | undefined
+  /** The role that other readers need. Defaults to viewer. */
+  role?: Role | undefined
 }
 
 /** A web chat message as it is stored, with what decides who reads it. */

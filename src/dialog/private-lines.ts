@@ -1,5 +1,5 @@
 /** Decides whether a line that a user types in the web chat is as private as its answer. */
-import { answersPrivately } from '../core/audience.ts'
+import { answersPrivately } from '../core/cards/audience.ts'
 import { tryReadLine } from '../orders/read-order.ts'
 import type { Catalogue, Entry } from '../syntax/catalogue.ts'
 import { guessCommand } from './resolver/guess-line.ts'

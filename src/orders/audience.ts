@@ -5,10 +5,11 @@
  * role there. In the web chat, a card's `audience` also keeps it from roles that don't cover what it is about.
  */
 
-import { type Audience, answersPrivately, audienceOf, needsMoreThanViewer } from '../core/audience.ts'
+import { answersPrivately, audienceOf, needsMoreThanViewer } from '../core/cards/audience.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Plan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
+import type { Audience } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
 import { any, type Identity } from '../core/roles.ts'

@@ -5,7 +5,7 @@
  * access for each job separately, and `findJob` reports a job that the user may not see as unknown.
  */
 
-import { audienceOf } from '../core/audience.ts'
+import { audienceOf } from '../core/cards/audience.ts'
 import { replyCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Caller } from '../core/command.ts'

@@ -5,7 +5,7 @@
  * thread. Its key is derived from the card and the reason, so repeating a call after a crash doesn't notify anyone
  * twice.
  */
-import { audienceOf } from '../core/audience.ts'
+import { audienceOf } from '../core/cards/audience.ts'
 import { type Card, CardStage, type Outbox } from '../core/cards/outbox.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
 import { commandButton, type Message, type Target } from '../core/message.ts'

@@ -15,7 +15,7 @@
  */
 
 import type { Config } from '../../config.ts'
-import { audienceOf } from '../../core/audience.ts'
+import { audienceOf } from '../../core/cards/audience.ts'
 import { orderCardKey } from '../../core/cards/card-keys.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { OrderedJob } from '../../core/order.ts'

@@ -5,9 +5,9 @@
  * their own, such as `@ana`. It also holds what that user typed in channels where they have no role, and our replies.
  * Without sign-in we don't know who is reading, so everybody reads everything.
  */
-import type { Audience } from '../../core/audience.ts'
+
 import { directTargetOf } from '../../core/direct-messages.ts'
-import type { MessageEntry } from '../../core/message.ts'
+import type { Audience, MessageEntry } from '../../core/message.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import { type SessionPorts, withoutWeb } from './session.ts'
 

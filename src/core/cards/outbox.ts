@@ -6,9 +6,8 @@
  * "running" to the result. `src/engine/messaging` stores and delivers the cards.
  */
 
-import type { Audience } from '../audience.ts'
 import type { Language } from '../language.ts'
-import type { Message, Target } from '../message.ts'
+import type { Audience, Message, Target } from '../message.ts'
 import type { ArgumentDefaults, Order, PressedButton, ShownPlan } from '../order.ts'
 import type { Identity } from '../roles.ts'
 

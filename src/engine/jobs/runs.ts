@@ -16,7 +16,7 @@
  * are written by Lua scripts that first compare the caller's `token` with BullMQ's lock on the job.
  */
 
-import { audienceOf } from '../../core/audience.ts'
+import { audienceOf } from '../../core/cards/audience.ts'
 import { type Card, CardStage, stageOf } from '../../core/cards/outbox.ts'
 import { LostJob } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'

@@ -12,7 +12,7 @@
 import { openConfigStore } from '../../../cluster/guests/config/config-store.ts'
 import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
-import { audienceOf } from '../../../core/audience.ts'
+import { audienceOf } from '../../../core/cards/audience.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../../core/cards/replies.ts'
 import { steadyNow } from '../../../core/time.ts'

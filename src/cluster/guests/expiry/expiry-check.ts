@@ -10,7 +10,7 @@
  * crash in between, we store that again under the same key, so no duplicate results.
  */
 
-import { audienceOf } from '../../../core/audience.ts'
+import { audienceOf } from '../../../core/cards/audience.ts'
 import { orderCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { UserError } from '../../../core/errors.ts'

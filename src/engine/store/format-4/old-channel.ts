@@ -4,11 +4,11 @@
  * We go by what is still stored: the typed line that a card answers, and the card's order, job or incident. If none of
  * them tells us what a message is about, only roles that aren't limited to clusters or pools read it.
  */
-import { type Audience, audienceOf, needsMoreThanViewer } from '../../../core/audience.ts'
+import { audienceOf, needsMoreThanViewer } from '../../../core/cards/audience.ts'
 import { firstCardOfBlock, isOrderCardKey, orderCardKey, originalCard } from '../../../core/cards/card-keys.ts'
 import type { Card } from '../../../core/cards/outbox.ts'
 import type { Command } from '../../../core/command.ts'
-import type { Message, MessageEntry } from '../../../core/message.ts'
+import type { Audience, Message, MessageEntry } from '../../../core/message.ts'
 import { jobIdOf, type Order, type PendingOrder } from '../../../core/order.ts'
 import { type Identity, roleToRequest } from '../../../core/roles.ts'
 import type { StoreContext } from '../migration.ts'

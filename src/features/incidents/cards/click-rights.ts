@@ -3,7 +3,7 @@ import type { Language } from '../../../core/language.ts'
 import type { Click, DispatchServices } from '../../../orders/events.ts'
 import { requireRole } from '../../../orders/rights.ts'
 import { mayRespond, type RoleSource } from '../oncall/responders.ts'
-import { parseIncidentId } from './post-incident.ts'
+import { cardKey, parseIncidentId } from './post-incident.ts'
 
 type CardClick = Pick<Click, 'card' | 'identity' | 'target'>
 
@@ -13,7 +13,10 @@ type CardClick = Pick<Click, 'card' | 'identity' | 'target'>
  */
 export function mayClick({ card, identity, target }: CardClick, cluster: string, rights: RoleSource): Promise<boolean> {
   // The key of a direct message begins with the incident's ID and ends with its recipient, such as `.slack.U123`.
-  const isOwnAlert = parseIncidentId(card) !== undefined && card.endsWith(`.${identity.replace(':', '.')}`)
+  const incident = parseIncidentId(card)
+  const namesUser = incident !== undefined && card.endsWith(`.${identity.replace(':', '.')}`)
+  // In the web chat, so does the key of the card in a channel that has the user's name.
+  const isOwnAlert = namesUser && card !== cardKey(incident, identity)
   if (isOwnAlert) return mayRespond(identity, { cluster, target }, rights)
   return rights.access.may(identity, 'operator', { cluster, channel: target })
 }

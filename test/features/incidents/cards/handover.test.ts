@@ -174,12 +174,12 @@ test('somebody who has lost the role hears nothing more of a handover', async ()
   await acceptAsAdmin()
 
   expect(await readHolder()).toBe('web:admin')
-  expect(listTitles('web:operator')).toEqual([])
+  expect(listTitles('web:@operator')).toEqual([])
 })
 
 test('a page about an incident is neither pushed nor updated once its recipient has lost the role', async () => {
   await harness.say(`page admin incident:${id}`)
-  const [sent] = listSentTo('web:admin')
+  const [sent] = listSentTo('web:@admin')
   const pageId = parsePageId(sent!.key)!
   expect(await pages.readSubject(pageId, 'web:admin')).toMatchObject({ isWaiting: true })
 
@@ -187,5 +187,5 @@ test('a page about an incident is neither pushed nor updated once its recipient 
   expect(await pages.readSubject(pageId, 'web:admin')).toMatchObject({ isWaiting: false })
 
   await pages.acknowledge(pageId, { by: 'web:admin', via: 'button' }, 'web:admin')
-  expect(listSentTo('web:admin')).toEqual([sent])
+  expect(listSentTo('web:@admin')).toEqual([sent])
 })

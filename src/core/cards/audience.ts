@@ -2,21 +2,10 @@
  * Describes who may read a card in the web chat, where Quorum decides that for each message. In Slack and Discord,
  * every member of a channel reads its cards unless they have `onlyTo`.
  */
-import type { Command } from './command.ts'
-import type { Order } from './order.ts'
-import { type Identity, isRoleAtLeast, type RequiredRole, type Role, roleToRequest } from './roles.ts'
-
-/** What a message is about. A reader's role must cover all of it, so `{}` is only for roles without such limits. */
-export interface Audience {
-  /** The only cluster that the message is about. */
-  cluster?: string | undefined
-  /** The pools of all the guests that the message names. */
-  pools?: readonly string[] | undefined
-  /** The user whose request the message answers, who reads it whatever their role covers. */
-  asker?: Identity | undefined
-  /** The role that other readers need. Defaults to viewer. */
-  role?: Role | undefined
-}
+import type { Command } from '../command.ts'
+import type { Audience } from '../message.ts'
+import type { Order } from '../order.ts'
+import { isRoleAtLeast, type RequiredRole, type Role, roleToRequest } from '../roles.ts'
 
 /** Returns the audience of the cards about an order or its job. */
 export function audienceOf(order: Pick<Order, 'requester' | 'cluster' | 'everything' | 'within'>): Audience {
