@@ -18,7 +18,7 @@ export type Readers = ReturnType<typeof openQuorumCheckedReaders>
 /**
  * Autocompletion must respond within 3 seconds, so it reuses recent lists and only waits briefly for a slow cluster.
  */
-const completionCaching = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
+export const completionCaching = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
 
 export function describeChannels(config: Config) {
   const findChannel = (target: string) => config.channels.find(({ post }) => post.includes(target))

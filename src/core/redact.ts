@@ -236,15 +236,17 @@ export function redactAroundUrls(text: string, writeUrl: (url: string) => string
   return clean.replace(/\uffff(\d+)\uffff/g, (_, index: string) => writeUrl(urls[Number(index)]!))
 }
 
-/** Returns a copy of a JSON value in which every string is redacted, except below the keys in `keptKeys`. */
-export function redactStrings<T>(value: T, keptKeys: readonly string[] = []): T {
-  if (typeof value === 'string') return redact(value) as T
+/** Returns a copy of a JSON value in which every string is redacted. */
+export const redactStrings = <T>(value: T): T => rewriteStrings(value, redact, [])
+
+function rewriteStrings<T>(value: T, rewrite: (text: string) => string, keptKeys: readonly string[]): T {
+  if (typeof value === 'string') return rewrite(value) as T
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map((item) => redactStrings(item, keptKeys)) as T
+  if (Array.isArray(value)) return value.map((item) => rewriteStrings(item, rewrite, keptKeys)) as T
 
   const entries = Object.entries(value).map(([key, item]) => [
     key,
-    keptKeys.includes(key) ? item : redactStrings(item, keptKeys),
+    keptKeys.includes(key) ? item : rewriteStrings(item, rewrite, keptKeys),
   ])
   return Object.fromEntries(entries)
 }
@@ -252,11 +254,18 @@ export function redactStrings<T>(value: T, keptKeys: readonly string[] = []): T 
 /** The keys in a message whose values Quorum generates: IDs, hashes, links and the contents of pictures and files. */
 const generatedKeys = ['id', 'plan', 'thread', 'job', 'incident', 'replacedBy', 'link', 'url', 'files']
 
+const redactUrls = (text: string): string => text.replace(urlPattern, writeRedactedUrl)
+
 /**
- * Redacts every text of a message that an earlier release stored. Don't use it for a new card, which may contain a
- * secret on purpose, such as a sign-in link.
+ * Redacts a message that an earlier release stored. A user's own text, and an error that may repeat it, get all rules.
+ * Other cards only lose the secret parts of their URLs, because their checksums and IDs would look like secrets.
+ *
+ * Don't use this for a new card, which may contain a secret on purpose, such as a sign-in link.
  */
-export const redactMessage = (message: Message): Message => redactStrings(message, generatedKeys)
+export function redactMessage(message: Message, { isTyped }: { isTyped: boolean }): Message {
+  const hasUserText = isTyped || message.error !== undefined || message.quote !== undefined
+  return rewriteStrings(message, hasUserText ? redact : redactUrls, generatedKeys)
+}
 
 /**
  * The option that each program uses for a password. We match the program name too, because other programs use the same

@@ -34,13 +34,11 @@ export function findAudience(order: Order, { catalogue }: Pick<DispatchServices,
   return isAboutOneCluster ? audienceOf(order) : { asker: order.requester }
 }
 
-/**
- * Like `findAudience`, for an answer. Roles that are limited to pools only read one that was itself limited to their
- * pools. For other users, even the answer about one guest can mention other guests.
- */
+/** Like `findAudience`, but a list that was limited to the requester's pools is for everybody who has those pools. */
 export async function findAnswerAudience(order: Order, services: DispatchServices): Promise<Audience> {
   const audience = findAudience(order, services)
-  if (audience.cluster === undefined || !services.access.knowsPools) return audience
+  const isList = services.catalogue.commandAt(order.path).pools === 'shown'
+  if (!isList || audience.cluster === undefined || !services.access.knowsPools) return audience
 
   return { ...audience, pools: (await requesterRights(order, services)).pools }
 }

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { checkPoolAudience } from '../../src/app/bot/pool-audience.ts'
 import { autocomplete } from '../../src/dialog/autocomplete.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
@@ -202,4 +203,26 @@ test('completion offers a job only to those whose role covers its guest', async 
   }
 
   expect(await Promise.all(['dan', 'viewer', 'pat', 'far', 'nobody'].map(countJobs))).toEqual([1, 1, 0, 0, 0])
+})
+
+test.each([
+  ['VM 100 (web1) is at 200 MB and 300 %', ['web']],
+  ['db1-copy is a new name', ['web']],
+  ['web1 would take the address of DB1.', undefined],
+  ['Used by:\nlone', undefined],
+  ["volume 'Storage:vm-200-disk-0' is busy", undefined],
+])('the card "%s" about a guest in the pool web is for the pools %j', async (value, pools) => {
+  const message = { title: 'Start', state: 'ok' as const, fields: [{ name: 'Warning', value }] }
+  const audience = await checkPoolAudience({ cluster: 'main', pools: ['web'] }, message, harness.proxmox)
+  expect(audience).toEqual({ cluster: 'main', pools })
+})
+
+test('a card is kept from pool roles if the guests cannot be listed', async () => {
+  const proxmox = { ...harness.proxmox, resources: () => Promise.reject(new Error('no route to host')) }
+  const audience = await checkPoolAudience(
+    { cluster: 'main', pools: ['web'] },
+    { title: 'Start', state: 'ok' },
+    proxmox,
+  )
+  expect(audience).toEqual({ cluster: 'main' })
 })

@@ -139,5 +139,14 @@ test('a stored message loses its secrets in every part, and keeps its links', ()
     table: { columns: ['Line'], rows: [[`token=${secret}`]] },
     actions: [{ id: 'confirm', label: 'Confirm', line: `x --password ${secret}`, plan: sum }],
   })
-  expect(redactMessage(build('hunter2'))).toEqual(build('[secret]'))
+  expect(redactMessage(build('hunter2'), { isTyped: true })).toEqual(build('[secret]'))
+})
+
+test('a stored card keeps its checksum, and loses the query of its URL', () => {
+  const build = (query: string) => ({
+    title: `Download https://example.com/a.iso?${query}`,
+    state: 'ok' as const,
+    fields: [{ name: 'Checksum', value: 'ab12'.repeat(16) }],
+  })
+  expect(redactMessage(build('private_token=abc'), { isTyped: false })).toEqual(build('[secret]'))
 })

@@ -31,6 +31,7 @@ import { createErrorExplainer } from '../explain-error.ts'
 import { subscribeToRemovals } from '../removal/notices.ts'
 import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
+import { withPoolCheck } from './pool-audience.ts'
 import { createChannelRules } from './web-channels.ts'
 
 /** How often we try to store the messages that were held in memory while Redis wasn't accepting writes. */
@@ -59,7 +60,7 @@ export async function openWeb(parts: {
   const { queueRedis, subscriber, prefix, recordCrypto, now } = runtime
   const channels = new ChannelLog(queueRedis, subscriber, prefix, recordCrypto, now, parts.held)
   const ports = withClass(createPorts(parts), parts)
-  parts.deliver(webSender(channels, ports))
+  parts.deliver(withPoolCheck(webSender(channels, ports), parts.readers))
   const server = await listenFrom(webChat(ports), address, {
     tryNext: parts.lab,
     publicUrl: runtime.config.http.publicUrl,

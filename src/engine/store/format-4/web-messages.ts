@@ -94,7 +94,8 @@ async function convert({ entry, sealed }: OldMessage, name: string, channel: Old
   if (card?.content.target === `web:${name}`) await convertCard(card, readers, context)
   if (sealed === undefined) return
 
-  const body: MessageBody = { ...oldBody, audience: readers.audience, message: redactMessage(oldBody.message) }
+  const message = redactMessage(oldBody.message, { isTyped: oldBody.author !== 'quorum' })
+  const body: MessageBody = { ...oldBody, audience: readers.audience, message }
   if (readers.onlyTo !== undefined) body.onlyTo = readers.onlyTo
   const log = readers.isDirect && webChat.hasSignIn ? `@${name}` : name
   const signedBody = recordCrypto.wrap('message', `${log}/${id}`, body)
@@ -111,7 +112,7 @@ async function convertCard(
   { audience, onlyTo, isDirect }: MessageReaders,
   { redis, prefix, recordCrypto }: WebChatContext,
 ): Promise<void> {
-  const converted = { ...content, audience, message: redactMessage(content.message) }
+  const converted = { ...content, audience, message: redactMessage(content.message, { isTyped: false }) }
   if (isDirect) converted.target = directTargetOf(content.target)
   else if (onlyTo !== undefined) converted.onlyTo = onlyTo
 
