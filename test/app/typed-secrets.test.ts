@@ -43,7 +43,7 @@ beforeAll(async () => {
   watch = await startSecretWatch(installation, 'secrets', async () => {
     const [bot] = await Promise.all([
       installation.bot('secrets', { blueprints }),
-      installation.localWorker('secrets', {}, { tempo: 10 }),
+      installation.localWorker('secrets', { blueprints }, { tempo: 10 }),
     ])
     return bot
   })
