@@ -11,6 +11,7 @@
 
 import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
+import { directTargetOf } from '../../core/direct-messages.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { Access, type Identity, type Membership } from '../../core/roles.ts'
@@ -120,7 +121,7 @@ export class Registry implements Teaching {
 
   /** Returns whether the user is listed as a teacher or is an admin of the whole installation. */
   async isTeacher(identity: Identity): Promise<boolean> {
-    const scope = { channel: identity, everything: true }
+    const scope = { channel: directTargetOf(identity), everything: true }
     if (await this.#courseAccess.may(identity, 'admin', scope)) return true
     return this.#host.runtime.access.may(identity, 'admin', scope)
   }
@@ -129,7 +130,7 @@ export class Registry implements Teaching {
     const hasJoinedByPin = this.seatOf(identity)?.record.personalPin !== undefined
     if (hasJoinedByPin) return true
 
-    const isStudent = await this.#courseAccess.may(identity, 'viewer', { channel: identity })
+    const isStudent = await this.#courseAccess.may(identity, 'viewer', { channel: directTargetOf(identity) })
     return isStudent || this.isTeacher(identity)
   }
 

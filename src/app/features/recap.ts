@@ -12,7 +12,7 @@ export const recapFeature = {
 
 function startHandovers({ runtime, services, clusters, lab }: ProcessContext): Running {
   const { queueRedis, prefix, recordCrypto, loops } = runtime
-  const { reachOf, renderContextOf } = openRecipients(runtime)
+  const { renderContextOf } = openRecipients(runtime)
   const handovers = new Handovers({
     redis: queueRedis,
     prefix,
@@ -20,7 +20,6 @@ function startHandovers({ runtime, services, clusters, lab }: ProcessContext): R
     services,
     clusters,
     posts: openIncidents(runtime, lab).posts,
-    accountsOf: (person) => reachOf(person).accounts,
     renderContextOf,
   })
 

@@ -5,6 +5,7 @@ import { createRenderContext } from '../../../../src/features/incidents/cards/in
 import { pageClicks } from '../../../../src/features/incidents/oncall/pages/page-clicks.ts'
 import { PageService } from '../../../../src/features/incidents/oncall/pages/page-service.ts'
 import { PageStore } from '../../../../src/features/incidents/oncall/pages/page-store.ts'
+import { parsePageId } from '../../../../src/features/incidents/oncall/pages/pages.ts'
 import { visibleText } from '../../../card-text.ts'
 import { CommandHarness, strings } from '../../../commands/fixtures/harness.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
@@ -36,7 +37,7 @@ beforeEach(async () => {
     cards: { get: async (key) => outbox.cards.get(key) as never },
     audit: services.audit,
     strings,
-    reachOf: harness.pages.reachOf,
+    directory: { ...services, pages: harness.pages },
     identityOf: (person) => `web:${person}`,
     renderContextOf: async () => english(),
     now: () => Date.now() + elapsedMs,
@@ -55,7 +56,7 @@ const readHolder = async () => (await harness.incidents.get(id))?.ack?.by
 const listSentTo = (target: string) => [...harness.outbox.cards.values()].filter((card) => card.target === target)
 const listTitles = (target: string) => listSentTo(target).map(({ message }) => message.title)
 const runWorker = () => pages.follow({ add: async () => {} })
-const acceptAsAdmin = () => harness.click(listSentTo('web:admin')[0]!.key, 'ack', 'admin')
+const acceptAsAdmin = () => harness.click(listSentTo('web:@admin')[0]!.key, 'ack', 'admin')
 
 test("an incident stays the first person's until the colleague accepts", async () => {
   expect((await readCard()).actions).toContainEqual({ id: 'run.page.handover', label: 'Hand over' })
@@ -67,14 +68,14 @@ test("an incident stays the first person's until the colleague accepts", async (
   expect(visibleText(await harness.say('incident show'))).toMatch(
     /operator asked admin to take over .*Not accepted yet/,
   )
-  expect(listTitles('web:admin')).toEqual(['operator asks you to take over an incident'])
+  expect(listTitles('web:@admin')).toEqual(['operator asks you to take over an incident'])
   expect((await harness.click(channelCard, 'run.page.accept', 'ana')).reply?.error?.code).toBe('not-offered')
 
   await acceptAsAdmin()
   expect((await acceptAsAdmin()).reply).toBeUndefined()
   expect(await readHolder()).toBe('web:admin')
-  expect(listTitles('web:admin')).toEqual(['You accepted the handover from operator'])
-  expect(listTitles('web:operator')).toEqual(['admin accepted the handover'])
+  expect(listTitles('web:@admin')).toEqual(['You accepted the handover from operator'])
+  expect(listTitles('web:@operator')).toEqual(['admin accepted the handover'])
   const shown = visibleText(await harness.say('incident show'))
   expect(shown).toContain('admin accepted the handover from operator')
   expect(shown).not.toContain('Not accepted yet')
@@ -83,16 +84,16 @@ test("an incident stays the first person's until the colleague accepts", async (
 test('the sender is told after ten minutes of silence, and the colleague can still accept on the card', async () => {
   await harness.say('page admin handover:true')
   await runWorker()
-  expect(listTitles('web:operator')).toEqual([])
+  expect(listTitles('web:@operator')).toEqual([])
 
   elapsedMs = 600_000
   await runWorker()
-  expect(listTitles('web:operator')).toEqual(['admin did not accept the handover within 10 minutes'])
+  expect(listTitles('web:@operator')).toEqual(['admin did not accept the handover within 10 minutes'])
   expect(await readHolder()).toBe('web:operator')
 
   await harness.click(channelCard, 'run.page.accept', 'admin')
   expect(await readHolder()).toBe('web:admin')
-  expect(listTitles('web:operator').at(-1)).toBe('admin accepted the handover')
+  expect(listTitles('web:@operator').at(-1)).toBe('admin accepted the handover')
 })
 
 test.each([
@@ -104,7 +105,7 @@ test.each([
   await harness.say(line, who)
   expect((await acceptAsAdmin()).reply?.error?.code).toBe('not-offered')
   await runWorker()
-  expect(listTitles('web:admin')).toEqual([`Handover from operator ended: ${ending}`])
+  expect(listTitles('web:@admin')).toEqual([`Handover from operator ended: ${ending}`])
   expect(await readHolder()).toBe(holder)
 })
 
@@ -113,7 +114,7 @@ test('an incident that resolves ends its handover', async () => {
   await harness.incidents.act(id, { kind: 'resolve', by: 'web:ana' })
   await runWorker()
   expect(listTitles('web:general')).toContain('Handover to admin ended: the incident is resolved')
-  expect(listSentTo('web:admin')[0]?.message.actions?.map(({ label }) => label)).toEqual(['Show incident'])
+  expect(listSentTo('web:@admin')[0]?.message.actions?.map(({ label }) => label)).toEqual(['Show incident'])
   expect((await harness.say('page admin handover:true')).error?.code).toBe('nothing-to-hand-over')
 })
 
@@ -165,4 +166,26 @@ test('a command that needs one of several incidents lists their titles', async (
   expect((await harness.say('incident take')).error?.says).toBe(
     'Several incidents are open: Node pve3 offline (i-000001); Node pve2 offline (i-000002).',
   )
+})
+
+test('somebody who has lost the role hears nothing more of a handover', async () => {
+  await harness.say('page admin handover:true')
+  harness.grants[1] = { role: 'operator', who: ['web:operator'], pools: ['web'] }
+  await acceptAsAdmin()
+
+  expect(await readHolder()).toBe('web:admin')
+  expect(listTitles('web:@operator')).toEqual([])
+})
+
+test('a page about an incident is neither pushed nor updated once its recipient has lost the role', async () => {
+  await harness.say(`page admin incident:${id}`)
+  const [sent] = listSentTo('web:@admin')
+  const pageId = parsePageId(sent!.key)!
+  expect(await pages.readSubject(pageId, 'web:admin')).toMatchObject({ isWaiting: true })
+
+  harness.grants[0] = { role: 'admin', who: ['web:admin'], clusters: ['annex'] }
+  expect(await pages.readSubject(pageId, 'web:admin')).toMatchObject({ isWaiting: false })
+
+  await pages.acknowledge(pageId, { by: 'web:admin', via: 'button' }, 'web:admin')
+  expect(listSentTo('web:@admin')).toEqual([sent])
 })
