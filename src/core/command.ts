@@ -218,7 +218,7 @@ export const answer = (message: Answer): Plan => ({ kind: 'answer', answer: mess
 
 /**
  * Builds an answer that only the requester sees, including its files. If the chat can't show it privately, we don't
- * send it and tell the requester so. `answersPrivately` (cards/audience.ts) says which commands always answer like this.
+ * send it and tell the requester so. cards/audience.ts says which commands always answer like this.
  */
 export const answerPrivately = (message: Answer): Plan => answer({ ...message, isPrivate: true })
 
