@@ -26,6 +26,7 @@ import { jobClicks } from '../orders/job.ts'
 import { notifyAfterWait } from '../orders/notify.ts'
 import { readingOnce } from '../orders/read-once.ts'
 import { readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
+import { maySeeOrder } from '../orders/rights.ts'
 import { explainPresentRefusal } from '../orders/schedule.ts'
 import { expandShortcut } from '../orders/shortcuts.ts'
 import { findCreatingJob } from '../orders/waiting/needed-work.ts'
@@ -341,7 +342,11 @@ async function findClickHandler(click: Click, locale: Locale, services: Dispatch
     await refuseOtherObject(clickOnOriginal, pending, services)
     await decide(clickOnOriginal, pending, locale.language, services)
   }
-  return { line: writePendingLine(pending, click.values, services), isRepeatable: true, take }
+  // A refusal quotes `line`, so only give the command to a user whose role covers it.
+  const line = (await maySeeOrder(click, pending.order, services))
+    ? writePendingLine(pending, click.values, services)
+    : click.action
+  return { line, isRepeatable: true, take }
 }
 
 /** Throws the error for a click that has no handler, saying who already made the decision if we know that. */

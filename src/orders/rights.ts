@@ -9,6 +9,7 @@
  * can lose a role and guests can move to another pool.
  */
 import type { z } from 'zod'
+import type { Speaker } from '../core/direct-messages.ts'
 import { UserError } from '../core/errors.ts'
 import { findGuest, readResources } from '../core/guests/find.ts'
 import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
@@ -121,6 +122,11 @@ export async function openCluster(
   if (proxmox) return { rights, proxmox }
 
   throw refuseRole(undefined, toRequirement(order, services), services)
+}
+
+/** Returns whether a user made the order, or has a role that covers it in the channel where they are. */
+export async function maySeeOrder({ identity, target }: Speaker, order: Order, { access }: Services): Promise<boolean> {
+  return access.samePerson(identity, order.requester) || access.may(identity, 'viewer', toRoleScope(order, target))
 }
 
 /**

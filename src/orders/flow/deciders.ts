@@ -57,14 +57,18 @@ export async function checkDecider(
   // An order that is waiting for other work can be cancelled like a job, regardless of its command's role.
   if (decider === 'requester or operator' && (isRequester || isRoleAtLeast(role, 'operator'))) return
 
+  const { role: needs } = catalogue.commandAt(order.path)
+  const place = toRoleScopeWithoutPools(order, click.target)
+  const requirement = { command: order.path, needs, identity: click.identity, place, language }
+  // Reject a user without a role first, because the next error quotes the command.
+  if (role === undefined) requireRole(role, requirement, services)
+
   const isOpenToOthers = decider.startsWith('anybody') || (decider === 'requester or admin' && role === 'admin')
   if (!isRequester && !isOpenToOthers) {
     throw new UserError('not-yours', { who: access.nameOf(order.requester), line: order.line })
   }
 
-  const { role: needs } = catalogue.commandAt(order.path)
-  const place = toRoleScopeWithoutPools(order, click.target)
-  requireRole(role, { command: order.path, needs, identity: click.identity, place, language }, services)
+  requireRole(role, requirement, services)
 
   if (decider === 'anybody else') requireAnotherPerson(click.identity, order, services)
 }

@@ -100,9 +100,9 @@ describe('a message in a channel', () => {
     expect(await readersOf('ops', line)).toEqual(['admin', 'vera', 'ana', 'ops', 'pia'])
   })
 
-  test('about a guest in a pool is not for that pool if an unlimited role asked', async () => {
+  test('about a guest in a pool is also for that pool if an unlimited role asked', async () => {
     const { id } = await team.admin.answerTo('ops', 'vm show web1')
-    expect(await readersOf('ops', id)).toEqual(['admin', 'vera', 'ana', 'ops', 'cleo'])
+    expect(await readersOf('ops', id)).toEqual(['admin', 'vera', 'ana', 'ops', 'cleo', 'pia', 'paul'])
   })
 
   test('without an audience is only for unlimited roles, until an edit gives it one', async () => {

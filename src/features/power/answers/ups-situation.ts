@@ -5,7 +5,7 @@
  * isn't updated at all while no worker is running. So we also query the UPS directly through its NUT (Network UPS
  * Tools) server. If that takes more than 300 ms, we fall back to the stored state.
  */
-import { tryWithin } from '../../../core/try-within.ts'
+import { tryWithin } from '../../../core/time-limit.ts'
 import type { Power, UpsFault, UpsReading, UpsStatus, UpsWarning } from '../power.ts'
 import { hasEnded, type Outage, type UpsState } from '../ups/outage.ts'
 

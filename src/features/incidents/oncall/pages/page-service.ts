@@ -233,12 +233,15 @@ export class PageService implements Pages {
 
   /** Queues the direct message to one account, or an edit of it if the outbox already has its key. */
   async #putDirectMessage(page: PageState, account: Identity): Promise<void> {
-    const { outbox, renderContextOf } = this.#options
-    if (!(await this.#mayReceive(page, account))) return
+    const { outbox, cards, renderContextOf } = this.#options
+    const key = toPageCardKey(page.request.id, account)
+    // Close the message of a person who has been removed too, or it would keep its buttons.
+    const closesMessage = page.outcome === 'revoked' && (await cards.get(key)) !== undefined
+    if (!closesMessage && !(await this.#mayReceive(page, account))) return
 
     const context = await renderContextOf(page.request.person, account)
     await outbox.put({
-      key: toPageCardKey(page.request.id, account),
+      key,
       target: directTargetOf(account),
       message: writeDirectMessage(page, context),
       language: context.language,
