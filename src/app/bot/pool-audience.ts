@@ -7,9 +7,8 @@
  */
 import type { ShownCard } from '../../chat/cards.ts'
 import type { webSender } from '../../chat/web/sender.ts'
-import type { Audience } from '../../core/cards/audience.ts'
 import type { Guest } from '../../core/guests/find.ts'
-import type { Message } from '../../core/message.ts'
+import type { Audience, Message } from '../../core/message.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { withCache } from '../../proxmox/cache.ts'
 import { completionCaching, type Readers } from '../channels.ts'
