@@ -18,6 +18,7 @@ import type { DispatchServices } from './events.ts'
 import { getPlanClusters } from './read-once.ts'
 import { readLine, tryReadLine } from './read-order.ts'
 import { openCluster } from './rights.ts'
+import { hideOthersArguments } from './waiting/order-outcome.ts'
 
 const texts = defineTexts({
   en: {
@@ -73,6 +74,7 @@ interface MissedPrecaution extends Setback {
 /** One use of a precaution. `saved` and `missed` are the VMIDs for which it did and didn't succeed. */
 interface Attempt extends Setback {
   path: string
+  requester: string
   saved: number[]
   missed: number[]
 }
@@ -102,7 +104,8 @@ export async function listMissedPrecautions(
     record.kind === 'ended' ? readJobAttempt(record, scope, services) : readRefusedAttempt(record, scope, services)
   const attempts = (await Promise.all(ends.map(readAttempt))).filter((attempt) => attempt !== undefined)
 
-  return attempts.flatMap(({ state, line, path, missed }, index) => {
+  const shownAttempts = await hideOthersArguments(attempts, order, services)
+  return shownAttempts.flatMap(({ state, line, path, missed }, index) => {
     const missedVmids = missed.filter((vmid) => orderVmids.includes(vmid))
     if (missedVmids.length === 0) return []
 
@@ -147,6 +150,7 @@ async function readJobAttempt(
     state: result === 'cancelled' ? 'cancelled' : 'failed',
     line: quoteLine(card?.message.request?.line ?? job.title),
     path: job.path,
+    requester: job.requester,
     saved: vmids.filter((vmid) => !missed.includes(vmid)),
     missed,
   }
@@ -165,7 +169,8 @@ function readRefusedAttempt(
   const vmids = listVmids(listLineSubjects(catalogue.commandAt(path), typed?.values ?? {}), resources)
   // If the requester has mistyped an argument or the guest's name, assume that they meant the order's guests.
   const isUnclearOwnLine = vmids.length === 0 && who !== undefined && access.samePerson(who.identity, order.requester)
-  return { state: 'refused', line: quoteLine(line), path, saved: [], missed: isUnclearOwnLine ? orderVmids : vmids }
+  const missed = isUnclearOwnLine ? orderVmids : vmids
+  return { state: 'refused', line: quoteLine(line), path, requester: who?.identity ?? '', saved: [], missed }
 }
 
 /** Returns the arguments of a line, or `undefined` if they can't be parsed. */

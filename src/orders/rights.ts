@@ -107,6 +107,11 @@ export const requesterRights = (
 ): Promise<Rights> =>
   access.rightsOf(order.requester, catalogue.commandAt(order.path), toRoleScope(order, order.target))
 
+/** Returns the pools that the requester's role is limited to, or `undefined` if there is no such limit. */
+export async function readPoolLimit(order: Order, services: Services): Promise<readonly string[] | undefined> {
+  return services.access.knowsPools ? (await requesterRights(order, services)).pools : undefined
+}
+
 /**
  * Returns the requester's rights, and a client for the order's cluster that only names the guests that they may see.
  * @throws UserError `not-allowed` if the requester has no role in the cluster

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { checkPoolAudience } from '../../src/app/bot/pool-audience.ts'
 import { autocomplete } from '../../src/dialog/autocomplete.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
+import { hideOthersArguments } from '../../src/orders/waiting/order-outcome.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -209,6 +210,7 @@ test.each([
   ['VM 100 (web1) is at 200 MB and 300 %', ['web']],
   ['db1-copy is a new name', ['web']],
   ['web1 would take the address of DB1.', undefined],
+  ['`backup run 200` was refused.', undefined],
   ['Used by:\nlone', undefined],
   ["volume 'Storage:vm-200-disk-0' is busy", undefined],
 ])('the card "%s" about a guest in the pool web is for the pools %j', async (value, pools) => {
@@ -225,4 +227,18 @@ test('a card is kept from pool roles if the guests cannot be listed', async () =
     proxmox,
   )
   expect(audience).toEqual({ cluster: 'main' })
+})
+
+test('a pool role is not shown the arguments of a line that it waits for, unless the line is its own', async () => {
+  await harness.say('vm start web1', 'pat')
+  const order = harness.enqueued[0]!
+  const outcomes = [
+    { requester: 'web:operator', path: 'vm stop', line: 'vm stop guests:web1,db1' },
+    { requester: 'web:pat', path: 'vm stop', line: 'vm stop web1' },
+  ]
+  const linesFor = async (requester: string) =>
+    (await hideOthersArguments(outcomes, { ...order, requester }, harness.services)).map(({ line }) => line)
+
+  expect(await linesFor('web:pat')).toEqual(['vm stop', 'vm stop web1'])
+  expect(await linesFor('web:admin')).toEqual(['vm stop guests:web1,db1', 'vm stop web1'])
 })

@@ -56,7 +56,10 @@ function namesAny(message: Message, guests: readonly Guest[]): boolean {
   const text = listTexts(message).join(' ').toLowerCase()
   // A guest's name can contain dots and hyphens, but doesn't begin or end with one.
   const words = new Set(text.match(/[a-z\d]+(?:[.-]+[a-z\d]+)*/g))
-  const vmids = new Set([...text.matchAll(vmidPattern)].map(([, vmid]) => Number(vmid)))
+  const labelledVmids = [...text.matchAll(vmidPattern)].map(([, vmid]) => vmid)
+  // In a quoted command, such as `vm stop 100`, a VMID has no label.
+  const commandNumbers = (text.match(/`[^`]*`/g) ?? []).flatMap((command) => command.match(/\b\d+\b/g) ?? [])
+  const vmids = new Set([...labelledVmids, ...commandNumbers].map(Number))
   return guests.some(({ name, vmid }) => words.has(name.toLowerCase()) || vmids.has(vmid))
 }
 

@@ -31,7 +31,7 @@ import {
 } from '../../core/work/subjects.ts'
 import type { DispatchServices } from '../events.ts'
 import { getPlanClusters } from '../read-once.ts'
-import { openCluster, requesterRights } from '../rights.ts'
+import { openCluster, readPoolLimit } from '../rights.ts'
 import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 
 type Resources = Awaited<ReturnType<typeof readResources>>
@@ -259,11 +259,6 @@ async function limitToSharedSubjects(
 
   const visible = resources?.guests.map(({ vmid }) => `guest:${vmid}`) ?? []
   return { changes: subjects.changes.filter((subject) => visible.includes(subject)), uses: [] }
-}
-
-/** Returns the pools that the requester's role is limited to, or `undefined` if there is no such limit. */
-export async function readPoolLimit(order: Order, services: DispatchServices): Promise<readonly string[] | undefined> {
-  return services.access.knowsPools ? (await requesterRights(order, services)).pools : undefined
 }
 
 /** Returns the cluster resources that the requester may see, or `undefined` if they couldn't be read. */

@@ -11,7 +11,7 @@ import type { DispatchServices } from '../events.ts'
 import { shortTitle, showChange } from '../order-card.ts'
 import { auditOrder } from '../planning.ts'
 import { describeRequest, formatFormLine } from '../request.ts'
-import type { OrderOutcome } from './order-outcome.ts'
+import { hideOthersArguments, type OrderOutcome } from './order-outcome.ts'
 
 const texts = defineTexts({
   en: {
@@ -46,9 +46,10 @@ export async function dropLine(
   const { order } = pending
   const localized = texts[order.language]
   const typedLine = shortTitle(describeRequest(order).line)
+  const [shownObstacle = obstacle] = await hideOthersArguments([obstacle], order, services)
   const error = {
     code: 'line-dropped',
-    says: interpolate(localized[obstacle.state], { line: obstacle.line }),
+    says: interpolate(localized[obstacle.state], { line: shownObstacle.line }),
     hint: typedLine,
   }
   const message: Message = { title: interpolate(localized.dropped, { line: typedLine }), state: 'refused', error }

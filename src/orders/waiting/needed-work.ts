@@ -13,13 +13,12 @@ import { listExistingSubjects, listUnknownNodes } from '../../core/work/resolve-
 import { everything, listGuestReferences, listNames, matchAny, members, nextVmid } from '../../core/work/subjects.ts'
 import type { DispatchServices } from '../events.ts'
 import { planOrder } from '../planning.ts'
-import { locateOrder } from '../rights.ts'
+import { locateOrder, readPoolLimit } from '../rights.ts'
 import {
   type Dependencies,
   type EarlierWork,
   listComingGuests,
   listOrderSubjects,
-  readPoolLimit,
   readVisibleResources,
 } from './dependencies.ts'
 
@@ -92,9 +91,14 @@ export async function refuseMistypedName(
  */
 async function listSuspiciousNames(
   order: Order,
-  earlier: readonly EarlierWork[],
+  allEarlier: readonly EarlierWork[],
   services: DispatchServices,
 ): Promise<string[]> {
+  // For a requester who is limited to pools, other users' work must not give away that a guest exists.
+  const isLimited = (await readPoolLimit(order, services)) !== undefined
+  const isOwn = ({ requester }: EarlierWork): boolean => services.access.samePerson(requester, order.requester)
+  const earlier = isLimited ? allEarlier.filter(isOwn) : allEarlier
+
   const command = services.catalogue.commandAt(order.path)
   const subjects = listOrderSubjects(order, services)
   const upcomingChanges = earlier.flatMap((work) => work.subjects.changes)

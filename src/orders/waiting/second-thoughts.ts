@@ -14,7 +14,7 @@ import type { DispatchServices } from '../events.ts'
 import { describeSetbacks, listMissedPrecautions } from '../missed-precautions.ts'
 import { maxLateMinutes } from '../schedule.ts'
 import { type EarlierWork, hasSubjects, selectRelated } from './dependencies.ts'
-import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
+import { hideOthersArguments, type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { isStopCommand } from './wait-card.ts'
 
 const texts = defineTexts({
@@ -56,7 +56,7 @@ export async function findSecondThoughts(
 
   // List the earlier work that didn't succeed, and the precautions that haven't run yet.
   const cards = new Set([...waitsFor, ...(await listJobsSinceQuestion(pending, services))])
-  const outcomes = await readOutcomes([...cards], services)
+  const outcomes = await hideOthersArguments(await readOutcomes([...cards], services), order, services)
   const adjustedOutcomes = await Promise.all(outcomes.map((outcome) => adjustForOrderGuests(outcome, order, services)))
   const precautions = await listMissedPrecautions(order, questionAt ?? order.askedAt - precautionLeadMs, services)
   const setbacks = [
@@ -136,7 +136,8 @@ async function listOpenPrecautions(
   services: DispatchServices,
 ): Promise<OrderOutcome[]> {
   const cards = overtaken.filter(({ path }) => isPrecaution(services.catalogue.get(path))).map(({ card }) => card)
-  return (await readOutcomes(cards, services)).filter(({ pending }) => {
+  const outcomes = await hideOthersArguments(await readOutcomes(cards, services), order, services)
+  return outcomes.filter(({ pending }) => {
     if (!pending || pending.order.askedAt < questionAt) return false
     return !pending.needs?.includes(order.card) && !pending.order.follows?.includes(order.card)
   })

@@ -20,7 +20,7 @@ import { spellLine } from '../../syntax/spell-line.ts'
 import type { DispatchServices } from '../events.ts'
 import { agreementField, shortTitle } from '../order-card.ts'
 import { describeRequest } from '../request.ts'
-import type { OrderOutcome } from './order-outcome.ts'
+import { hideOthersArguments, type OrderOutcome } from './order-outcome.ts'
 
 const texts = defineTexts({
   en: {
@@ -161,14 +161,16 @@ function listCancelJobButtons(order: Order, awaited: readonly OrderOutcome[], se
 export async function showHeldLines(
   question: PendingOrder,
   held: readonly PendingOrder[],
-  { outbox }: DispatchServices,
+  services: DispatchServices,
 ): Promise<void> {
+  const { outbox } = services
   const card = await outbox.find(question.order.card)
   if (card?.message.state !== 'waiting') return
 
   const name = texts[question.order.language].heldLines
-  const lines = held.slice(0, maxHeldLines).map(({ order }) => quoteLine(describeRequest(order).line))
-  const value = lines.map((line) => `\`${line}\``).join('\n')
+  const listed = held.slice(0, maxHeldLines).map(({ order }) => ({ ...order, line: describeRequest(order).line }))
+  const lines = await hideOthersArguments(listed, question.order, services)
+  const value = lines.map(({ line }) => `\`${quoteLine(line)}\``).join('\n')
   const shownValue = card.message.fields?.find((field) => field.name === name)?.value ?? ''
   if (value === shownValue) return
 

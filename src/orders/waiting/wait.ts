@@ -22,7 +22,7 @@ import type { Click, DispatchServices } from '../events.ts'
 import { askOnCard, createPendingOrder } from '../order-card.ts'
 import type { Blocker } from './dependencies.ts'
 import { dropLine } from './drop-line.ts'
-import { hasEndedBadly, type OrderOutcome, readOutcomes } from './order-outcome.ts'
+import { hasEndedBadly, hideOthersArguments, type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { buildWaitingCard, isStopCommand, showHeldLines } from './wait-card.ts'
 
 /**
@@ -84,7 +84,8 @@ export async function deferOrder(
 
   const questions = await readOutcomes(pending.heldBy, services)
   const others = dependencies.filter(({ card }) => !pending.heldBy?.includes(card))
-  await askOnCard(pending, buildWaitingCard(pending, [...others, ...questions], refusal, services), services)
+  const awaited = await hideOthersArguments([...others, ...questions], order, services)
+  await askOnCard(pending, buildWaitingCard(pending, awaited, refusal, services), services)
 }
 
 /**

@@ -249,13 +249,32 @@ test('each role has seen all that it should', () => {
   expectNone(missing)
 })
 
+test('the buttons of a person’s own cards reveal nothing', async () => {
+  // Confirming would start drills and drains, which take minutes.
+  const isQuick = ({ label }: { label: string }): boolean => label !== 'Confirm'
+
+  for (const person of ['pooled', 'mixed', 'annexed', 'nobody'] as const) {
+    const user = team.web[person]
+    const own = [...user.cards.values()].filter(({ id }) => user.requests.has(id))
+    const buttons = own.flatMap((card) => (card.message.actions ?? []).map((action) => ({ ...action, card })))
+    for (const button of pickOnePerLabel(buttons.filter(isQuick))) await user.press(button.card, button)
+    await sweep.readAsEverybody()
+
+    for (const chat of team.chats) {
+      await chat.press(person, pickOnePerLabel(sweep.listOwnButtons(person, chat).filter(isQuick)).slice(-6))
+    }
+  }
+  expectNoLeaks()
+})
+
 /** Returns whether a person may press a card's buttons without changing what the others are to find. */
 function isOffLimits(person: PersonName, channel: string, card: unknown): boolean {
   const plants = site.plants.findIn(JSON.stringify(card))
   return person === 'viewer' || plants.some((plant) => !maySee(site.roles, person, channel, plant))
 }
 
-test('the buttons of other people’s cards reveal nothing', async () => {
+// This comes last, because a person may be told again what was on a card that they pressed in Slack or Discord.
+test('neither do the buttons of other people’s cards', async () => {
   const { cards, requests } = team.web.admin
   const planted = [...cards.values()].filter(({ id, message }) => requests.has(id) || message.incident)
   const webButtons = planted.flatMap((card) => (card.message.actions ?? []).map((action) => ({ ...action, card })))
@@ -270,24 +289,6 @@ test('the buttons of other people’s cards reveal nothing', async () => {
     for (const chat of team.chats) {
       const buttons = chat.listPublicButtons().filter(({ channel, card }) => isOffLimits(person, channel, card))
       await chat.press(person, pickOnePerLabel(buttons).slice(-8))
-    }
-  }
-  expectNoLeaks()
-})
-
-test('neither do the buttons of a person’s own cards', async () => {
-  // Confirming would start drills and drains, which take minutes.
-  const isQuick = ({ label }: { label: string }): boolean => label !== 'Confirm'
-
-  for (const person of ['pooled', 'mixed', 'annexed', 'nobody'] as const) {
-    const user = team.web[person]
-    const own = [...user.cards.values()].filter(({ id }) => user.requests.has(id))
-    const buttons = own.flatMap((card) => (card.message.actions ?? []).map((action) => ({ ...action, card })))
-    for (const button of pickOnePerLabel(buttons.filter(isQuick))) await user.press(button.card, button)
-    await sweep.readAsEverybody()
-
-    for (const chat of team.chats) {
-      await chat.press(person, pickOnePerLabel(sweep.listOwnButtons(person, chat).filter(isQuick)).slice(-6))
     }
   }
   expectNoLeaks()

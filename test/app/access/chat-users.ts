@@ -71,7 +71,11 @@ export abstract class ChatUsers {
   async press(person: PersonName, buttons: readonly ChatButton[]): Promise<void> {
     for (const [channel, inChannel] of groupBy(buttons, (button) => button.channel)) {
       await this.takeTurn(person, channel, 'a button', async () => {
-        for (const button of inChannel) await button.press(person)
+        for (const button of inChannel) {
+          // A button stands for its command, which the reply may repeat like a typed one. The person can read the card.
+          this.site.ledger.noteTyped(this.placeOf(person, channel), JSON.stringify(button.card))
+          await button.press(person)
+        }
       })
     }
   }
