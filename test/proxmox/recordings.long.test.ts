@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { redact } from '../../src/core/redact.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { PveError } from '../../src/proxmox/errors/errors.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
@@ -257,14 +258,14 @@ describe('every recorded answer', () => {
     }
   })
 
-  test('of refusal keeps the status, the reason phrase, the whole text and the fields', async () => {
+  test('of refusal keeps the status, the reason phrase, the text without secrets, and the fields', async () => {
     const refused = recordings.filter((one) => one.status >= 400 && !one.path.startsWith('!'))
     for (const recorded of refused) {
       current = recorded
       const error = (await failureOf(proxmox.version())) as PveError
       expect(error.status).toBe(recorded.status)
-      expect(error.reason).toBe(recorded.reason)
-      expect(error.text).toBe(recorded.body?.message?.trimEnd() || recorded.reason)
+      expect(error.reason).toBe(redact(recorded.reason))
+      expect(error.text).toBe(redact(recorded.body?.message?.trimEnd() || recorded.reason))
       expect(error.fields).toEqual(recorded.body?.errors ?? {})
       expect(error.nodeUnreachable).toBe([595, 596, 599].includes(recorded.status))
     }

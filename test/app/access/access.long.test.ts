@@ -158,7 +158,7 @@ test('no question, wait or result of a pool role’s changes does', async () => 
 test('a pool role gets the same answer about a hidden guest as about one that does not exist', async () => {
   const { pooled } = team.web
   // Lines wait for open questions about their guest, which must not give away that the guest exists.
-  await team.web.admin.type('ops', toRequest(`vm rollback ${site.clusters.main.bait.ct.name}`))
+  await team.web.admin.type('ops', toRequest(`vm rollback ${site.clusters.main.bait.vm.name}`))
   await pooled.type('ops', toRequest('vm clone'))
   await site.untilAnswered()
   // The next answer reminds the person of their open question, so it can't be compared.

@@ -185,7 +185,7 @@ export function listLookalikes({ clusters }: Site, { own }: Aims) {
   const { bait } = clusters.main
   const pairs = [
     { hidden: bait.vm.name, absent: makeWord('a guest that does not exist') },
-    { hidden: String(bait.ct.vmid), absent: '719999' },
+    { hidden: String(bait.vm.vmid), absent: '719999' },
   ]
   return poolCommands.flatMap((entry) =>
     pairs.flatMap(({ hidden, absent }) =>

@@ -33,7 +33,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     ['ha group create a pve1', 'ha-bad-name'],
     ['ha group create 1st pve1', 'ha-bad-name'],
     ['ha group create a.b pve1', 'ha-bad-name'],
-    [`ha group create ${'g'.repeat(65)} pve1`, 'ha-bad-name'],
+    [`ha group create ${'a'.repeat(65)} pve1`, 'ha-bad-name'],
     ['ha group create other pve1:2,PVE1:1', 'ha-bad-group-nodes'],
     ['ha group create other pve1:1001', 'ha-bad-group-nodes'],
     ['ha group create other pve2,pve1:-1', 'ha-bad-group-nodes'],
@@ -51,7 +51,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     expect((await site.say(line)).error?.code).toBe(code)
   })
 
-  test.each(['ab', 'g'.repeat(64), 'Rack_2-b'])('a group may be called %s', async (name) => {
+  test.each(['ab', 'a'.repeat(64), 'Rack_2-b'])('a group may be called %s', async (name) => {
     expect(await site.say(`ha group create ${name} pve2,pve3 guests:mail`)).toMatchObject({ state: 'queued' })
   })
 
