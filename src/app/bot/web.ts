@@ -137,7 +137,11 @@ function createPorts({
       const stored = await cards.get(card)
       return stored?.target.startsWith('web:') ? stored.target : undefined
     },
-    complete: (request) => autocomplete(request, services),
+    async complete(request) {
+      // Fail at once while Redis is down. The connection of `services` would wait for it to return.
+      await requestRedis.ping()
+      return autocomplete(request, services)
+    },
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),

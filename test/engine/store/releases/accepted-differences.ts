@@ -21,6 +21,12 @@ export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a', ...recorde
 
 export const wrongAnswers: (AcceptedDifference & { wrongBecause: string })[] = [
   {
+    until: 'v0.6.0',
+    commands: ['page'],
+    difference: /^(?:code: "none" is now "cannot-act"|button run\.page\.person_luis\.\w+ is missing)/,
+    wrongBecause: 'It pages a person without a role, who cannot acknowledge the page or its incident.',
+  },
+  {
     until: 'da049b8a',
     commands: ['doctor'],
     difference: /^cell Result: "has ([^"]+)" is now "has .*\1/,
