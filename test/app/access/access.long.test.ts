@@ -249,6 +249,12 @@ test('each role has seen all that it should', () => {
   expectNone(missing)
 })
 
+// This comes before the buttons, because the names on a card that the viewer has pressed no longer count as leaks.
+test('no public card in Slack or Discord needs more than the role viewer', () => {
+  for (const chat of team.chats) chat.judgePublicCards()
+  expectNoLeaks()
+})
+
 test('the buttons of a person’s own cards reveal nothing', async () => {
   // Confirming would start drills and drains, which take minutes.
   const isQuick = ({ label }: { label: string }): boolean => label !== 'Confirm'
@@ -291,11 +297,6 @@ test('neither do the buttons of other people’s cards', async () => {
       await chat.press(person, pickOnePerLabel(buttons).slice(-8))
     }
   }
-  expectNoLeaks()
-})
-
-test('no public card in Slack or Discord needs more than the role viewer', () => {
-  for (const chat of team.chats) chat.judgePublicCards()
   expectNoLeaks()
 })
 

@@ -45,7 +45,7 @@ export class PlantedCluster {
   /** The pool that the roles of `pooled` and `mixed` are limited to. */
   own!: PlantedPool
   hidden!: PlantedPool
-  /** Another hidden pool, whose names are typed. Its `vm` is only typed by name, and its `ct` only by VMID. */
+  /** Another hidden pool, whose names are typed. Its `ct` is only typed by VMID, so its name stays a secret. */
   bait!: PlantedPool
   /** A running VM that is in no pool. */
   loose!: PlantedGuest
