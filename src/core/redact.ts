@@ -138,11 +138,13 @@ const secretPatterns: readonly [RegExp, string][] = [
 const longStringPattern =
   /((?:checksum|\bsuma|sha\d|md5|digest|fingerprint|huella|ssh-\w)\S{0,60}?[:=\s]\s?["'“‘«]?|(?<![\w.])\d{1,15}\.(?=[\w-]{43}(?![\w-])))?([A-Za-z0-9+/_-]{32,}={0,2})/gi
 
-/** Returns whether the text mixes digits with hexadecimal letters, or with both lowercase and uppercase letters. */
+/**
+ * Returns whether the text is hexadecimal, or mixes lowercase letters, uppercase letters and digits. A run of one
+ * character, such as `aaaa`, doesn't count.
+ */
 function looksRandom(text: string): boolean {
-  const isHexadecimal = /^[\da-f]+$/i.test(text) && /[a-f]/i.test(text)
-  const hasBothCases = /[a-z]/.test(text) && /[A-Z]/.test(text)
-  return /\d/.test(text) && (isHexadecimal || hasBothCases)
+  if (new Set(text).size === 1) return false
+  return /^[\da-f]+$/i.test(text) || (/[a-z]/.test(text) && /[A-Z]/.test(text) && /\d/.test(text))
 }
 
 /**

@@ -4,6 +4,7 @@
  *
  * A refused command leaves no job behind, so we read the audit trail, which records both refusals and the ends of jobs.
  */
+
 import type { AuditRecord } from '../core/audit.ts'
 import { quoteLine } from '../core/cards/rest-of-block.ts'
 import { UserError } from '../core/errors.ts'
@@ -15,10 +16,10 @@ import { resolveSubjects } from '../core/work/resolve-subjects.ts'
 import { listLineSubjects, type Subjects } from '../core/work/subjects.ts'
 import { assignArguments } from '../syntax/parse.ts'
 import type { DispatchServices } from './events.ts'
+import { hideOthersArguments } from './quoted-lines.ts'
 import { getPlanClusters } from './read-once.ts'
 import { readLine, tryReadLine } from './read-order.ts'
 import { openCluster } from './rights.ts'
-import { hideOthersArguments } from './waiting/order-outcome.ts'
 
 const texts = defineTexts({
   en: {

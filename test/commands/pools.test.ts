@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { checkPoolAudience } from '../../src/app/bot/pool-audience.ts'
 import { autocomplete } from '../../src/dialog/autocomplete.ts'
+import { hideOthersArguments } from '../../src/orders/quoted-lines.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
-import { hideOthersArguments } from '../../src/orders/waiting/order-outcome.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
 let harness: CommandHarness

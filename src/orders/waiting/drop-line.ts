@@ -2,6 +2,7 @@
  * Drops a waiting order without running it, because the work that it needed didn't succeed or it has waited too long.
  * `wait.ts` and `flow/execute.ts` decide when that happens.
  */
+
 import { CardStage } from '../../core/cards/outbox.ts'
 import { presentRestOfBlock } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
@@ -10,8 +11,9 @@ import type { PendingOrder } from '../../core/order.ts'
 import type { DispatchServices } from '../events.ts'
 import { shortTitle, showChange } from '../order-card.ts'
 import { auditOrder } from '../planning.ts'
+import { hideOthersArguments } from '../quoted-lines.ts'
 import { describeRequest, formatFormLine } from '../request.ts'
-import { hideOthersArguments, type OrderOutcome } from './order-outcome.ts'
+import type { OrderOutcome } from './order-outcome.ts'
 
 const texts = defineTexts({
   en: {

@@ -7,14 +7,13 @@
  */
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import type { CardLink } from '../../core/message.ts'
-import type { Order, PendingOrder } from '../../core/order.ts'
+import type { PendingOrder } from '../../core/order.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
 import { awaitsAnswer } from '../../core/work/queue-place.ts'
 import type { JobView } from '../../core/worker.ts'
 import type { DispatchServices } from '../events.ts'
 import { shortTitle } from '../order-card.ts'
 import { tryReadLine } from '../read-order.ts'
-import { readPoolLimit } from '../rights.ts'
 
 export interface OrderOutcome {
   card: string
@@ -47,22 +46,6 @@ export const hasEndedBadly = ({ state }: OrderOutcome): boolean => state !== 'op
 
 export const readOutcomes = (cards: readonly string[], services: DispatchServices): Promise<OrderOutcome[]> =>
   Promise.all(cards.map((card) => readOutcome(card, services)))
-
-/**
- * Returns the outcomes as the card of `order` may quote them. If its requester is limited to pools, another user's line
- * is reduced to its command, because the line can also name guests outside those pools.
- */
-export async function hideOthersArguments<Outcome extends Pick<OrderOutcome, 'line' | 'path' | 'requester'>>(
-  outcomes: readonly Outcome[],
-  order: Order,
-  services: DispatchServices,
-): Promise<readonly Outcome[]> {
-  const isFromOther = ({ requester }: Outcome): boolean =>
-    requester !== '' && !services.access.samePerson(requester, order.requester)
-  if (!outcomes.some(isFromOther) || (await readPoolLimit(order, services)) === undefined) return outcomes
-
-  return outcomes.map((outcome) => (isFromOther(outcome) ? { ...outcome, line: outcome.path ?? '…' } : outcome))
-}
 
 export async function readOutcome(card: string, services: DispatchServices): Promise<OrderOutcome> {
   const outcome = await readOutcomeOnce(card, services)

@@ -3,6 +3,7 @@
  * the change has waited for a long time, or earlier work didn't succeed. That work may have been a precaution, such as
  * a snapshot that the user is relying on.
  */
+
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
@@ -12,9 +13,10 @@ import type { ConfirmOptions } from '../approvals.ts'
 import { describeLateQuestion } from '../due.ts'
 import type { DispatchServices } from '../events.ts'
 import { describeSetbacks, listMissedPrecautions } from '../missed-precautions.ts'
+import { hideOthersArguments } from '../quoted-lines.ts'
 import { maxLateMinutes } from '../schedule.ts'
 import { type EarlierWork, hasSubjects, selectRelated } from './dependencies.ts'
-import { hideOthersArguments, type OrderOutcome, readOutcomes } from './order-outcome.ts'
+import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { isStopCommand } from './wait-card.ts'
 
 const texts = defineTexts({

@@ -2,6 +2,7 @@
  * Builds the chat card of an order that is waiting for other work. If that work is an unanswered question (a form,
  * confirmation or approval), this file also lists the waiting orders on the question's card.
  */
+
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import type { UserError } from '../../core/errors.ts'
 import { shortJobId } from '../../core/job-id.ts'
@@ -19,8 +20,9 @@ import { toMessageError } from '../../syntax/error-message.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 import type { DispatchServices } from '../events.ts'
 import { agreementField, shortTitle } from '../order-card.ts'
+import { hideOthersArguments } from '../quoted-lines.ts'
 import { describeRequest } from '../request.ts'
-import { hideOthersArguments, type OrderOutcome } from './order-outcome.ts'
+import type { OrderOutcome } from './order-outcome.ts'
 
 const texts = defineTexts({
   en: {

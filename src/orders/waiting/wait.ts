@@ -6,6 +6,7 @@
  * that event checks for earlier work again, then plans the order with the requester's current permissions. The inbox
  * stores the event only once even if several bots send it, and redelivers it after a crash.
  */
+
 import type { UserError } from '../../core/errors.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import { describeLaterWork, hasReleasedGuests } from '../../core/work/held-guests.ts'
@@ -20,9 +21,10 @@ import {
 import { listGuestReferences, listLineSubjects, listNames, nextVmid } from '../../core/work/subjects.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { askOnCard, createPendingOrder } from '../order-card.ts'
+import { hideOthersArguments } from '../quoted-lines.ts'
 import type { Blocker } from './dependencies.ts'
 import { dropLine } from './drop-line.ts'
-import { hasEndedBadly, hideOthersArguments, type OrderOutcome, readOutcomes } from './order-outcome.ts'
+import { hasEndedBadly, type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { buildWaitingCard, isStopCommand, showHeldLines } from './wait-card.ts'
 
 /**
