@@ -16,9 +16,9 @@ import { resolveSubjects } from '../core/work/resolve-subjects.ts'
 import { listLineSubjects, type Subjects } from '../core/work/subjects.ts'
 import { assignArguments } from '../syntax/parse.ts'
 import type { DispatchServices } from './events.ts'
-import { hideOthersArguments } from './quoted-lines.ts'
 import { getPlanClusters } from './read-once.ts'
 import { readLine, tryReadLine } from './read-order.ts'
+import { hideOthersArguments } from './request.ts'
 import { openCluster } from './rights.ts'
 
 const texts = defineTexts({

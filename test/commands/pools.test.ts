@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { checkPoolAudience } from '../../src/app/bot/pool-audience.ts'
 import { autocomplete } from '../../src/dialog/autocomplete.ts'
-import { hideOthersArguments } from '../../src/orders/quoted-lines.ts'
+import { hideOthersArguments } from '../../src/orders/request.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 

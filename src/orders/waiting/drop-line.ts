@@ -11,8 +11,7 @@ import type { PendingOrder } from '../../core/order.ts'
 import type { DispatchServices } from '../events.ts'
 import { shortTitle, showChange } from '../order-card.ts'
 import { auditOrder } from '../planning.ts'
-import { hideOthersArguments } from '../quoted-lines.ts'
-import { describeRequest, formatFormLine } from '../request.ts'
+import { describeRequest, formatFormLine, hideOthersArguments } from '../request.ts'
 import type { OrderOutcome } from './order-outcome.ts'
 
 const texts = defineTexts({

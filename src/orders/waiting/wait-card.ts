@@ -20,8 +20,7 @@ import { toMessageError } from '../../syntax/error-message.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 import type { DispatchServices } from '../events.ts'
 import { agreementField, shortTitle } from '../order-card.ts'
-import { hideOthersArguments } from '../quoted-lines.ts'
-import { describeRequest } from '../request.ts'
+import { describeRequest, hideOthersArguments } from '../request.ts'
 import type { OrderOutcome } from './order-outcome.ts'
 
 const texts = defineTexts({

@@ -21,7 +21,7 @@ import {
 import { listGuestReferences, listLineSubjects, listNames, nextVmid } from '../../core/work/subjects.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { askOnCard, createPendingOrder } from '../order-card.ts'
-import { hideOthersArguments } from '../quoted-lines.ts'
+import { hideOthersArguments } from '../request.ts'
 import type { Blocker } from './dependencies.ts'
 import { dropLine } from './drop-line.ts'
 import { hasEndedBadly, type OrderOutcome, readOutcomes } from './order-outcome.ts'
