@@ -40,7 +40,10 @@ export function openLog(environment: Environment, name: string): Logger {
   return fstatSync(stdoutFd).isFile() ? pino(options, logFile) : pino(options)
 }
 
-/** Redacts each string by itself, because a rule that ran over the JSON text could remove its quotes. */
+/**
+ * Returns a JSON log line without secrets. It parses the line and redacts each value, because redacting the raw text
+ * could remove a quote and so leave invalid JSON.
+ */
 const redactJsonLine = (json: string): string => `${JSON.stringify(redactStrings(JSON.parse(json)))}\n`
 
 /** The destination for when stdout is redirected to a file. It ignores write errors. */

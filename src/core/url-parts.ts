@@ -14,7 +14,7 @@ export const urlPattern = /(?<![a-z])[a-z]{2,12}:\/\/[^\s"“”«»]\S*?(?=["'�
 interface UrlParts {
   /** The scheme, host and port, such as `https://example.com:8443`. */
   origin: string
-  /** The user and password, including the `@`. Empty if there are none. */
+  /** The `user:password@` before the host, or an empty string if the URL has none. */
   credentials: string
   path: string
   /** The query and fragment, including the leading `?` or `#`. Empty if there are none. */

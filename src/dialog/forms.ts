@@ -67,7 +67,7 @@ const autocompletedKinds = ['guest', 'node', 'storage', 'iso']
 export class Forms {
   readonly #services: DispatchServices
 
-  /** @param services whose Proxmox clients may return lists that are a few seconds old */
+  /** @param services may have caching Proxmox clients, because a form's options can be a few seconds old */
   constructor(services: DispatchServices) {
     this.#services = services
   }

@@ -89,7 +89,8 @@ function buildLabConfig(
     ...fileConfig,
     clusters: [{ name: 'lab', endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000, ups, runsQuorumOn }],
     hosts: hosts.map((host) => ({ ...host, password, tls: { ca } })),
-    // The file's entries are about real machines, whose names and IDs the simulated nodes and guests may share.
+    // Ignore `power` and `probes` from quorum.yaml. They refer to real machines, so a drill on the simulated pve1 could
+    // otherwise switch off a real pve1.
     power: {},
     probes: {},
     channels: fileConfig.channels.map((channel) => ({ ...channel, cluster: 'lab' })),

@@ -121,6 +121,7 @@ export class PersonRemoval {
   async #cancelJobs(): Promise<{ cancelledCount: number; runningJobs: string[] }> {
     const { jobs } = this.#services
     const { runs } = this.#runtime
+    // Search the job list, because `work` has neither the scheduled jobs nor who approved a job.
     const scheduled = await jobs.list({ scheduled: true, limit: maxListedCount })
     const live = await jobs.list({ live: true, limit: maxListedCount })
 

@@ -1,6 +1,6 @@
 /**
  * The step of the `quorum setup` wizard that revokes the Proxmox tokens that it replaces. A token whose secret was lost
- * would otherwise keep working for whoever finds the secret.
+ * would otherwise keep working for anyone who finds the secret.
  *
  * We only consider the tokens that this installation's `quorum.yaml` named for the cluster. Other installations use the
  * same names, such as `quorum@pve!act`, so we leave a token alone and only warn if it may belong to one of them.

@@ -53,7 +53,7 @@ export function openBlueprints(folder: string | undefined, urls: HiddenUrls): Bl
 /** Replaces each URL that has secret parts with its stand-in, because the plan is shown and its job is stored. */
 async function hideUrls(blueprint: Blueprint, urls: HiddenUrls): Promise<Blueprint> {
   const hide = async (download: Blueprint['downloads'][number]) => {
-    // A space would end the URL, and the rest would be treated as other text.
+    // Encode spaces first. `hideSecrets` ends a URL at a space, and would miss a query that comes after one.
     const url = await urls.hideSecrets(download.url.replaceAll(' ', '%20'))
     return url === download.url ? download : { ...download, url, realUrl: download.url }
   }

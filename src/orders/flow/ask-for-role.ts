@@ -376,7 +376,7 @@ async function listRequestCards(person: string, services: DispatchServices): Pro
     const cards: Card[] = []
     for (let slot = 0; slot < requestLimit.count; slot++) {
       const card = await services.outbox.find(toRequestKey(person, period, slot, services))
-      // Slots are claimed in order, so the later ones are empty too.
+      // Stop at the first unused slot. `reserveRequest` fills a period's slots in order, so no later one has a card.
       if (!card) break
       cards.push(card)
     }

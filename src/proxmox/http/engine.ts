@@ -198,7 +198,8 @@ export class Engine {
   }
 
   #parse({ call, form }: EncodedCall, response: HttpResponse): ApiReply {
-    // An error may repeat a secret of the request without its name, where no rule would recognize it.
+    // Also remove the exact secrets that we sent. An error may quote only the value of a password, and `redact` can't
+    // recognize a password without its `password=`.
     const clean = (text: string): string => redact(removeSecrets(this.#credentials.redact(text), listSentSecrets(form)))
     try {
       return readAnswer(call, response, clean)
