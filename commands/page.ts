@@ -274,7 +274,7 @@ async function draftPage(
   }
   if (!responder || !isReachable(responder)) {
     if (!incident) throw userError('has-no-role', { person: personName })
-    throw userError('cannot-act', { person: personName, cluster: incident.cluster, incident: incident.id })
+    throw userError('cannot-act', { person: personName, cluster: incident.cluster })
   }
 
   return {

@@ -44,7 +44,7 @@ export const pageErrors = defineTexts({
     },
     'cannot-act': {
       says: '{person} cannot acknowledge the incidents of {cluster}, and so was not paged about this one.',
-      hint: 'page oncall incident:{incident}',
+      hint: 'oncall who',
     },
     'handover-to-self': {
       says: 'You cannot hand an incident to yourself.',
