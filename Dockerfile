@@ -1,6 +1,6 @@
 # Quorum's image, for `quorum bot`, `quorum worker` and every other command. docs/guide/running.md starts it with compose.yaml.
 # It holds no configuration and no secret. Build: docker build -t quorum .   or: podman build -t quorum .
-ARG BASE=docker.io/library/node:24-bookworm-slim
+ARG BASE=docker.io/library/node:26-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /build

@@ -1,5 +1,5 @@
 /** A fast-check arbitrary for property tests that need strings of arbitrary Unicode characters. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /**
  * Generates any code point except a surrogate. Pass it as the `unit` option of `fc.string`.

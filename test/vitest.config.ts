@@ -68,12 +68,8 @@ class FileOrder extends BaseSequencer {
   }
 }
 
-/**
- * On busy cores, threads for the garbage collector and optimizing code that is barely warm cost more than they save.
- */
+/** On busy cores, threads for the garbage collector cost more than they save. */
 const quickFlags = ['--single-threaded-gc']
-// Later versions of Node refuse this flag.
-if (process.version.startsWith('v20.')) quickFlags.push('--interrupt-budget=800000')
 
 export default defineConfig({
   root,
@@ -111,7 +107,6 @@ export default defineConfig({
           // Without a number of its own, a project takes the one above, which `--maxWorkers` can replace.
           maxWorkers: 0,
           execArgv: quickFlags,
-          setupFiles: ['test/runner/promise-hooks.ts'],
         },
       },
       {

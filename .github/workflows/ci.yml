@@ -19,14 +19,10 @@ jobs:
   readme:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 24]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: "${{ matrix.node }}", cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm run check
       - run: npm test
       - name: npm run lab
@@ -52,12 +48,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 24]
         shard: [1, 2, 3, 4]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: "${{ matrix.node }}", cache: npm }
+        with: { node-version: 26, cache: npm }
       # The long tests take ntfy, Redis 8 and Valkey from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
       - run: npm run test:long -- --shard=${{ matrix.shard }}/4
@@ -80,7 +75,7 @@ jobs:
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
       - uses: actions/setup-node@v4
-        with: { node-version: 20 }
+        with: { node-version: 26 }
       - run: npm pack
       - name: Attach the packed file
         env:

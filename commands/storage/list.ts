@@ -15,7 +15,6 @@ import { findAnyNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { groupBy } from '../../src/core/values/group-by.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 
 export default defineCommand({
@@ -114,7 +113,7 @@ export default defineCommand({
  * storage and keep each local one separate.
  */
 function groupSharedStorages(entries: readonly StorageOnNode[]): StorageOnNode[][] {
-  const groups = groupBy(entries, storageLabel)
+  const groups = Map.groupBy(entries, storageLabel)
   return [...groups.values()]
 }
 

@@ -1,9 +1,10 @@
 /**
  * Loads the files in dist/bundle using V8's code cache, because compiling them would take a third of the startup time.
  *
- * Node 20 has no such cache for its own module loaders. So the bundle is CommonJS, and this file replaces `require`
- * between the bundle's files. src/tooling/bundle.mjs writes the caches at build time, and nothing is written at run
- * time. The caches only help during startup, since V8 rejects them once `limitGarbage` has changed its flags.
+ * Node's own compile cache is written at run time, so it wouldn't help a first start or a read-only container. Instead,
+ * src/tooling/bundle.mjs writes the caches at build time. For that, the bundle is CommonJS, and this file replaces
+ * `require` between the bundle's files. The caches only help during startup, since V8 rejects them once `limitGarbage`
+ * has changed its flags.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

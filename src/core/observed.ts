@@ -117,9 +117,7 @@ function isExpected(error: unknown): boolean {
 }
 
 export type Conclusion<Problem> =
-  | { verdict: 'clear' }
-  | { verdict: 'problems'; problems: Problem[] }
-  | { verdict: 'unknown'; reason: Reason }
+  { verdict: 'clear' } | { verdict: 'problems'; problems: Problem[] } | { verdict: 'unknown'; reason: Reason }
 
 /**
  * Combines the results of several searches for problems. The verdict is only `clear` if every search succeeded and

@@ -95,12 +95,15 @@ function staleOutputs(paths) {
   return outputs.filter((path) => !expected.has(path))
 }
 
+/** The web chat's scripts run in users' browsers, which can be older than our version of Node. */
+const browserTarget = 'es2023'
+
 const isPageScript = (path) => path.startsWith('src/chat/web/page/') && !path.endsWith('/assets.ts')
 
 /** Minifies a script that browsers download. Function and class names are kept so that stack traces stay readable. */
 async function minifyScript(path, code) {
   const { minify } = await import('rolldown/utils')
-  const compress = { target: 'es2023', keepNames: { function: true, class: true } }
+  const compress = { target: browserTarget, keepNames: { function: true, class: true } }
   const minified = await minify(path, code, { compress, mangle: { keepNames: true }, module: true })
   return minified.code
 }
@@ -116,7 +119,7 @@ async function buildFile(path) {
   // Import this lazily, because this module is also loaded before the packages are installed.
   const { transform } = await import('oxc-transform')
   const { code, errors } = await transform(path, await readFile(join(root, path), 'utf8'), {
-    target: 'es2023',
+    target: isPageScript(path) ? browserTarget : 'node26',
     typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' },
   })
   if (errors.length === 0) await writeFile(output, isPageScript(path) ? await minifyScript(output, code) : code)

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { PassThrough } from 'node:stream'
 import { promisify } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pino } from 'pino'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
@@ -254,10 +254,10 @@ const read = (text: string) => {
 }
 
 describe('the seal', () => {
-  test('opens only what it closed, for the same purpose and place', () => {
+  test('opens only what it closed, for the same purpose and place', async () => {
     const recordCrypto = new RecordCrypto(randomBytes(32))
     const about = { job: 'j-1', step: 'join', person: 'web:ana' }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         const hidden = recordCrypto.encrypt('secret', about, text)
         expect(recordCrypto.decrypt('secret', { ...about }, hidden)).toBe(text)
@@ -272,7 +272,7 @@ describe('the seal', () => {
     )
     const hidden = recordCrypto.encrypt('secret', about, 'pass word')
     const change = fc.record({ at: fc.nat(hidden.length - 1), take: fc.nat(3), put: fc.string({ maxLength: 3 }) })
-    fc.assert(
+    await fc.assert(
       fc.property(change, ({ at, take, put }) => {
         const changed = hidden.slice(0, at) + put + hidden.slice(at + take)
         fc.pre(changed !== hidden)

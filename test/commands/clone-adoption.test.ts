@@ -44,7 +44,7 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
     inStorageTurn: (_: unknown, work: () => Promise<unknown>) => work(),
     claim: async (name: string) => !claimedByOthers.includes(name),
     async pollUntil(work: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) {
-      for (const end = Date.now() + timeoutMs; ; ) {
+      for (const end = Date.now() + timeoutMs; ;) {
         const value = await work()
         if (value !== undefined || Date.now() > end) return value
         await new Promise((resolve) => setTimeout(resolve, 50))

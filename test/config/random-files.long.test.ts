@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the file's own references are written that way
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ConfigFaults } from '../../src/config.ts'
 import { anyCharacter } from '../any-character.ts'
@@ -17,10 +17,10 @@ describe('whatever the file holds, ConfigFaults is the only error', () => {
     }
   }
 
-  test('any text', () => {
-    fc.assert(fc.property(fc.string({ unit: anyCharacter, maxLength: 200 }), only), { numRuns: 150 })
+  test('any text', async () => {
+    await fc.assert(fc.property(fc.string({ unit: anyCharacter, maxLength: 200 }), only), { numRuns: 150 })
     const yamlish = fc.array(fc.constantFrom(...'ab:-?[]{}#&*!|>\'"%@`,$\n \t0.~'), { maxLength: 60 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         yamlish.map((parts) => parts.join('')),
         only,
@@ -29,7 +29,7 @@ describe('whatever the file holds, ConfigFaults is the only error', () => {
     )
   })
 
-  test('any values under the keys that exist', () => {
+  test('any values under the keys that exist', async () => {
     const value = fc.letrec<{ any: unknown }>((tie) => ({
       any: fc.oneof(
         { depthSize: 'small' },
@@ -72,7 +72,7 @@ describe('whatever the file holds, ConfigFaults is the only error', () => {
       'redis',
     ]
     const file = fc.dictionary(fc.constantFrom(...sections), value)
-    fc.assert(
+    await fc.assert(
       fc.property(
         file.map((data) => JSON.stringify(data)),
         only,
@@ -81,12 +81,12 @@ describe('whatever the file holds, ConfigFaults is the only error', () => {
     )
   })
 
-  test('the example with any piece cut out or doubled', () => {
+  test('the example with any piece cut out or doubled', async () => {
     const text = readFileSync(example, 'utf8')
     const cut = fc.tuple(fc.nat(text.length), fc.nat(60), fc.boolean()).map(([from, length, twice]) => {
       const piece = text.slice(from, from + length)
       return text.slice(0, from) + (twice ? piece + piece : '') + text.slice(from + length)
     })
-    fc.assert(fc.property(cut, only), { numRuns: 100 })
+    await fc.assert(fc.property(cut, only), { numRuns: 100 })
   })
 })

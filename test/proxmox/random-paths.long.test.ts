@@ -1,12 +1,12 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { escapePath } from '../../src/proxmox/http/paths.ts'
 import { anyCharacter } from '../any-character.ts'
 import { unfit } from './unfit-arguments.ts'
 
-test('a path arrives as the segments that were meant, or not at all, whatever the argument', () => {
+test('a path arrives as the segments that were meant, or not at all, whatever the argument', async () => {
   const template = '/api2/json/nodes/*/qemu/*/status'
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: anyCharacter }),
       fc.oneof(fc.string(), fc.constantFrom(...unfit)),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { loadSchema } from '../../src/simulator/schema/load.ts'
 import { type Encoding, findEndpoint, verifyParams } from '../../src/simulator/schema/verify.ts'
@@ -26,8 +26,8 @@ const call = fc.constantFrom(...endpoints).chain((facts) => {
 })
 
 describe('whatever is sent', () => {
-  test('verifyParams does not throw, and a refusal names what it refuses', () => {
-    fc.assert(
+  test('verifyParams does not throw, and a refusal names what it refuses', async () => {
+    await fc.assert(
       fc.property(call, fc.constantFrom<Encoding>('form', 'json', 'none'), ({ facts, given }, encoding) => {
         const verified = verifyParams(facts, given, encoding)
         if (verified.ok) expect(Object.keys(given)).toEqual(expect.arrayContaining(Object.keys(verified.params)))
@@ -37,8 +37,8 @@ describe('whatever is sent', () => {
     )
   })
 
-  test('what passed passes again, unchanged', () => {
-    fc.assert(
+  test('what passed passes again, unchanged', async () => {
+    await fc.assert(
       fc.property(call, ({ facts, given }) => {
         const once = verifyParams(facts, given, 'form')
         fc.pre(once.ok)
@@ -48,9 +48,9 @@ describe('whatever is sent', () => {
     )
   })
 
-  test('findEndpoint does not throw', () => {
+  test('findEndpoint does not throw', async () => {
     const segment = fc.oneof(fc.string(), fc.constantFrom('nodes', 'pve1', 'qemu', '%', '%2F', '..', '__proto__'))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(segment, { maxLength: 6 }), fc.string(), (segments, method) => {
         expect(findEndpoint(schema, method, segments.join('/'))?.template ?? '').toBeTypeOf('string')
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
@@ -21,9 +21,9 @@ describe('near', () => {
     ['WEB', ['web1'], ['web1']],
   ])('%s', (typed, candidates, expected) => expect(closestMatches(typed, candidates)).toEqual(expected))
 
-  test('finds a word with one slip of the finger in it', () => {
+  test('finds a word with one slip of the finger in it', async () => {
     const word = fc.stringMatching(/^[a-z]{5,12}$/)
-    fc.assert(
+    await fc.assert(
       fc.property(word, fc.nat(), fc.constantFrom('drop', 'double', 'swap'), (text, where, slip) => {
         const i = where % (text.length - 1)
         const typed = {

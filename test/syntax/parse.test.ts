@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { type Command, defineCommand } from '../../src/core/command.ts'
@@ -92,26 +92,26 @@ describe('tokenize', () => {
     expect(refusal(() => tokenize('x'.repeat(maxLineLength + 1)))).toBe('too-long')
   })
 
-  test('never throws anything but a refusal', () => {
-    fc.assert(
+  test('never throws anything but a refusal', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: anyCharacter, maxLength: 300 }), (line) => {
         refusal(() => tokenize(line))
       }),
     )
   })
 
-  test('plain words come back as they are, whatever stands between them', () => {
+  test('plain words come back as they are, whatever stands between them', async () => {
     const word = fc.stringMatching(/^[a-z0-9._/-]{1,12}$/)
     const space = fc.constantFrom(' ', '   ', '\t', '\n', '\u00a0')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(word, space), { maxLength: 20 }), (pairs) => {
         expect(texts(pairs.map(([text, between]) => text + between).join(''))).toEqual(pairs.map(([text]) => text))
       }),
     )
   })
 
-  test('whatever has no such quote in it survives quoting', () => {
-    fc.assert(
+  test('whatever has no such quote in it survives quoting', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme', maxLength: 100 }), (text) => {
         fc.pre(!text.includes('"'))
         expect(texts(`key:"${text}"`)).toEqual([`key:${text.normalize('NFC')}`])
@@ -196,12 +196,12 @@ describe('assignArguments', () => {
     expect(refusal(() => given('web1 text:short more', talking))).toBe('left-over')
   })
 
-  test('never throws anything but a refusal, nor takes what is no argument', () => {
+  test('never throws anything but a refusal, nor takes what is no argument', async () => {
     const piece = fc.oneof(
       fc.constantFrom('memory:', 'disk=', '--', '--full', 'constructor:x', '__proto__=y', '"', 'toString', 'vm:100'),
       fc.string({ unit: 'grapheme', maxLength: 8 }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
         refusal(() => {
           const sorted = given(pieces.join(' '))
@@ -212,9 +212,9 @@ describe('assignArguments', () => {
     )
   })
 
-  test('key:value, key=value and --key value are the same, wherever they stand', () => {
+  test('key:value, key=value and --key value are the same, wherever they stand', async () => {
     const value = fc.stringMatching(/^[A-Za-z0-9./][A-Za-z0-9./:=-]{0,10}$/).filter((text) => !text.endsWith('.'))
-    fc.assert(
+    await fc.assert(
       fc.property(value, fc.boolean(), (text, before) => {
         const forms = [`storage:${text}`, `storage=${text}`, `--storage ${text}`, `--storage=${text}`]
         const lines = forms.map((form) => (before ? `${form} web1` : `web1 ${form}`))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { unwrapLine } from '../../src/syntax/pasted.ts'
@@ -123,9 +123,9 @@ test.each([
   expect(splitBlock(text, catalogue)).toEqual({ lines: [text], skipped: [] })
 })
 
-test('any message gives at least one line, and only text that it holds', () => {
+test('any message gives at least one line, and only text that it holds', async () => {
   const part = fc.constantFrom('/pve ', ' ', '\n', '"', '`', '# ', '- ', 'status ', 'incident note ', 'a:', '*', 'So ')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: part, size: 'medium' }), (text) => {
       const found = splitBlock(text, catalogue)
       const parts = [...found.lines, ...found.skipped]

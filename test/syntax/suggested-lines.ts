@@ -131,7 +131,7 @@ export function linesIn({ text, isHint }: Pick<Text, 'text' | 'isHint'>, catalog
   // Match a group name at the start of a word and the rest of its line, as in "Try: vm start web1". The first capture
   // is the separator before the name.
   const commandInProse = new RegExp(`(^|[:;.,(] ?|\\/pve |[^\\p{L}\\w./:{-])((?:${groups}) [\\p{L}{][^\\n]*)`, 'gu')
-  for (let from = 0; from < prose.length; ) {
+  for (let from = 0; from < prose.length;) {
     commandInProse.lastIndex = from
     const match = commandInProse.exec(prose)
     if (!match) break

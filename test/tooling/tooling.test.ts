@@ -6,12 +6,12 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 const load = async <T>(path: string): Promise<T> => await import(join(import.meta.dirname, '../..', path))
 
 describe('what cannot run says so in one sentence', () => {
-  test.each(['18.20.4', '20.18.3', '21.7.3', '22.11.0', '23.11.0'])('Node %s', async (version) => {
+  test.each(['20.20.2', '22.12.0', '24.16.0', '25.9.0'])('Node %s', async (version) => {
     const { nodeFault } = await load<{ nodeFault(version: string): string | undefined }>('src/tooling/fault.mjs')
-    expect(nodeFault(version)).toMatch(/^Quorum needs Node 20\.19 or newer .* and this is [\d.]+: install [^\n]*\.$/)
+    expect(nodeFault(version)).toMatch(/^Quorum needs Node 26 or newer, and this is [\d.]+: install [^\n]*\.$/)
   })
 
-  test.each(['20.19.0', '20.20.2', '22.12.0', '24.0.0', '26.1.0'])('but not Node %s', async (version) => {
+  test.each(['26.0.0', '26.15.1', '27.0.0'])('but not Node %s', async (version) => {
     const { nodeFault } = await load<{ nodeFault(version: string): string | undefined }>('src/tooling/fault.mjs')
     expect(nodeFault(version)).toBeUndefined()
   })

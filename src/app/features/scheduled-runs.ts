@@ -53,8 +53,7 @@ const scheduleLifetimeMs = 365 * 24 * 3600_000
 
 /** The result of planning a run: either the job to queue, or the reasons for skipping the run. */
 export type PlannedRun =
-  | Pick<OrderedJob, 'worker' | 'payload' | 'title' | 'shows' | 'node' | 'drilled'>
-  | { reasons: SkipReason[] }
+  Pick<OrderedJob, 'worker' | 'payload' | 'title' | 'shows' | 'node' | 'drilled'> | { reasons: SkipReason[] }
 
 interface SchedulerOptions<S extends Schedule> {
   kind: ScheduleKind

@@ -60,8 +60,7 @@ export const isPlaceClosed = (error: unknown): boolean =>
 const describeRefusal = (error: DiscordAPIError): string => `${codeOf(error) ?? error.status} ${error.message}`
 
 export type SendResult =
-  | { kind: 'shown'; posted: string }
-  | { kind: 'rejected'; reason: string; isPlaceClosed?: boolean }
+  { kind: 'shown'; posted: string } | { kind: 'rejected'; reason: string; isPlaceClosed?: boolean }
 
 /** Converts a permanent rejection to a result. Rethrows any other error, so that delivery retries. */
 export function toRejection(error: unknown): SendResult {

@@ -11,7 +11,6 @@ import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { defineTexts, getLanguage, interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
-import { groupBy } from '../../core/values/group-by.ts'
 import type { Outcome } from '../../core/worker.ts'
 import { type HaSnapshot, sidOf } from '../guests/ha-state.ts'
 import { toAffinities } from './affinity.ts'
@@ -188,13 +187,15 @@ function listLocations(
 /** Returns one line per situation, such as `Running on pve1: web1, db1`. */
 function describeLocations(locations: readonly GuestLocation[], strings: Strings): string {
   const language = getLanguage(strings)
-  const lines = [...groupBy(locations, ({ kind, from, node }) => `${kind} ${from} ${node}`).values()].map((similar) => {
-    const names = similar.map(({ name }) => name)
-    return interpolate(texts[language].lines[similar[0]!.kind], {
-      ...similar[0]!,
-      names: joinFirstNames(names, language),
-    })
-  })
+  const lines = [...Map.groupBy(locations, ({ kind, from, node }) => `${kind} ${from} ${node}`).values()].map(
+    (similar) => {
+      const names = similar.map(({ name }) => name)
+      return interpolate(texts[language].lines[similar[0]!.kind], {
+        ...similar[0]!,
+        names: joinFirstNames(names, language),
+      })
+    },
+  )
   return shortenList(lines, language, maxLines).join('\n')
 }
 

@@ -6,7 +6,6 @@ import { joinInSentence } from '../../core/cards/name-list.ts'
 import { defineTexts, getLanguage, interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatSize } from '../../core/values/args.ts'
-import { groupBy } from '../../core/values/group-by.ts'
 import { freeMemoryOf } from '../guests/free-memory.ts'
 import type { ClusterModel } from './cluster-model.ts'
 
@@ -29,7 +28,7 @@ export function warnOfMemoryShortage(
   const language = getLanguage(strings)
   const warnings: string[] = []
 
-  for (const sameTargets of groupBy(moves, (move) => listTargets(move).join()).values()) {
+  for (const sameTargets of Map.groupBy(moves, (move) => listTargets(move).join()).values()) {
     const targetNames = listTargets(sameTargets[0]!)
     const targets = nodes.filter(({ name }) => targetNames.includes(name))
     // Proxmox reports 0 bytes of memory for a node without statistics, as just after its boot.

@@ -37,13 +37,7 @@ import { predictQuorum } from './prediction/quorum-outcome.ts'
  * - `ha-no-target`: a guest that HA would move has no node to go to.
  */
 export type Objection =
-  | 'only-node'
-  | 'quorum-lost'
-  | 'quorum-unknown'
-  | 'ceph-unsafe'
-  | 'ceph-degraded'
-  | 'ha-unsettled'
-  | 'ha-no-target'
+  'only-node' | 'quorum-lost' | 'quorum-unknown' | 'ceph-unsafe' | 'ceph-degraded' | 'ha-unsettled' | 'ha-no-target'
 
 interface HaService {
   sid: string

@@ -14,7 +14,6 @@ import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolateUnchecked } from '../../core/language.ts'
 import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
-import { groupBy } from '../../core/values/group-by.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'
 import type { GuestFacts } from '../guests/guest.ts'
@@ -133,7 +132,7 @@ function findMissingDisks(
 
 /** Combines all guests that have the same problem on the same storage into one risk. */
 function mergeGuests(missing: readonly MissingDisk[]): StorageRisk[] {
-  const groups = groupBy(missing, (disk) => `${disk.code} ${disk.storage} ${disk.nodes}`)
+  const groups = Map.groupBy(missing, (disk) => `${disk.code} ${disk.storage} ${disk.nodes}`)
 
   const joinDistinct = (names: string[]) => [...new Set(names)].sort().join(', ')
   return [...groups.values()].map((disks) => {

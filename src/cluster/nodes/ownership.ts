@@ -33,9 +33,7 @@ export interface ClusterScope {
 
 /** The result of `findEntry`. `own` means that the entry belongs to the cluster in scope. */
 export type Lookup<Entry> =
-  | { kind: 'own'; entry: Entry }
-  | { kind: 'ambiguous'; entry: Entry; ambiguity: Ambiguity }
-  | { kind: 'none' }
+  { kind: 'own'; entry: Entry } | { kind: 'ambiguous'; entry: Entry; ambiguity: Ambiguity } | { kind: 'none' }
 
 export const equalsIgnoringCase = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
 

@@ -9,7 +9,6 @@
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
-import { groupBy } from '../../core/values/group-by.ts'
 import { describeTarget } from '../guests/prediction.ts'
 import type { Prediction } from '../ha/prediction/impact.ts'
 
@@ -69,7 +68,7 @@ export function summarizeRecoveries(
   strings: Strings,
   language: Language,
 ): string[] {
-  const groups = groupBy(predictions.filter(isPlainRecovery), (prediction) =>
+  const groups = Map.groupBy(predictions.filter(isPlainRecovery), (prediction) =>
     [prediction.outcome === 'migrates', describeTarget(prediction, strings), prediction.home].join(),
   )
 

@@ -18,18 +18,13 @@ const topic: Topic = { queue: 'volume-lists', freshMs: 15_000, waitMs: waitLimit
 
 /** What to read: a storage's contents, the configuration in a backup, or the permissions of the worker's token. */
 type Subject =
-  | { node: string; storage: string; content: string | undefined }
-  | { node: string; volid: string }
-  | { token: 'act' }
+  { node: string; storage: string; content: string | undefined } | { node: string; volid: string } | { token: 'act' }
 
 /** A request. The unique `id` bypasses the response cache, because a new backup must show up immediately. */
 type Question = Subject & { cluster: string; id: string }
 
 type Answer =
-  | { volumes: Volume[] }
-  | { config: string }
-  | { permissions: TokenRights['permissions'] }
-  | { error: string }
+  { volumes: Volume[] } | { config: string } | { permissions: TokenRights['permissions'] } | { error: string }
 
 /**
  * Matches the configuration lines that we return, such as `scsi0: …` or `memory: 2048`. Responses pass through Redis,

@@ -54,9 +54,7 @@ export type HaGap = 'no-quorum' | 'error' | 'disarmed' | 'no-manager' | 'frozen'
 
 /** Whether HA protects a guest. `pending` means that a working manager will pick it up in its next round. */
 export type Protection =
-  | { verdict: 'protected' | 'pending' | 'unmanaged' }
-  | { verdict: 'unprotected'; gap: HaGap }
-  | UnknownVerdict
+  { verdict: 'protected' | 'pending' | 'unmanaged' } | { verdict: 'unprotected'; gap: HaGap } | UnknownVerdict
 
 export interface HaVerdict {
   manager: ManagerVerdict

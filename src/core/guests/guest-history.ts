@@ -15,8 +15,7 @@ type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 
 /** A point in time at which a VMID was freed or assigned to a guest. */
 export type VmidEvent =
-  | { kind: 'deleted' | 'created'; atSeconds: number }
-  | { kind: 'restored'; atSeconds: number; backupAtSeconds: number }
+  { kind: 'deleted' | 'created'; atSeconds: number } | { kind: 'restored'; atSeconds: number; backupAtSeconds: number }
 
 /** A limit high enough to fetch a node's entire task index. */
 const taskLimit = 10_000

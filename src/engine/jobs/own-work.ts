@@ -43,8 +43,6 @@ export class StoredWork implements OwnWork {
     this.#orders.set(id, order)
     if (this.#orders.size > maxCachedOrders) this.#orders.delete(this.#orders.keys().next().value!)
 
-    // Put named properties before the spreads. Node 20 gives every object literal that starts with a spread its own
-    // hidden class, which makes loops over such objects slow.
     const { payload, title, node, placement } = record
     return { payload, title, node, placement, cancelledBy, guestProgress, ...order, ...view }
   }

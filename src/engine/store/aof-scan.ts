@@ -40,7 +40,7 @@ export function scanAof(file: Buffer): AofState {
 
   let keptBytes = firstCommandAt
   let isInTransaction = false
-  for (let at = firstCommandAt; at < file.length; ) {
+  for (let at = firstCommandAt; at < file.length;) {
     const command = readCommand(file, at)
     // A string is a `ParseFailure`. Whether we can repair the file depends on what follows the damage.
     if (typeof command === 'string') {

@@ -265,8 +265,7 @@ export interface UnreadableRecord {
 }
 
 export type RecordReading =
-  | { state: 'current' | 'upgraded'; value: unknown }
-  | ({ state: 'unreadable' } & UnreadableRecord)
+  { state: 'current' | 'upgraded'; value: unknown } | ({ state: 'unreadable' } & UnreadableRecord)
 
 /** Validates a value whose signature has already been verified, and upgrades it if it is in format 1. */
 export function readRecord(purpose: string, id: string, value: unknown): RecordReading {

@@ -8,7 +8,6 @@
 
 import { joinInSentence } from '../../core/cards/name-list.ts'
 import { interpolate } from '../../core/language.ts'
-import { groupBy } from '../../core/values/group-by.ts'
 import { daySeconds } from './check.ts'
 import { describeFinding, type LineContext } from './finding-lines.ts'
 import type { ListedFinding } from './report.ts'
@@ -40,7 +39,7 @@ function identifyCause({ id, kind, finding, readAtMs }: ListedFinding, { checked
 
 /** Groups the findings by cause, preserving their order. */
 export function groupByCause(findings: readonly ListedFinding[], context: LineContext): ListedFinding[][] {
-  const groups = groupBy(findings, (listed) => identifyCause(listed, context))
+  const groups = Map.groupBy(findings, (listed) => identifyCause(listed, context))
   return [...groups.values()]
 }
 

@@ -12,7 +12,6 @@
 
 import { findFailedStarts, isFailedStart } from '../../core/evidence/failed-start.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
-import { groupBy } from '../../core/values/group-by.ts'
 import { listedTasksPerNode, type RecentTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { Draft } from './copy-on-write.ts'
@@ -104,9 +103,9 @@ export class StopReasons {
   constructor(listedTasks: readonly Task[], longTasks: TasksByUpid) {
     const unlisted = Object.values(longTasks).filter(({ endtime }) => endtime !== undefined)
     const tasks = [...listedTasks, ...unlisted]
-    this.#listedByNode = groupBy(listedTasks, ({ node }) => node)
-    this.#byVmid = groupBy(tasks, ({ id }) => id)
-    this.#byNode = groupBy(tasks, ({ node }) => node)
+    this.#listedByNode = Map.groupBy(listedTasks, ({ node }) => node)
+    this.#byVmid = Map.groupBy(tasks, ({ id }) => id)
+    this.#byNode = Map.groupBy(tasks, ({ node }) => node)
     this.#clusterWide = tasks.filter(({ type }) => clusterWideTasks.test(type))
   }
 

@@ -40,8 +40,7 @@ export interface Deadline {
   unref(): void
 }
 
-// We don't combine `AbortSignal.timeout` with `AbortSignal.any`, because those timers can't be cleared, and Node 20
-// loses track of signals that are only referenced by such a chain.
+// We don't combine `AbortSignal.timeout` with `AbortSignal.any`, because those timers can't be cleared.
 export function startDeadline(timeoutMs: number, callerSignal?: AbortSignal, stretch?: Stretch): Deadline {
   const controller = new AbortController()
   const { signal } = controller

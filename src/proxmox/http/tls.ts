@@ -58,7 +58,6 @@ export function trustingConnector(
       const endpoint = `https://${options.host}`
       if (error) return callback(new NotConnected(asUntrusted(endpoint, error) ?? error), null)
 
-      // Only get the certificate once. Node 20 removes it from the chain, so a second call would return the CA's.
       const certificate = isPinned || onTrusted ? (socket as TLSSocket).getPeerX509Certificate() : undefined
       const mismatch = isPinned ? findMismatch(endpoint, pins, certificate) : undefined
       if (mismatch) {

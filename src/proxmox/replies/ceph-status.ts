@@ -54,8 +54,7 @@ export interface CephStatus {
 
 /** How far Ceph is set up on a node. `no-quorum` also appears for a few seconds during every monitor election. */
 export type CephState =
-  | { state: 'not-installed' | 'not-initialized' | 'no-monitor' | 'no-quorum' }
-  | { state: 'running'; status: CephStatus }
+  { state: 'not-installed' | 'not-initialized' | 'no-monitor' | 'no-quorum' } | { state: 'running'; status: CephStatus }
 
 const Health = z.enum(['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'])
 const Message = z.object({ message: z.string() }).transform(({ message }) => message)

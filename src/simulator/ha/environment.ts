@@ -28,9 +28,7 @@ export interface HaSettings {
 }
 
 export type GuestAction =
-  | { do: 'start' }
-  | { do: 'stop'; timeoutSeconds: number }
-  | { do: 'migrate'; target: string; online: boolean }
+  { do: 'start' } | { do: 'stop'; timeoutSeconds: number } | { do: 'migrate'; target: string; online: boolean }
 
 export interface HaEnvironment {
   readonly node: string

@@ -6,8 +6,7 @@ import type { Keys } from './facts.ts'
 
 /** Either the values by key, or Proxmox's error message with its trailing newline. */
 type ParsedPropertyString =
-  | { readonly values: ReadonlyMap<string, string>; readonly error?: undefined }
-  | { readonly error: string }
+  { readonly values: ReadonlyMap<string, string>; readonly error?: undefined } | { readonly error: string }
 
 /**
  * Splits a property string into its keys and values, without validating them against the schema.

@@ -5,7 +5,6 @@
  * to them, and otherwise as a viewer's. People must take turns, because every new reply counts as the current person's.
  */
 import { isAnswer, orderCardKey, replyCardKey } from '../../../src/core/cards/card-keys.ts'
-import { groupBy } from '../../../src/core/values/group-by.ts'
 import { CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { buttonsIn } from '../../stand-ins/discord/index.ts'
 import type { DiscordMessage } from '../../stand-ins/discord/transcript.ts'
@@ -69,7 +68,7 @@ export abstract class ChatUsers {
   }
 
   async press(person: PersonName, buttons: readonly ChatButton[]): Promise<void> {
-    for (const [channel, inChannel] of groupBy(buttons, (button) => button.channel)) {
+    for (const [channel, inChannel] of Map.groupBy(buttons, (button) => button.channel)) {
       await this.takeTurn(person, channel, 'a button', async () => {
         for (const button of inChannel) {
           // A button stands for its command, which the reply may repeat like a typed one. The person can read the card.

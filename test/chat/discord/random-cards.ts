@@ -2,7 +2,7 @@
  * A property test for the Discord renderer, shared by its short and long test files. Whatever text a message contains,
  * the rendered request must be valid for Discord and must not ping anyone.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect } from 'vitest'
 import { render, renderShort } from '../../../src/chat/discord/render.ts'
 import { actionIds, type Message, type State } from '../../../src/core/message.ts'
@@ -23,7 +23,7 @@ export const problemsOf = (body: unknown): string[] => {
   return [...problems, ...unknown, ...messageProblems(body, { mayBeEphemeral: false, files: 0 }), ...pingsOf(body)]
 }
 
-export function expectRandomCardsWithinLimits(count: number): void {
+export async function expectRandomCardsWithinLimits(count: number): Promise<void> {
   const text = fc.string({ unit: anyCharacter, maxLength: 300 })
   const piece = fc.oneof(
     text,
@@ -49,7 +49,7 @@ export function expectRandomCardsWithinLimits(count: number): void {
     },
     { requiredKeys: ['title', 'state'] },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(messages, (message) => {
       expect(problemsOf(render(message, 'c-1', english))).toEqual([])
       expect(problemsOf(renderShort(message, 'c-1', undefined, english))).toEqual([])

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { listenTo } from '../../fixtures/event-stream.ts'
 import { shortTakeoverMs, TestInstallation } from '../../fixtures/test-installation.ts'
@@ -47,7 +47,7 @@ const nearly = fc.record(
 
 test('any JSON is answered', async () => {
   await fc.assert(
-    fc.asyncProperty(paths, fc.oneof(nearly, fc.jsonValue()), async (path, body) => {
+    fc.property(paths, fc.oneof(nearly, fc.jsonValue()), async (path, body) => {
       await isTold(await send(path, JSON.stringify(body)))
     }),
     runs,
@@ -56,7 +56,7 @@ test('any JSON is answered', async () => {
 
 test('any bytes are answered', async () => {
   await fc.assert(
-    fc.asyncProperty(paths, fc.uint8Array({ maxLength: 300 }), async (path, body) => {
+    fc.property(paths, fc.uint8Array({ maxLength: 300 }), async (path, body) => {
       await isTold(await send(path, body))
     }),
     runs,
@@ -69,7 +69,7 @@ test('any query is answered', async () => {
     { requiredKeys: [] },
   )
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom('/api/messages', '/api/complete'), query, async (path, asked) => {
+    fc.property(fc.constantFrom('/api/messages', '/api/complete'), query, async (path, asked) => {
       await isTold(await fetch(`${bot.url}${path}?${new URLSearchParams(asked as Record<string, string>)}`))
     }),
     runs,
@@ -84,7 +84,7 @@ test('what anybody types is listed, and answered by a card of ours', async () =>
   )
   let count = 0
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       typed.filter((line) => line.length > 0),
       async (line) => {
         const channel = `typed-${++count}`

@@ -172,7 +172,7 @@ export class PageFixture {
   private async take(c: Context): Promise<Response> {
     const refusal = this.refusal
     this.refusal = undefined
-    const body = await c.req.json()
+    const body = await c.req.json<{ user: string; channel: string; text: string; thread?: string }>()
     this.posted.push({ path: c.req.path, body, language: c.req.header('accept-language') })
     if (refusal) return c.json({ error: refusal.error }, refusal.status)
     if (c.req.path !== '/api/messages') return c.json({}, 202)

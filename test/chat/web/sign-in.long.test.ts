@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { promisify } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { BrowserContextOptions } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { WebSignIn } from '../../../src/cluster/access/web-sign-in.ts'
@@ -270,7 +270,7 @@ describe('a session', () => {
       put: fc.string({ maxLength: 3 }),
     })
     await fc.assert(
-      fc.asyncProperty(change, async ({ at, take, put }) => {
+      fc.property(change, async ({ at, take, put }) => {
         const changed = cookie.slice(0, at) + put + cookie.slice(at + take)
         fc.pre(changed !== cookie)
         expect(await signIn.readSession(changed)).toBeUndefined()

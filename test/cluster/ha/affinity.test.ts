@@ -1,5 +1,5 @@
 /** The model of HA's groups and rules: how nodes are parsed, changes are applied and conflicts are found. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { HaSnapshot } from '../../../src/cluster/guests/ha-state.ts'
 import {
@@ -55,7 +55,7 @@ describe('nodes with priorities', () => {
     expect(parseNodes(typed)).toBeUndefined(),
   )
 
-  test('a written list is read as the same list', () => {
+  test('a written list is read as the same list', async () => {
     const order = fc.uniqueArray(
       fc.record({ node: fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/), priority: fc.nat(1000) }),
       {
@@ -64,7 +64,7 @@ describe('nodes with priorities', () => {
         maxLength: 8,
       },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(order, (ranks) => {
         const text = formatRankedNodes(ranks)
         expect(formatRankedNodes(parseNodes(text)!)).toBe(text)
@@ -184,12 +184,12 @@ describe('the effects of moving a guest', () => {
       barred: [{ sid: 'vm:2', rule: 'only' }],
     }))
 
-  test('guests that share a together rule are companions, and companions are mutual', () => {
+  test('guests that share a together rule are companions, and companions are mutual', async () => {
     const sids = fc.uniqueArray(
       fc.integer({ min: 1, max: 9 }).map((id) => `vm:${id}`),
       { minLength: 2, maxLength: 4 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(sids, { maxLength: 5 }), (groups) => {
         const resourceAffinities = groups.map((members, i) => resourceAffinity(`t${i}`, 'together', ...members))
         for (const one of groups.flat()) {

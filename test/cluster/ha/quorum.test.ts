@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
 import { predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
@@ -34,9 +34,9 @@ test('where corosync says otherwise, the margin is not known', () => {
   ).not.toHaveProperty('margin')
 })
 
-test('after losing as many as the margin says there is a majority; one more of the heaviest, and there is none', () => {
+test('after losing as many as the margin says there is a majority; one more of the heaviest, and there is none', async () => {
   const cluster = fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 9 })
-  fc.assert(
+  await fc.assert(
     fc.property(cluster, (counts) => {
       const { margin, needed } = computeQuorum({
         quorate: true,
@@ -91,8 +91,8 @@ function sentenceFor(cluster: Cluster, online: readonly number[]): RegExp {
   return count === 0 ? /cannot lose another node$/ : new RegExp(`can lose ${count} more node`)
 }
 
-test('what impact and drill plan say of quorum and the HA manager is what trying every failure shows', () => {
-  fc.assert(
+test('what impact and drill plan say of quorum and the HA manager is what trying every failure shows', async () => {
+  await fc.assert(
     fc.property(clusters, (cluster) => {
       const names = cluster.nodes.map((_, i) => `pve${i + 1}`)
       const online = cluster.nodes.flatMap((node, i) => (node.online ? [i] : []))

@@ -187,7 +187,7 @@ export class JoinSite {
 
   /** Polls every second while a join normally lasts, and then every minute, so that a timeout takes few requests. */
   #pollUntil = async <T>(check: () => Promise<T | undefined>, { timeoutMs }: { timeoutMs: number }) => {
-    for (let waitedSeconds = 0; ; ) {
+    for (let waitedSeconds = 0; ;) {
       const value = await check()
       if (value !== undefined || waitedSeconds * 1000 >= timeoutMs) return value
 

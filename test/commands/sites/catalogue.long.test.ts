@@ -1,5 +1,5 @@
 /** A sample of the catalogue's examples on small sites and on a slow cluster. `npm run proof` types them all. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { exampleLines } from '../dead-ends.ts'
 import { findSiteFaults } from './site-faults.ts'
@@ -8,8 +8,10 @@ import { compareSlowVerdicts } from './slow-verdicts.ts'
 const siteLineCount = 70
 const slowLineCount = 24
 
-const sample = (lines: string[], count: number, seed: number): string[] =>
-  fc.sample(fc.subarray(lines, { minLength: count, maxLength: count }), { numRuns: 1, seed })[0]!
+async function sample(lines: string[], count: number, seed: number): Promise<string[]> {
+  const [chosen] = await fc.sample(fc.subarray(lines, { minLength: count, maxLength: count }), { numRuns: 1, seed })
+  return chosen!
+}
 
 /** These give the most advice, so each sample has them. */
 const everydayLines = [
@@ -30,14 +32,14 @@ test.for([
   ['pair', 'en', 3],
   ['pair without pve1', 'es', 4],
 ] as const)('the cards fit the site: %s, in %s', async ([site, language, seed]) => {
-  const choose = (lines: string[]) => [...everydayLines, ...sample(lines, siteLineCount, seed)]
+  const choose = async (lines: string[]) => [...everydayLines, ...(await sample(lines, siteLineCount, seed))]
   const { points, failures } = await findSiteFaults(site, language, choose)
   expect(failures).toEqual([])
   expect(points).toBeGreaterThan(siteLineCount)
 })
 
 test('a slow cluster gives the verdicts of a quick one', { timeout: 180_000 }, async () => {
-  expect(await compareSlowVerdicts(sample(exampleLines, slowLineCount, 1))).toEqual({
+  expect(await compareSlowVerdicts(await sample(exampleLines, slowLineCount, 1))).toEqual({
     points: slowLineCount,
     failures: [],
   })

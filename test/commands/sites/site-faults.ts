@@ -40,14 +40,14 @@ const refusalOnAnySite = /→ node prepare .*: install-missing$/
 export async function findSiteFaults(
   name: SiteName,
   language: Language,
-  choose = (lines: string[]) => lines,
+  choose = async (lines: string[]) => lines,
 ): Promise<Tried> {
   const { scenario } = smallSites[name]
   const names = namesByScenario[scenario]
   const harness = await openSmallSite(name)
   try {
     const walk = new SuggestionWalk(harness, language, { SIZE: '+1G', STORAGE: names.Storage!, NODES: names.NODES! })
-    for (const line of choose(listSiteLines(name, harness.sim.cluster))) await walk.follow(line)
+    for (const line of await choose(listSiteLines(name, harness.sim.cluster))) await walk.follow(line)
 
     const failures = [
       ...walk.faults,

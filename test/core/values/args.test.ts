@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   formatDuration,
@@ -35,8 +35,8 @@ describe('sizes', () => {
     (text) => expect(parseSize(text, 'G')).toBeUndefined(),
   )
 
-  test('what is written for a size is read as nearly that size', () => {
-    fc.assert(
+  test('what is written for a size is read as nearly that size', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: KiB, max: 2 ** 50 }), (bytes) => {
         const read = parseSize(formatSize(bytes), 'M')!
         expect(Math.abs(read - bytes) / bytes).toBeLessThan(0.006)
@@ -44,8 +44,8 @@ describe('sizes', () => {
     )
   })
 
-  test('never throws', () => {
-    fc.assert(fc.property(fc.string({ unit: anyCharacter }), (text) => void parseSize(text, 'G')))
+  test('never throws', async () => {
+    await fc.assert(fc.property(fc.string({ unit: anyCharacter }), (text) => void parseSize(text, 'G')))
   })
 })
 

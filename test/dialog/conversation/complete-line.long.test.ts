@@ -1,5 +1,5 @@
 /** Random follow-ups to earlier lines. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { blank } from '../../../src/core/conversation.ts'
 import { completeLine } from '../../../src/dialog/conversation/complete-line.ts'
@@ -28,8 +28,8 @@ const previous = fc.constantFrom(
   'reboot web and web9',
 )
 
-test('any line after any other is completed or asked about, and names no guest that was never mentioned', () => {
-  fc.assert(
+test('any line after any other is completed or asked about, and names no guest that was never mentioned', async () => {
+  await fc.assert(
     fc.property(line, previous, fc.boolean(), (parts, sentence, isOpen) => {
       const reader = createReader(inventory, catalogue, [])
       const { request } = likeliestOf(reader.interpret(sentence))!

@@ -4,7 +4,7 @@
  * before.
  */
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect } from 'vitest'
 import { interpret } from '../../../src/dialog/resolver/interpret.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
@@ -43,8 +43,8 @@ const negation = fc.tuple(
 )
 const addition = fc.oneof(name, day, negation).map((parts) => parts.join(''))
 
-export function expectAddedWordsToCount(numRuns: number): void {
-  fc.assert(
+export async function expectAddedWordsToCount(numRuns: number): Promise<void> {
+  await fc.assert(
     fc.property(sentence, addition, fc.constantFrom(' ', ', '), (typed, words, separator) => {
       const before = listOffers(typed)
       fc.pre(before.length > 0)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { languageOfLine } from '../../../src/dialog/resolver/guess-line.ts'
 import { interpret } from '../../../src/dialog/resolver/interpret.ts'
@@ -206,7 +206,7 @@ test.each([
   expect(languageOfLine(typed, catalogue)).toBe(language)
 })
 
-test('any words lead to at most three lines, each of which is an exact command', () => {
+test('any words lead to at most three lines, each of which is an exact command', async () => {
   const known = [
     ...catalogue.entries.flatMap(({ path }) => path.split(' ')),
     'web',
@@ -218,7 +218,7 @@ test('any words lead to at most three lines, each of which is an exact command',
   ]
   const word = fc.oneof(fc.constantFrom(...known, 'constructor', '"', '`'), fc.string({ maxLength: 10 }))
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 6 }), (words) => {
       const candidates = candidatesOf(words.join(' '))
       expect(candidates.length).toBeLessThanOrEqual(3)

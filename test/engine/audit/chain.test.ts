@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { AuditEntry, AuditFault, Head } from '../../../src/core/audit.ts'
 import { redact } from '../../../src/core/redact.ts'
@@ -84,7 +84,7 @@ describe('the audit chain', () => {
       bytes: fc.uint8Array({ maxLength: 4 }),
     })
     await fc.assert(
-      fc.asyncProperty(change, async ({ i, part, from, cut, bytes }) => {
+      fc.property(change, async ({ i, part, from, cut, bytes }) => {
         const one = kept[i]!
         const before = Buffer.from(one[part])
         const at = from % (before.length + 1)
@@ -136,7 +136,7 @@ describe('the audit chain', () => {
     const { kept, heads } = await chained(10)
     const order = fc.shuffledSubarray([...kept.keys()], { minLength: 0 })
     await fc.assert(
-      fc.asyncProperty(order, async (order) => {
+      fc.property(order, async (order) => {
         fc.pre(order.length < kept.length || order.some((seq, i) => seq !== i))
         const tampered = order.map((i) => kept[i]!)
         expect(await faults(tampered, [heads.at(-1)!])).not.toEqual([])

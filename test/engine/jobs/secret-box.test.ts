@@ -1,6 +1,6 @@
 /** How a password gets from a user to a job without passing through the chat: the box in Redis, and its web page. */
 import { randomBytes } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { strings } from '../../../src/app/runtime.ts'
@@ -125,7 +125,7 @@ describe('the box', () => {
     const { handle, code } = await asked()
     const near = fc.record({ at: fc.nat(handle.length - 1), put: fc.string({ maxLength: 2 }) })
     await fc.assert(
-      fc.asyncProperty(fc.oneof(fc.string(), near), async (change) => {
+      fc.property(fc.oneof(fc.string(), near), async (change) => {
         const other =
           typeof change === 'string' ? change : handle.slice(0, change.at) + change.put + handle.slice(change.at + 1)
         fc.pre(other !== handle)

@@ -90,7 +90,7 @@ test('a migration that is killed halfway is finished by the next start', async (
   await openStore(store)
   const expected = await contents()
   let commandCount = 0
-  for (let isKilled = true; isKilled; ) {
+  for (let isKilled = true; isKilled;) {
     commandCount += 23
     await load('format-1')
     isKilled = await openStore({ ...store, redis: killedRedis(redis, commandCount) }).then(

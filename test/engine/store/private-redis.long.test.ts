@@ -149,7 +149,7 @@ describe('a private Redis', () => {
 describe('the process that started it', () => {
   const built = new URL('../../../dist/src/engine/store/private-redis.js', import.meta.url).href
 
-  /** A process of its own, which needs the built file: Node 20 runs no TypeScript. */
+  /** Starts a process of its own, which imports the built file. */
   async function parent(then: string): Promise<{ child: ChildProcess; pid: number }> {
     const code = `
       import { startPrivateRedis } from ${JSON.stringify(built)}

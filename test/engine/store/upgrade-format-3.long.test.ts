@@ -15,7 +15,7 @@ const jobTimeoutMs = 120_000
  * differently.
  */
 async function carryOut({ chat }: Upgraded, channel: string) {
-  for (let seenSeq = 0; ; ) {
+  for (let seenSeq = 0; ;) {
     const { id, seq, message } = await chat.card(
       (shown, card) => card.seq > seenSeq && isAnswer(card) && !isUnderWay(shown),
       'a question or the end',

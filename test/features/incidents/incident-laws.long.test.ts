@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type ClusterEvent, eventKinds } from '../../../src/core/cluster-events.ts'
 import { applyAction } from '../../../src/features/incidents/actions.ts'
@@ -88,8 +88,8 @@ function applySteps(steps: Steps, check: (before: Incident | undefined, after: I
   return all
 }
 
-test('rules that hold for every incident, whatever happens in whatever order', () => {
-  fc.assert(
+test('rules that hold for every incident, whatever happens in whatever order', async () => {
+  await fc.assert(
     fc.property(steps, (steps) => {
       const all = applySteps(steps, (before, after, step) => {
         expect(after.version).toBe((before?.version ?? 0) + 1)

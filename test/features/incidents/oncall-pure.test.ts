@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { strings } from '../../../src/app/runtime.ts'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
@@ -71,10 +71,10 @@ describe('the rotation', () => {
     expect([iso(turn.from), iso(turn.until)]).toEqual([from, until])
   })
 
-  test('each turn is followed by the next person, at any moment of any year', () => {
+  test('each turn is followed by the next person, at any moment of any year', async () => {
     const moments = fc.integer({ min: at('2020-01-01T00:00:00Z'), max: at('2040-01-01T00:00:00Z') })
     const zones = fc.constantFrom('America/New_York', 'America/Guayaquil', 'Australia/Lord_Howe', 'Europe/Madrid')
-    fc.assert(
+    await fc.assert(
       fc.property(
         moments,
         zones,
@@ -111,7 +111,7 @@ describe('quiet hours', () => {
     ['2026-03-08T02:59:59Z', undefined],
   ])('at %s they last until %s', (now, until) => expect(iso(quietUntil(at(now), ny))).toBe(until))
 
-  test('a warning waits for the morning, a critical incident never waits', () => {
+  test('a warning waits for the morning, a critical incident never waits', async () => {
     const night = '2026-05-05T04:00:00Z'
     const warning = incidentAt(night, { severity: 'warning' })
     const when = (now: string) =>
@@ -121,7 +121,7 @@ describe('quiet hours', () => {
     ])
     const minute = fc.integer({ min: 0, max: 1439 })
     const moments = fc.integer({ min: at('2020-01-01T00:00:00Z'), max: at('2040-01-01T00:00:00Z') })
-    fc.assert(
+    await fc.assert(
       fc.property(
         moments,
         minute,

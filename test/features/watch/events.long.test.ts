@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compareSnapshot } from '../../../src/features/watch/compare.ts'
 import type { ClusterSnapshot } from '../../../src/features/watch/snapshot.ts'
@@ -124,7 +124,7 @@ describe('the 71 recorded scenarios', () => {
     }
   })
 
-  test('with any polls left out: no event is invented', () => {
+  test('with any polls left out: no event is invented', async () => {
     const anyLooks = fc
       .record({
         which: fc.nat(scenarios.length - 1),
@@ -140,7 +140,7 @@ describe('the 71 recorded scenarios', () => {
           looks: kept.map((sample, i) => ({ ...sample, gap: i === 0 ? seconds : sample.at - kept[i - 1]!.at })),
         }
       })
-    fc.assert(
+    await fc.assert(
       fc.property(anyLooks, ({ scenario, looks }) => {
         const told = play(looks)
         const strange = compare(scenario, told).invented.filter((one) => !isShort(one, scenario))

@@ -1,7 +1,7 @@
 /**
  * The index of the watcher's tables only saves time: with it, every comparison must give what the stored pages give.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { type Comparison, compareSnapshot } from '../../../src/features/watch/compare.ts'
 import { emptyTable, type PagedTable, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
@@ -119,21 +119,21 @@ function watchWithoutIndex(polls: readonly Poll[]): Comparison[] {
   }
 }
 
-test('events and stored state are the same with and without the index, whatever happens to guests and nodes', () => {
+test('events and stored state are the same with and without the index, whatever happens to guests and nodes', async () => {
   const kinds = new Set<string>()
   const property = fc.property(fc.array(poll, { minLength: 40, maxLength: 60 }), (polls) => {
     const comparisons = watch(polls)
     expect(JSON.stringify(comparisons)).toBe(JSON.stringify(watchWithoutIndex(polls)))
     for (const { kind } of comparisons.flatMap(({ events }) => events)) kinds.add(kind)
   })
-  fc.assert(property, { numRuns: 60 })
+  await fc.assert(property, { numRuns: 60 })
 
   // These depend on time, on an uptime that went back, or on the row of a node.
   const indirectKinds = ['stuck', 'died', 'no-target', 'restarted', 'recovered', 'running', 'moved', 'unmanaged']
   expect([...kinds]).toEqual(expect.arrayContaining(indirectKinds.map((kind) => `guest.${kind}`)))
 })
 
-test('several drafts of one table do not see the changes of each other', () => {
+test('several drafts of one table do not see the changes of each other', async () => {
   const names = Array.from({ length: 40 }, (_, i) => `vm:${100 + i}`)
   const step = fc.record({
     action: fc.constantFrom('branch', 'set', 'set', 'set', 'delete'),
@@ -166,5 +166,5 @@ test('several drafts of one table do not see the changes of each other', () => {
       expect(wrong).toEqual([])
     })
   })
-  fc.assert(property, { numRuns: 30 })
+  await fc.assert(property, { numRuns: 30 })
 })

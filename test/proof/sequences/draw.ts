@@ -5,7 +5,7 @@
  * selects examples by regular expression and gives them the same names: in a sequence about db1, `vm stop web1` becomes
  * `vm stop db1`. We go by the text alone, and never ask the code under test what a command is about.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Catalogue } from '../../../src/syntax/catalogue.ts'
 import { danger, precaution } from './precautions.ts'
 

@@ -9,7 +9,7 @@
  *
  * In all cases, and after a cancellation too, Quorum's status commands must describe the cluster correctly.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { drawSequences, type Sequence } from './draw.ts'
 import { describeState, judgeAnswers, listDifferences } from './judge.ts'
@@ -76,13 +76,18 @@ export async function playSequence(site: Site, sequence: Sequence): Promise<stri
  * Plays the first usable sequence that `seed` generates. Returns the failure, if any, with a command to reproduce it.
  */
 export async function playSeed(site: Site, seed: number): Promise<string[]> {
-  const property = fc.asyncProperty(drawSequences(await loadCatalogue()), async (sequence) => {
+  const property = fc.property(drawSequences(await loadCatalogue()), async (sequence) => {
     const faults = await playSequence(site, sequence).catch((error) => [String(error), JSON.stringify(sequence)])
     fc.pre(faults !== 'unfit')
     if (faults.length > 0) throw new Error(faults.join('\n    '))
   })
 
   // Skip shrinking, which would take minutes and isn't needed for four commands.
-  const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1, endOnFailure: true })
-  return failed ? [`PROOF_SEED=${seed} npm test -- sequences.long -t 'seed ${seed}$'\n    ${errorInstance}`] : []
+  try {
+    await fc.assert(property, { seed, numRuns: 1, endOnFailure: true })
+    return []
+  } catch (error) {
+    const fault = (error as Error).cause ?? error
+    return [`PROOF_SEED=${seed} npm test -- sequences.long -t 'seed ${seed}$'\n    ${fault}`]
+  }
 }

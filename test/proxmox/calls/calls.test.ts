@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { readCeph } from '../../../src/cluster/ceph/read.ts'
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
@@ -414,7 +414,7 @@ describe('a UPID', () => {
     })
   })
 
-  test('goes there and back', () => {
+  test('goes there and back', async () => {
     const word = fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/)
     const parts = fc.record({
       node: fc.stringMatching(/^[a-z][a-z0-9-]{0,12}$/),
@@ -425,7 +425,7 @@ describe('a UPID', () => {
       id: fc.oneof(fc.constant(''), word),
       user: word.map((name) => `${name}@pam`),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(parts, fc.option(word, { nil: undefined }), (upid, tokenid) => {
         const whole = tokenid === undefined ? upid : { ...upid, tokenid }
         expect(parseUpid(formatUpid(whole))).toEqual(whole)

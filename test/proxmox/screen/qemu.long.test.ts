@@ -72,7 +72,7 @@ async function openViewer(): Promise<number> {
   onTestFinished(() => void socket.destroy())
   const reader = new RfbReader(password, (bytes) => socket.write(bytes))
   await new Promise((resolve, reject) =>
-    socket.on('error', reject).on('data', (bytes) => reader.push(bytes) && resolve(0)),
+    socket.on('error', reject).on('data', (bytes: Buffer) => reader.push(bytes) && resolve(0)),
   )
   return socket.localPort!
 }

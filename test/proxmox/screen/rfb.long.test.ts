@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { encodePng } from '../../../src/features/png/encode-png.ts'
 import { RfbReader } from '../../../src/proxmox/calls/rfb.ts'
@@ -53,22 +53,22 @@ function measureAllocatedBytes(work: () => void): number {
 
 const tinyScreen: Screen = { width: 1, height: 1, pixels: Buffer.of(1, 2, 3) }
 
-test('the picture is the same wherever its bytes are split', () => {
+test('the picture is the same wherever its bytes are split', async () => {
   const property = fc.property(streams, pieceSizes, ({ screen, bytes }, sizes) => {
     expect(read(bytes, sizes)).toEqual(screen)
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
-test('a stream that is cut gives no picture', () => {
+test('a stream that is cut gives no picture', async () => {
   const property = fc.property(streams, fc.nat(), pieceSizes, ({ bytes }, cut, sizes) => {
     expect(read(bytes.subarray(0, cut % bytes.length), sizes)).toBeUndefined()
     expect(read(bytes.subarray(0, -1))).toBeUndefined()
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
-test('damaged and random bytes give a whole picture, nothing or a ScreenError, within 34 MB', () => {
+test('damaged and random bytes give a whole picture, nothing or a ScreenError, within 34 MB', async () => {
   const changes = fc.array(fc.tuple(fc.nat(400), fc.nat(255)), { minLength: 1, maxLength: 4 })
   const damaged = fc.tuple(streams, changes).map(([{ bytes }, places]) => {
     for (const [place, value] of places) bytes[place] = value
@@ -96,7 +96,7 @@ test('damaged and random bytes give a whole picture, nothing or a ScreenError, w
     })
     expect(allocatedBytes).toBeLessThan(34e6)
   })
-  fc.assert(property, { numRuns: 1000 })
+  await fc.assert(property, { numRuns: 1000 })
   expect([...outcomes].sort()).toEqual(['nothing', 'password-refused', 'picture', 'protocol', 'too-large'])
 })
 
@@ -139,7 +139,7 @@ test('after a change of size, the whole new screen is requested', () => {
 })
 
 test('a PNG has exactly the pixels of its screen', async () => {
-  const property = fc.asyncProperty(screens, async (screen) => {
+  const property = fc.property(screens, async (screen) => {
     expect(rfb.decodePng(await encodePng(screen))).toEqual(screen)
   })
   await fc.assert(property, { numRuns: 30 })

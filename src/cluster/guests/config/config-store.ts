@@ -4,7 +4,6 @@
  *
  * The store is only a cache. If two processes save the same page at once, or Redis loses it, we read the guests again.
  */
-import { groupBy } from '../../../core/values/group-by.ts'
 import type { RemoteStore } from '../../../engine/messaging/remote-answers.ts'
 import type { GuestConfig } from '../../../proxmox/port.ts'
 
@@ -51,7 +50,7 @@ export function openConfigStore({ redis, prefix, recordCrypto }: Omit<RemoteStor
       if (changes.size === 0) return
 
       const key = getKey(cluster)
-      const changesByField = groupBy([...changes], ([vmid]) => String(Math.floor(vmid / vmidsPerPage)))
+      const changesByField = Map.groupBy([...changes], ([vmid]) => String(Math.floor(vmid / vmidsPerPage)))
       const writes = [...changesByField].map(async ([field, pageChanges]) => {
         const page = { ...readPage(cluster, field, await redis.hget(key, field)), ...Object.fromEntries(pageChanges) }
         // JSON omits the entries that are `undefined`, which deletes them.

@@ -1,6 +1,5 @@
 /** Parses a guest's `startup` option, such as `order=1,up=30,down=60`, and groups guests by their start order. */
 
-import { groupBy } from '../../../core/values/group-by.ts'
 import { parseOptions } from './grammar.ts'
 
 export interface Startup {
@@ -24,7 +23,7 @@ export function parseStartup(value?: string): Startup {
 
 /** Groups guests that have the same `order`, and returns the groups in the order in which they start. */
 export function groupByStartOrder<T extends { startup: Startup }>(guests: readonly T[]): T[][] {
-  const groupsByOrder = groupBy(guests, ({ startup }) => startup.order ?? Number.MAX_SAFE_INTEGER)
+  const groupsByOrder = Map.groupBy(guests, ({ startup }) => startup.order ?? Number.MAX_SAFE_INTEGER)
 
   return [...groupsByOrder].sort(([a], [b]) => a - b).map(([, group]) => group)
 }

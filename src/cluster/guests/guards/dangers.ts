@@ -10,7 +10,6 @@ import type { CommonPlanContext, RunPlan } from '../../../core/command.ts'
 import { findHiddenLists } from '../../../core/evidence/hidden-lists.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import { describeReason, type Reason } from '../../../core/observed.ts'
-import { groupBy } from '../../../core/values/group-by.ts'
 import type { OwnWork } from '../../../core/work/own-work.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { ConfigContext, UnreadGuest } from '../config/config-cache.ts'
@@ -75,7 +74,7 @@ type Topic = keyof typeof guardTexts.en.unread
 
 /** Returns one danger for each node that has guests which we couldn't read. */
 export function listUnreadDangers(context: GuardContext, topic: Topic, unread: readonly UnreadGuest[]): Danger[] {
-  return [...groupBy(unread, ({ guest }) => guest.node)].map(([node, onNode]) => {
+  return [...Map.groupBy(unread, ({ guest }) => guest.node)].map(([node, onNode]) => {
     const names = [...new Set(onNode.map(({ guest }) => nameForUser(context, guest)))]
     const guests = joinInSentence(names, context.language)
     return { key: `unread ${topic} ${node}`, text: formatUnread(context, topic, guests, onNode[0]!.reason) }

@@ -12,7 +12,6 @@ import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../../core/language.ts'
 import { observe } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import { groupBy } from '../../../core/values/group-by.ts'
 import type { Guest, GuestConfig, Resources } from '../../../proxmox/port.ts'
 import { efforts, type GuestWithConfig, readGuestConfigs, type UnreadGuest } from '../config/config-cache.ts'
 import { type FixedAddress, parseFixedAddresses, parseNics } from '../config/nics.ts'
@@ -97,7 +96,7 @@ export async function guardStart(
 
   // Compare each start with the running guests, and with the other guests that the same job starts.
   const activeUsers = users.filter(({ isActive }) => isActive)
-  const holdersByNetwork = groupBy([...activeUsers, ...claims], ({ address }) => getNetworkKey(address))
+  const holdersByNetwork = Map.groupBy([...activeUsers, ...claims], ({ address }) => getNetworkKey(address))
   const conflicts = claims.flatMap(({ guest, address }): Danger[] => {
     const [first] = holdersByNetwork.get(getNetworkKey(address))!
     if (first!.guest.vmid === guest.vmid) return []

@@ -9,7 +9,6 @@
  * that memory free. If a node or storage that might have room reports no statistics, "does not fit" becomes "unknown".
  */
 import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
-import { groupBy } from '../../../core/values/group-by.ts'
 import type { Node, StorageOnNode } from '../../../proxmox/port.ts'
 import { byFreeMemory } from '../../guests/create/choose-node.ts'
 import { freeBytesOn, storagesFor, suggestStorage } from '../../guests/create/choose-storage.ts'
@@ -145,7 +144,7 @@ function getSpaceKey(entry: StorageOnNode, { storageConfigs }: CapacityFacts): s
 
 function groupBySpace(hosts: readonly Host[], facts: CapacityFacts): Map<string, StorageOnNode[]> {
   const entries = hosts.flatMap(({ storages }) => storages)
-  return groupBy(entries, (entry) => getSpaceKey(entry, facts))
+  return Map.groupBy(entries, (entry) => getSpaceKey(entry, facts))
 }
 
 /**

@@ -8,7 +8,6 @@ import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
 import { type Action, proposalButton } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
-import { groupBy } from '../../../core/values/group-by.ts'
 import { describePrediction } from '../../guests/prediction.ts'
 import type { ClusterModel } from '../cluster-model.ts'
 import type { MigrationFacts } from '../migration.ts'
@@ -40,7 +39,7 @@ export function describeGaps(
       language,
     )
 
-  const causes = [...groupBy(gaps, identifyCause).values()]
+  const causes = [...Map.groupBy(gaps, identifyCause).values()]
   const notice: GapNotice = { warnings: [], actions: [] }
 
   for (const sameCause of causes.slice(0, maxExplainedCauses)) {

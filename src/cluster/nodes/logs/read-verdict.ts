@@ -40,8 +40,7 @@ export interface Absence {
 type DatedAbsence = Absence & { nowSeconds: number }
 
 type VerdictReading =
-  | { outcome: 'judged'; verdict: LogVerdict; boot: BootTime }
-  | { outcome: 'no-answer'; isLate?: true }
+  { outcome: 'judged'; verdict: LogVerdict; boot: BootTime } | { outcome: 'no-answer'; isLate?: true }
 
 interface VerdictContext extends VerdictSources {
   node: string

@@ -16,7 +16,6 @@ import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
 import type { Template, Values } from '../../../core/placeholders.ts'
 import { formatSize } from '../../../core/values/args.ts'
-import { groupBy } from '../../../core/values/group-by.ts'
 import { formatGuestSentence, getGuestName, joinSentences } from '../cards/guest-sentences.ts'
 import { affectedTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
@@ -120,7 +119,7 @@ function getTemplateValues(problem: FaultProblem): Values {
 
 /** Groups the faults by the text that `describe` returns for them, largest group first. */
 function groupFaults(faults: readonly FaultProblem[], describe: (problem: FaultProblem) => string) {
-  const groups = groupBy(faults, describe)
+  const groups = Map.groupBy(faults, describe)
   return [...groups].sort(([, a], [, b]) => b.length - a.length)
 }
 

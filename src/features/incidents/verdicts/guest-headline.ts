@@ -16,15 +16,7 @@ import { normalReasons } from './guest-advice.ts'
 export const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
 
 type TitleKey =
-  | 'running'
-  | 'notRunning'
-  | 'notWorking'
-  | 'diskLost'
-  | 'paused'
-  | 'busy'
-  | 'inBackup'
-  | 'isTemplate'
-  | 'unclear'
+  'running' | 'notRunning' | 'notWorking' | 'diskLost' | 'paused' | 'busy' | 'inBackup' | 'isTemplate' | 'unclear'
 
 /** Returns the key of the title in the texts of `guest-card.ts`. */
 export function chooseTitleKey(

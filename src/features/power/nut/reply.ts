@@ -11,8 +11,7 @@
 import type { UpsFault } from '../power.ts'
 
 export type NutReply =
-  | { state: 'listed'; variables: ReadonlyMap<string, string> }
-  | { state: 'failed'; fault: UpsFault }
+  { state: 'listed'; variables: ReadonlyMap<string, string> } | { state: 'failed'; fault: UpsFault }
 
 const faultsByError = new Map<string, UpsFault>([
   ['DATA-STALE', 'stale'],

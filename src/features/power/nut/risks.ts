@@ -28,9 +28,7 @@ interface Threshold {
 }
 
 type Remedy =
-  | { kind: 'raise-rule'; minutes: number }
-  | { kind: 'lower-thresholds'; lines: string[] }
-  | { kind: 'shorten-shutdown' }
+  { kind: 'raise-rule'; minutes: number } | { kind: 'lower-thresholds'; lines: string[] } | { kind: 'shorten-shutdown' }
 
 type ThresholdRiskKind = 'threshold-first' | 'threshold-in-shutdown'
 

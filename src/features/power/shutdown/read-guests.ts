@@ -11,7 +11,6 @@ import { readBackupProgress } from '../../../cluster/guests/lock-task.ts'
 import { findBackupTask, isSwitchedOff } from '../../../core/evidence/guest-condition.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import { groupBy } from '../../../core/values/group-by.ts'
 import type { Guest, GuestConfig, GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
@@ -53,7 +52,7 @@ export async function readGuestObservations(
   proxmox: Proxmox,
   guests: readonly GuestRef[],
 ): Promise<Map<number, GuestObservation>> {
-  const guestsByList = groupBy(guests, ({ node, kind }) => `${node}/${kind}`)
+  const guestsByList = Map.groupBy(guests, ({ node, kind }) => `${node}/${kind}`)
 
   const observations = new Map<number, GuestObservation>()
   await requestEach([...guestsByList.values()], async (expected) => {

@@ -23,8 +23,7 @@ import type { ClusterReturn } from './returned-nodes.ts'
  * - `device-failed`: its power device returned an error.
  */
 export type PowerOnResult =
-  | { state: 'on-its-way' | 'needs-sender' | 'by-hand' }
-  | { state: 'device-failed'; why: string }
+  { state: 'on-its-way' | 'needs-sender' | 'by-hand' } | { state: 'device-failed'; why: string }
 
 export class NodeSwitch {
   readonly #context: StartContext

@@ -10,7 +10,6 @@ import { commandButton, type Field, optionalField, type Table } from '../../../c
 import { known } from '../../../core/observed.ts'
 import { tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
-import { groupBy } from '../../../core/values/group-by.ts'
 import type { Outcome } from '../../../core/worker.ts'
 import { waitForCephMinutes } from './ceph.ts'
 import type { StartContext } from './context.ts'
@@ -86,7 +85,7 @@ function listGuestWarnings(
     }
   }
 
-  const guestsByReason = groupBy(notRunning, findReason)
+  const guestsByReason = Map.groupBy(notRunning, findReason)
 
   const reasons = [...guestsByReason]
   const warnings = reasons

@@ -119,12 +119,7 @@ export interface RuleOrder {
  * kind is posted at most once per outage.
  */
 export type NoticeKind =
-  | 'countdown'
-  | 'mains-back'
-  | 'mains-lost-again'
-  | 'mains-stable'
-  | 'shutdown-failed'
-  | 'start-failed'
+  'countdown' | 'mains-back' | 'mains-lost-again' | 'mains-stable' | 'shutdown-failed' | 'start-failed'
 
 /** A power outage, from the first reading on battery until mains power is stable again, including any flapping. */
 export interface Outage {

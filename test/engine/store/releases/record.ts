@@ -83,7 +83,7 @@ type Release = Awaited<ReturnType<typeof startRelease>>
 /** Types a line in a channel of its own, and confirms and approves it until its card has the wanted state or button. */
 async function order(chat: Chat, channel: string, line: string, wanted: string): Promise<void> {
   await chat.say('admin', line, channel)
-  for (let seenSeq = 0; ; ) {
+  for (let seenSeq = 0; ;) {
     const { id, seq, message } = await chat.card(
       (_, card) => card.seq > seenSeq && !card.threadId,
       line,
