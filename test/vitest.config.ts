@@ -104,8 +104,6 @@ export default defineConfig({
           name: 'quick',
           include: ['test/**/*.test.ts'],
           exclude: ['**/node_modules/**', '**/dist/**', long],
-          // Without a number of its own, a project takes the one above, which `--maxWorkers` can replace.
-          maxWorkers: 0,
           execArgv: quickFlags,
         },
       },
