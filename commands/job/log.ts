@@ -1,11 +1,11 @@
 /** The `job log` command, which shows the Proxmox task log of a job. Without an ID, it uses the newest job. */
 import { z } from 'zod'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { answer, answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { findJob } from '../../src/orders/job.ts'
+import { checkLogAccess, findJob } from '../../src/orders/job.ts'
 
 export default defineCommand({
   aliases: { es: ['registro'] },
@@ -35,9 +35,12 @@ export default defineCommand({
   examples: [{ input: 'job log j-4f2a9c', refuses: 'unknown-job' }],
   async plan({ args, channel, caller, strings, services }) {
     const { common } = strings
-    const job = await findJob({ services, caller, channel }, args.job)
+    const lookup = { services, caller, channel }
+    const job = await findJob(lookup, args.job)
+    const { isPrivate } = await checkLogAccess(lookup, job, 'job log')
     const log = await services.jobs.log(job.id, args.lines)
     const title = interpolate(common.logTitle, { title: `${job.title} (${shortJobId(job.id)})` })
-    return answer(log.length > 0 ? { title, log } : { title, text: common.logEmpty })
+    const reply = isPrivate ? answerPrivately : answer
+    return reply(log.length > 0 ? { title, log } : { title, text: common.logEmpty })
   },
 })

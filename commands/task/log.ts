@@ -6,13 +6,14 @@
  */
 import { z } from 'zod'
 import { asDetail } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { answer, answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { findNode, findVmidsByName, readResources } from '../../src/core/guests/find.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { redact } from '../../src/core/redact.ts'
 import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { checkLogAccess } from '../../src/orders/job.ts'
 import type { TaskFilter } from '../../src/proxmox/calls/task.ts'
 import type { Proxmox, Resources, Task, TaskLog } from '../../src/proxmox/port.ts'
 import {
@@ -96,9 +97,14 @@ export default defineCommand({
     { input: 'task log web1', answers: true },
     { input: 'task log pve1-6b2e238d-107b', refuses: 'unknown-task' },
   ],
-  async plan({ args, proxmox, translate, strings, caller, signal }) {
+  async plan({ args, proxmox, cluster, channel, translate, strings, caller, services, signal }) {
     const resources = await readResources(proxmox, signal)
     const task = await chooseTask(proxmox, resources, args.task)
+    const { isPrivate } = await checkLogAccess(
+      { services, caller, channel },
+      { cluster, upids: [task.upid] },
+      'task log',
+    )
     const { lines, total } = await readLastLines(proxmox, task, args.lines, signal)
 
     // A task that handles many guests, such as `startall`, reports OK even if some of them failed. Check the log for
@@ -113,7 +119,8 @@ export default defineCommand({
       bad: translate('bad'),
       busy: translate('busy'),
     }
-    return answer({
+    const reply = isPrivate ? answerPrivately : answer
+    return reply({
       title: translate('title', {
         task: describeTask(task, resources.guests, strings),
         node: task.node,

@@ -72,6 +72,7 @@ export async function migrateStore(runtime: Runtime, host: { key: Buffer; dataDi
     tz: config.oncall.tz,
     onUnreadable: (record) => unreadable.report(record, runtime),
     webChat: describeWebChat(config, catalogue),
+    clusterNames: config.clusters.map(({ name }) => name),
     audit: {
       addMigration: () => audit.log.append({ kind: 'migrated', result: 'from-format-1' }),
       async hasMigration(): Promise<boolean> {

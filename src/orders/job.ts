@@ -7,7 +7,7 @@
 
 import { audienceOf } from '../core/cards/audience.ts'
 import { replyCardKey } from '../core/cards/card-keys.ts'
-import { CardStage } from '../core/cards/outbox.ts'
+import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Caller } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { matchJobId, withJobPrefix } from '../core/job-id.ts'
@@ -22,7 +22,7 @@ import { requireAccess, toRoleScope } from './rights.ts'
 /** Who is looking for a job, and from which channel. Both determine the role that applies. */
 interface Lookup {
   services: Services
-  caller: Caller
+  caller: Pick<Caller, 'identity' | 'language'>
   channel: Target
 }
 
@@ -109,6 +109,23 @@ export async function requireJobOperator(
   await requireAccess({ command, needs: 'operator', identity, place, language }, services)
 }
 
+/**
+ * Checks that the caller may read the logs of these tasks, and returns whether only they may see the answer. The log of
+ * `access realm test` lists a directory's users, so it is as private as that command's own result.
+ * @throws UserError `not-allowed`
+ */
+export async function checkLogAccess(
+  { services, caller, channel }: Lookup,
+  { cluster, upids }: Pick<JobView, 'cluster' | 'upids'>,
+  command: string,
+): Promise<{ isPrivate: boolean }> {
+  const isPrivate = upids.some((upid) => upid.includes(':auth-realm-sync-test:'))
+  const { identity, language } = caller
+  if (isPrivate)
+    await requireAccess({ command, needs: 'admin', identity, place: { cluster, channel }, language }, services)
+  return { isPrivate }
+}
+
 /** The role required for each button on a job's card. */
 const requiredRoleByButton: Partial<Record<Click['action'], Role>> = {
   cancel: 'operator',
@@ -151,10 +168,16 @@ async function showLog(
   job: JobView,
   { event, identity, card: thread, target }: Click,
   language: Language,
-  { jobs, strings, hash, outbox }: DispatchServices,
+  services: DispatchServices,
 ): Promise<void> {
+  const { jobs, strings, hash, outbox } = services
   const { common } = strings[language]
   const { id, title } = job
+  const { isPrivate } = await checkLogAccess(
+    { services, caller: { identity, language }, channel: target },
+    job,
+    'job log',
+  )
   const log = await jobs.log(id, maxLogLines)
 
   const message: Message = { title: interpolate(common.logTitle, { title }), state: 'info', job: id, thread }
@@ -162,7 +185,7 @@ async function showLog(
   else message.text = common.logEmpty
 
   const audience = audienceOf({ ...job, requester: identity })
-  await outbox.put({
+  const card: Card = {
     key: replyCardKey(hash(event)),
     target,
     thread,
@@ -170,5 +193,7 @@ async function showLog(
     message,
     language,
     order: CardStage.final,
-  })
+  }
+  if (isPrivate) card.onlyTo = identity
+  await outbox.put(card)
 }

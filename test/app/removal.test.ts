@@ -83,7 +83,7 @@ let luis: Browser
 let rosa: Browser
 /** The cards of what Rosa has begun or agreed to. */
 const begun = {} as Record<
-  'question' | 'request' | 'approval' | 'help' | 'scheduled' | 'queued' | 'handover' | 'page' | 'incident',
+  'question' | 'request' | 'approval' | 'help' | 'scheduled' | 'queued' | 'waiting' | 'handover' | 'page' | 'incident',
   Listed
 >
 let othersJob: Listed
@@ -167,7 +167,13 @@ test('a member begins one thing of every kind', async () => {
 
   begun.scheduled = await rosa.type('vm start vm103 at:+2h', /Scheduled/)
   begun.queued = await rosa.type('vm create fromrosa node:pve1', /fromrosa/)
+  begun.waiting = await rosa.type('vm start fromrosa', /^Waiting/)
   othersJob = await luis.type('vm create fromluis node:pve2', /fromluis/)
+
+  const briefRequest = { channel: '@rosa', text: 'brief 08:00' }
+  expect((await bot.post('/api/messages', briefRequest, rosa.headers)).status).toBe(202)
+  const readOwnChannel = () => ask(`${bot.url}/api/messages?channel=@rosa`, { headers: rosa.headers })
+  await until(async () => (await readOwnChannel()).body.includes('"author":"quorum"'), 'the answer about the brief')
 
   await luis.type('incident ack', /cknowledged/)
   begun.handover = await luis.type('page rosa handover:true', /^Handover to rosa: not accepted/)
@@ -196,10 +202,10 @@ test('the card of the removal says what has ended', async () => {
   const { message } = await admin.type('team remove rosa', /^rosa was removed/)
   expect(readField(message, 'Ended')?.split('\n')).toEqual([
     'All web chat sessions and unused links',
-    'Open requests: 3',
+    'Open requests: 4',
     'Approvals of open requests: 1',
     'Queued or scheduled jobs that they asked for or approved: 2',
-    'Recurring drills, restore tests and briefs: 1',
+    'Recurring drills, restore tests and briefs: 2',
     'Handovers: 1',
     // During an incident, "Ask an admin" sends a page too.
     'Unanswered pages: 2',
@@ -214,7 +220,7 @@ test('the session and the open stream end at once, and those of others go on', a
 })
 
 test('no card looks open any more', async () => {
-  for (const card of [begun.question, begun.request, begun.scheduled, begun.queued]) {
+  for (const card of [begun.question, begun.request, begun.scheduled, begun.queued, begun.waiting]) {
     expect((await admin.seesOn(card, /^Cancelled/)).message.actions ?? []).toEqual([])
   }
   await admin.seesOn(begun.approval, /still needed: 2/)

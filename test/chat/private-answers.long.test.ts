@@ -35,6 +35,10 @@ test('Slack shows them to the asker alone, also after a mention, in a pasted blo
   const direct = await slack.dm('luis')
   await slack.until(() => JSON.stringify(slack.messages(direct)).includes('audit.'))
 
+  await slack.slash('/pve', 'storage add s1 type:cifs password:hunter4x', luis)
+  await privately('luis', 'looks like a password')
+  expect(JSON.stringify(slack.ephemerals('luis'))).not.toContain('hunter4x')
+
   // Only the list of nodes is for the channel. A slow answer's progress note is deleted once the answer is there.
   const listCards = () => slack.messages('ops').filter((message) => read(message) !== '')
   await slack.until(() => listCards().length === 1)
@@ -68,6 +72,10 @@ test('Discord shows them to the asker alone, also in a pasted block and as a fil
   await discord.until(() =>
     discord.ephemerals('luis').find(({ files }) => files.some((name) => name.includes('audit'))),
   )
+
+  await discord.slash('pve', { line: 'storage add s1 type:cifs password:hunter4x' }, luis)
+  await privately('luis', 'looks like a password')
+  expect(JSON.stringify(discord.ephemerals('luis'))).not.toContain('hunter4x')
 
   await discord.until(() => discord.messages('ops').length === 1)
   expect(textOf(discord.messages('ops')[0]!)).toContain('pve3')

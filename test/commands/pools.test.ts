@@ -242,3 +242,12 @@ test('a pool role is not shown the arguments of a line that it waits for, unless
   expect(await linesFor('web:pat')).toEqual(['vm stop', 'vm stop web1'])
   expect(await linesFor('web:admin')).toEqual(['vm stop guests:web1,db1', 'vm stop web1'])
 })
+
+test("the log of a realm's test, which lists the directory's users, is only for the admin who asks", async () => {
+  const upids = ['UPID:pve1:00000001:00000001:00000001:auth-realm-sync-test:school:quorum@pve!access:']
+  harness.jobs.views = [{ id: 'j-realm', title: 'Test school', cluster: 'main', state: 'ok', upids } as never]
+
+  expect(await code('job log j-realm', 'viewer')).toBe('not-allowed')
+  expect(await code('job log j-realm', 'admin')).toBeUndefined()
+  expect([...harness.outbox.cards.values()].at(-1)).toMatchObject({ onlyTo: 'web:admin' })
+})

@@ -70,8 +70,7 @@ export class Handovers {
     const { oncall, clusterNames } = services
 
     // Read the stored shifts before the schedule. If another worker stored a shift that is newer than our copy of the
-    // schedule, it would look like a handover back to the previous user. Earlier releases stored one for all clusters.
-    const commonShift = await this.#read()
+    // schedule, it would look like a handover back to the previous user.
     const storedShifts = await Promise.all(clusterNames.map((cluster) => this.#read(cluster)))
     const swaps = await oncall.swaps()
     const nowMs = oncall.now()
@@ -80,7 +79,7 @@ export class Handovers {
 
     const untoldShifts: UntoldShift[] = []
     for (const [i, cluster] of clusterNames.entries()) {
-      const storedShift = storedShifts[i] ?? commonShift
+      const storedShift = storedShifts[i]
       const responders = await listResponders(order, cluster, services)
       const schedule = { plan: oncall.plan, swaps, responders: responders.map(({ person }) => person) }
       const { shift, handover } = followShift(storedShift, nowMs, schedule)
@@ -94,7 +93,7 @@ export class Handovers {
       if (storedShift && handover) await this.#postHandover(cluster, handover, storedShift, isQuiet ? [] : accounts)
 
       const isStoredRecently =
-        storedShifts[i]?.sinceMs === shift.sinceMs && shift.seenAtMs - storedShifts[i].seenAtMs < storeIntervalMs
+        storedShift?.sinceMs === shift.sinceMs && shift.seenAtMs - storedShift.seenAtMs < storeIntervalMs
       // `untoldAfter` holds the previous shift until the new user has been sent their direct message.
       const predecessor = isQuiet ? undefined : shift.untoldAfter
       if (predecessor) untoldShifts.push({ cluster, shift, predecessor, account: accounts[0] })
@@ -103,17 +102,15 @@ export class Handovers {
 
     for (const untold of untoldShifts) await this.#notifyPerson(untold, untoldShifts)
     for (const { cluster, shift } of untoldShifts) await this.#store(cluster, { ...shift, untoldAfter: undefined })
-    if (commonShift) await redis.del(this.#keyOf())
   }
 
-  #keyOf(cluster?: string): string {
-    const base = `${this.#options.prefix}:oncall:shift`
-    return cluster === undefined ? base : `${base}:${cluster}`
+  #keyOf(cluster: string): string {
+    return `${this.#options.prefix}:oncall:shift:${cluster}`
   }
 
-  async #read(cluster?: string): Promise<Shift | undefined> {
+  async #read(cluster: string): Promise<Shift | undefined> {
     const { redis, recordCrypto } = this.#options
-    return recordCrypto.unwrap<Shift>(purpose, cluster ?? 'current', await redis.get(this.#keyOf(cluster)))
+    return recordCrypto.unwrap<Shift>(purpose, cluster, await redis.get(this.#keyOf(cluster)))
   }
 
   async #store(cluster: string, shift: Shift): Promise<void> {

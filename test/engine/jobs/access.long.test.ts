@@ -78,6 +78,10 @@ test('realm add, test and sync: the password reaches Proxmox alone, and only wha
   expect(tested.calls).toEqual(['syncRealm'])
   expect(field(tested.card, 'Added')).toContain('user maria@school')
   expect(await installation.cards.get(harness.enqueued.at(-1)!.card)).toMatchObject({ onlyTo: 'web:admin' })
+  const tasks = harness.sim.cluster.nodes.flatMap((node) => [...node.tasks])
+  const taskLog = `task log ${tasks.find(({ upid }) => upid.includes('sync-test'))!.upid}`
+  expect((await harness.say(taskLog, 'viewer')).error?.code).toBe('not-allowed')
+  expect((await harness.say(taskLog, 'admin')).log?.join()).toContain('maria')
   expect(access().users.has('maria@school')).toBe(false)
   const next = field(tested.card, 'To synchronize')!
   expect(next).toMatch(/^access realm sync school seen:\w+$/)

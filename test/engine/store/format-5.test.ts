@@ -47,6 +47,7 @@ async function load(): Promise<void> {
     recordCrypto,
     tz: 'UTC',
     webChat: await describeOldChat(),
+    clusterNames: ['main', 'annex'],
     dataDir: join(testRedis.folder, randomBytes(6).toString('hex')),
     log: { info() {}, warn() {} },
     onUnreadable: (record) => expect.unreachable(record.id),
@@ -175,4 +176,20 @@ test('the result is the same after an interruption, and without the format mark'
   await redis.del(`${prefix}:format`)
   await openStore(store)
   expect(await readContents()).toEqual(expected)
+})
+
+test('the shift that was stored for all clusters becomes the shift of each', async () => {
+  await load()
+  const { recordCrypto } = store
+  const shift = { person: 'ana', sinceMs: 1000, seenAtMs: 2000 }
+  await redis.set(`${prefix}:oncall:shift`, recordCrypto.wrap('oncall-shift', 'current', shift))
+  await redis.del(`${prefix}:oncall:shift:main`, `${prefix}:oncall:shift:annex`)
+
+  await openStore(store)
+
+  for (const cluster of ['main', 'annex']) {
+    const sealed = await redis.get(`${prefix}:oncall:shift:${cluster}`)
+    expect(recordCrypto.unwrap('oncall-shift', cluster, sealed)).toEqual(shift)
+  }
+  expect(await redis.exists(`${prefix}:oncall:shift`)).toBe(0)
 })

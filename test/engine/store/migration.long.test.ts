@@ -42,6 +42,7 @@ async function load(fixture: string) {
     recordCrypto,
     tz: 'UTC',
     webChat: await describeOldChat(),
+    clusterNames: ['main', 'annex'],
     dataDir: newDataDir(),
     log: { info() {}, warn() {} },
     onUnreadable: (record) => void unreadable.push(record),

@@ -6,10 +6,12 @@
  */
 import type { Conversion } from '../migration.ts'
 import type { WebChatContext } from './old-channel.ts'
+import { findCommonShift, type ShiftContext } from './shift.ts'
 import { findWebMessages } from './web-messages.ts'
 
-export type Format4Context = WebChatContext
+export type Format4Context = WebChatContext & ShiftContext
 
 export async function* findFormat4Records(context: Format4Context): AsyncGenerator<Conversion> {
   yield* findWebMessages(context)
+  yield* findCommonShift(context)
 }
