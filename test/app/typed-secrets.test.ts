@@ -132,6 +132,11 @@ test('the URL of a scheduled download is kept for longer than a job can be sched
   expect(await redis.ttl(newKey!)).toBeGreaterThan(366 * 86_400)
 })
 
+test('a scheduled download gets the whole URL when its time comes', async () => {
+  await watch.type(`storage download ${signedUrl('due')} at:"in 2s"`)
+  await untilDownloaded(signedUrl('due'))
+})
+
 test('--explain and the log of the task show where the URL has a hidden part', async () => {
   const explained = await watch.type(`storage download ${signedUrl('explained')} --explain`)
   await watch.waitForCard(explained.key, (card) => JSON.stringify(card).includes('explained.iso?[secret]'))
