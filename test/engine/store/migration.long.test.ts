@@ -118,20 +118,27 @@ test('data of format 2 only gets the mark and the audiences of its messages', as
 
 const readMark = async () => store.recordCrypto.verify('format', '', (await redis.get('quorum:format'))!)
 
+const readShift = async (key: string, id: string) =>
+  store.recordCrypto.verify('oncall-shift', id, (await redis.get(`${prefix}:oncall:${key}`)) ?? '')
+const isShift = ([key]: readonly [string, ...unknown[]]): boolean => key.includes('oncall:shift')
+
 // The first is from 3ba1838, and the others are from da049b8a.
 test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
-  'a restored backup of %s keeps its format until the next start, which changes only the mark and the chat',
+  'a restored backup of %s keeps its format until the next start, which changes only the mark, the chat and the shift',
   async (fixture) => {
     await load(fixture)
     const backup = await openFixture(fixture)
     await restoreBackup(store, { ...backup, keys: await readSnapshot(redis, prefix) })
     const before = await contents()
+    const shift = await readShift('shift', 'current')
     expect(await readMark()).toEqual({ format: 3, hasAdopted: false })
 
     await Promise.all([1, 2, 3].map(() => openStore({ ...store, redis: testRedis.connection() })))
 
     expect(await readMark()).toEqual({ format: 5, hasAdopted: false })
-    expect(Object.fromEntries(withoutChat(await contents()))).toEqual(Object.fromEntries(withoutChat(before)))
+    const readRest = (all: typeof before) => Object.fromEntries(withoutChat(all).filter((entry) => !isShift(entry)))
+    expect(readRest(await contents())).toEqual(readRest(before))
+    expect([await readShift('shift', 'current'), await readShift('shift:main', 'main')]).toEqual([undefined, shift])
     expect(await readDataFiles(store.dataDir, prefix)).toEqual(backup.files)
   },
 )
