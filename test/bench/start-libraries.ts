@@ -6,7 +6,7 @@
  * a package. This file is also registered in the child process as a module loader hook (see `resolve`).
  */
 import { appendFileSync, readFileSync } from 'node:fs'
-import { isBuiltin, type ResolveHook } from 'node:module'
+import { isBuiltin, type ResolveHookSync } from 'node:module'
 import { join } from 'node:path'
 import { type BenchInstallation, ended, lineWith } from './installation.ts'
 
@@ -19,8 +19,9 @@ const program = new URL('../../src/app/cli/program.js', import.meta.url)
 export async function findStartLibraries(bench: BenchInstallation, env: Record<string, string>): Promise<string[]> {
   const listFile = join(await bench.folder(), 'libraries')
   const script = `
-    import { register } from 'node:module'
-    register(${JSON.stringify(import.meta.url)})
+    import { registerHooks } from 'node:module'
+    import { resolve } from ${JSON.stringify(import.meta.url)}
+    registerHooks({ resolve })
     const { createProgram } = await import(${JSON.stringify(program)})
     await createProgram().parseAsync(['start'], { from: 'user' })`
 
@@ -36,7 +37,7 @@ export async function findStartLibraries(bench: BenchInstallation, env: Record<s
  * The module loader hook. Appends each package that Quorum's own files import to the file `LIBRARY_LIST`.
  * @public
  */
-export const resolve: ResolveHook = (specifier, context, nextResolve) => {
+export const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
   const isLibrary = !/^(?:[./]|file:)/.test(specifier) && !isBuiltin(specifier)
   const isFromQuorum = !/\/node_modules\//.test(context.parentURL ?? '')
   if (isLibrary && isFromQuorum) appendFileSync(process.env.LIBRARY_LIST!, `${specifier}\n`)

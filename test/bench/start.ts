@@ -59,6 +59,8 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   for (const [name, chat] of Object.entries(chats)) {
     const folder = await bench.folder()
     const env = { QUORUM_DATA: folder, QUORUM_CONFIG: join(folder, 'quorum.yaml') }
+    // The other checkout may have an older stored format, so it gets its own data.
+    const baselineEnv = { ...env, QUORUM_DATA: await bench.folder() }
     const clusters = [{ name: 'main', endpoints: sim.endpoints, token: sim.token, tls: { ca: 'ca.pem' } }]
     await writeFile(join(folder, 'ca.pem'), sim.ca)
     await writeFile(
@@ -76,7 +78,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       floorTimesMs.push(await timeFloorMs(bench, floorOrders))
 
       if (baselineCli) {
-        const baseline = await timeStart(() => bench.spawn([baselineCli!, 'start'], env), listVms[name]!)
+        const baseline = await timeStart(() => bench.spawn([baselineCli!, 'start'], baselineEnv), listVms[name]!)
         baselineStarts.push(baseline)
         await ended(baseline.quorum)
       }
@@ -87,7 +89,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     }
 
     idleMb[name] = await measureIdleMb(bench.spawn([cli, 'start'], env))
-    if (baselineCli) baselineIdleMb[name] = await measureIdleMb(bench.spawn([baselineCli, 'start'], env))
+    if (baselineCli) baselineIdleMb[name] = await measureIdleMb(bench.spawn([baselineCli, 'start'], baselineEnv))
     startMs[name] = medians(starts).ready
     answerMs[name] = medians(starts).answered
     if (baselineCli) baselineMs[name] = medians(baselineStarts)
