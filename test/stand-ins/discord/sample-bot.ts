@@ -143,7 +143,9 @@ export async function sampleBot(discord: DiscordStandIn): Promise<SampleBot> {
   const released = new Promise<void>((resolve) => {
     letGo = resolve
   })
-  const client = new Client({ intents: [GatewayIntentBits.Guilds], rest: { api: discord.apiUrl } })
+  // Upload with Node's `fetch`, as Quorum does. By default, an upload hangs if an earlier test has loaded our undici.
+  const rest = { api: discord.apiUrl, makeRequest: fetch as never }
+  const client = new Client({ intents: [GatewayIntentBits.Guilds], rest })
   client.on(Events.ShardError, (error) => errors.push(error))
   client.on(Events.InteractionCreate, (interaction) => {
     heard.push(interaction.id)
