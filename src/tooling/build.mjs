@@ -95,7 +95,7 @@ function staleOutputs(paths) {
   return outputs.filter((path) => !expected.has(path))
 }
 
-/** The web chat's scripts run in users' browsers, which can be older than our version of Node. */
+/** The JavaScript version that we compile the web chat's scripts to. It is low enough for an older browser. */
 const browserTarget = 'es2023'
 
 const isPageScript = (path) => path.startsWith('src/chat/web/page/') && !path.endsWith('/assets.ts')

@@ -40,7 +40,10 @@ export interface Deadline {
   unref(): void
 }
 
-// We don't combine `AbortSignal.timeout` with `AbortSignal.any`, because those timers can't be cleared.
+/**
+ * Starts a deadline whose signal aborts when the time is up or `callerSignal` aborts. It has its own timer, because the
+ * timer of `AbortSignal.timeout` can't be cleared when a request ends early.
+ */
 export function startDeadline(timeoutMs: number, callerSignal?: AbortSignal, stretch?: Stretch): Deadline {
   const controller = new AbortController()
   const { signal } = controller
