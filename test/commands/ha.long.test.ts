@@ -180,6 +180,8 @@ describe('a session', () => {
     const { nodes, clock } = harness.sim.cluster
     const node = nodes.find(({ name }) => name === nodeOf(101))!
     await harness.machine(103, 'cache', { node: node.name, running: true })
+    // Pause the clock, or the real seconds that `why` waits for the dead node would count as time offline.
+    clock.setSpeed(0)
     cutPower(harness.sim.cluster, node)
     expect(await harness.say('why db')).toMatchObject({
       title: 'VM 101 (db): state unknown',
