@@ -112,8 +112,9 @@ function explainPveError(error: PveError, service: string, caller: Caller): User
   // A token's ID has the form `user@realm!name`, so the part before `!` is its owner.
   if (error.status === 401) return toUserError('unauthorized', { owner: caller.user.split('!')[0] })
 
-  if (error.status === 403) {
-    if (explainLine(error.text)?.code === 'root-only') return toUserError('root-only')
+  // Proxmox also answers 403 when no privilege is missing, for example if a pool doesn't exist.
+  const knownError = explainLine(error.text)
+  if (error.status === 403 && !knownError) {
     // Extract the path and privilege from a message like `Permission check failed (/vms/100, VM.PowerMgmt)`.
     const [, path, privilege] = /\(([^,()]+), ([^()]+)\)/.exec(error.text) ?? []
     return path === undefined ? toUserError('forbidden-unsaid') : toUserError('forbidden', { path, privilege })
@@ -129,6 +130,5 @@ function explainPveError(error: PveError, service: string, caller: Caller): User
     return toUserError('rejected-parameters', { fields })
   }
 
-  const knownError = explainLine(error.text)
   return knownError ? toUserError(knownError.code, knownError.values) : toUserError('proxmox-refused')
 }

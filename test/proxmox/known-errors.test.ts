@@ -49,6 +49,7 @@ test.each([
     response(403, 'Permission check failed (/vms/100, VM.Audit)'),
   ],
   ['forbidden-unsaid', { vmid: '100' }, response(403, 'Permission check failed')],
+  ['missing-pool', { pool: 'nope' }, response(403, "Permission check failed (pool 'nope' does not exist)")],
   ['root-only', {}, response(403, 'Permission check failed (user != root@pam)')],
   ['rejected-parameters', { fields: 'cores: too low' }, response(400, '', 'POST', call.path, { cores: 'too low' })],
   ['pve-ceph-no-answer', {}, response(500, 'got timeout', 'POST', '/nodes/pve1/ceph/osd')],

@@ -291,6 +291,10 @@ export const guestErrorsEn = {
     hint: 'Use vlan:0 for no tag, or another bridge.',
   },
   'missing-bridge': { says: 'The node has no bridge {bridge}.', hint: 'vm nic set {vmid} bridge:NAME' },
+  'missing-pool': {
+    says: 'Proxmox has no pool {pool}.',
+    hint: 'Check the name, or create the pool in Proxmox under Datacenter > Permissions > Pools.',
+  },
   'gateway-without-address': { says: 'A gateway needs a fixed IP address.', hint: 'ip:192.168.1.50/24' },
   'user-from-snippet': {
     says: '{guest} gets its users and keys from the snippet {snippet}, which overrides what you give here.',
@@ -444,6 +448,10 @@ export const guestErrorsEs = defineTranslation(guestErrorsEn, {
     hint: 'Usa vlan:0 para no etiquetar, u otro bridge.',
   },
   'missing-bridge': 'El nodo no tiene el bridge {bridge}.',
+  'missing-pool': {
+    says: 'Proxmox no tiene el pool {pool}.',
+    hint: 'Revisa el nombre, o crea el pool en Proxmox, en Centro de datos > Permisos > Pools.',
+  },
   'gateway-without-address': 'Una puerta de enlace necesita una dirección IP fija.',
   'user-from-snippet': {
     says: '{guest} toma sus usuarios y claves del snippet {snippet}, que reemplaza lo que indiques aquí.',
