@@ -3,7 +3,7 @@
  *
  * Each chat platform only knows its own users, so we combine the results from all platforms.
  */
-import type { Membership } from '../core/roles.ts'
+import { type Membership, mergeGroups, noGroups } from '../core/roles.ts'
 
 /** The built-in web users of the lab (Quorum on a simulated cluster). Any other web user there is a student. */
 const labUsers = ['admin', 'operator', 'viewer']
@@ -19,9 +19,9 @@ export const labRoles = [
 export function localMembership(lab: boolean): Membership {
   return {
     async groupsOf(identity) {
-      if (!identity.startsWith('web:')) return []
+      if (!identity.startsWith('web:')) return noGroups
       const isStudent = lab && !labUsers.includes(identity.slice('web:'.length))
-      return isStudent ? ['web:*', 'web:student'] : ['web:*']
+      return { ids: isStudent ? ['web:*', 'web:student'] : ['web:*'], isComplete: true }
     },
   }
 }
@@ -32,8 +32,7 @@ export function createMembership(first: Membership): Membership & { add(source: 
   return {
     add: (source) => void sources.push(source),
     async groupsOf(identity) {
-      const groups = await Promise.all(sources.map((source) => source.groupsOf(identity)))
-      return groups.flat()
+      return mergeGroups(await Promise.all(sources.map((source) => source.groupsOf(identity))))
     },
     nameOf: (identity) => sources.map((source) => source.nameOf?.(identity)).find(Boolean),
   }

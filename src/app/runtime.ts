@@ -12,6 +12,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { basename } from 'node:path'
 import type { Logger } from 'pino'
+import { RememberedGroups } from '../cluster/access/remembered-groups.ts'
 import { Team } from '../cluster/access/team.ts'
 import type { UnneededSecret } from '../config/unneeded-secrets.ts'
 import type { Config, Environment } from '../config.ts'
@@ -220,14 +221,15 @@ export function createRuntime(
   const { log, catalogue, queueRedis, requestRedis, subscriber } = resources
   const { prefix } = config.redis
 
-  // Pass callbacks to break a dependency cycle: the team's stores need `recordCrypto`, which needs the audit trail,
-  // which needs the team.
+  // Pass callbacks to break a dependency cycle: the stores of the team and of the groups need `recordCrypto`, which
+  // needs the audit trail, which needs `access`.
   const team = new Team(config, { read: () => teamReader.read(), update: (change) => teamWriter.update(change) })
   const access = new Access(config.roles, config.people, options.membership, {
     team,
     channelsOf: (cluster) => listClusterChannels(config, cluster),
     hasListedChannels: config.channels.length > 0,
     clustersWithUpsRule: config.clusters.filter(({ ups }) => ups?.shutdown).map(({ name }) => name),
+    alertMembership: { groupsOf: (identity) => rememberedGroups.groupsOf(identity) },
   })
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
 
@@ -241,6 +243,7 @@ export function createRuntime(
   })
   const teamReader = openTeamStore({ redis: requestRedis, prefix, recordCrypto })
   const teamWriter = openTeamStore({ redis: queueRedis, prefix, recordCrypto })
+  const rememberedGroups = new RememberedGroups(options.membership, { redis: requestRedis, prefix, recordCrypto })
   const runs = new Runs(queueRedis, prefix, recordCrypto)
   const expectations = new Expectations({ redis: queueRedis, prefix, recordCrypto, now: Date.now })
   const outbox = new BullOutbox(queueRedis, prefix, recordCrypto)

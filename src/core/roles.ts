@@ -110,13 +110,28 @@ export interface ChatTeam {
   refresh(): Promise<void>
 }
 
+/** The groups that a user is known to be in. */
+export interface Groups {
+  /**
+   * Group identities such as `slack:group:S1` or `discord:role:9`. Full members of a platform also get its wildcard:
+   * `slack:*`, `discord:*` or `web:*`.
+   */
+  ids: readonly string[]
+  /** `false` if a request failed, so that the user may be in further groups. */
+  isComplete: boolean
+}
+
+export const noGroups: Groups = { ids: [], isComplete: true }
+
+/** Combines the results of several lookups, such as one for each chat platform. */
+export const mergeGroups = (results: readonly Groups[]): Groups => ({
+  ids: [...new Set(results.flatMap(({ ids }) => ids))],
+  isComplete: results.every(({ isComplete }) => isComplete),
+})
+
 /** Looks up a user's current groups on their chat platform. The platform's adapter caches the results. */
 export interface Membership {
-  /**
-   * Returns group identities such as `slack:group:S1` or `discord:role:9`. Full members of a platform also get its
-   * wildcard: `slack:*`, `discord:*` or `web:*`.
-   */
-  groupsOf(identity: Identity): Promise<readonly string[]>
+  groupsOf(identity: Identity): Promise<Groups>
   /** Returns the account's display name, if this process has seen it. Users choose it, so it grants no access. */
   nameOf?(identity: Identity): string | undefined
 }
@@ -131,6 +146,8 @@ interface AccessOptions {
    */
   hasListedChannels?: boolean
   clustersWithUpsRule?: readonly string[]
+  /** The group lookup of `Access.forAlerts`. */
+  alertMembership?: Membership
 }
 
 /** Decides who may do what. Access is denied by default: a user without a matching grant has no role. */
@@ -138,10 +155,7 @@ export class Access {
   readonly #grants: readonly Grant[]
   readonly #people: readonly Person[]
   readonly #membership: Membership
-  readonly #team: ChatTeam | undefined
-  readonly #channelsOf: AccessOptions['channelsOf']
-  readonly #hasListedChannels: boolean
-  readonly #clustersWithUpsRule: readonly string[]
+  readonly #options: AccessOptions
 
   constructor(
     grants: readonly Grant[],
@@ -152,19 +166,24 @@ export class Access {
     this.#grants = grants
     this.#people = people
     this.#membership = membership
-    this.#team = options.team
-    this.#channelsOf = options.channelsOf
-    this.#hasListedChannels = options.hasListedChannels ?? false
-    this.#clustersWithUpsRule = options.clustersWithUpsRule ?? []
+    this.#options = options
+  }
+
+  /**
+   * Returns the same roles, but with the groups that were last read if the chat doesn't answer. Only use it to decide
+   * whom to alert, because the user may have left a group since.
+   */
+  forAlerts(): Access {
+    return new Access(this.#grants, this.#people, this.#options.alertMembership ?? this.#membership, this.#options)
   }
 
   /** All grants, including those from the chat as of the last role lookup (each lookup refreshes the team). */
   get grants(): readonly Grant[] {
-    return [...this.#grants, ...(this.#team?.grants ?? [])]
+    return [...this.#grants, ...(this.#options.team?.grants ?? [])]
   }
 
   get people(): readonly Person[] {
-    return this.#team?.people ?? this.#people
+    return this.#options.team?.people ?? this.#people
   }
 
   /** Returns the person who owns this account, if known. */
@@ -192,8 +211,8 @@ export class Access {
    * time, such as a session, a request or an approval, is then void, even if the account has a role today.
    */
   async wasRemovedSince(account: Identity, beganAtMs: number): Promise<boolean> {
-    await this.#team?.refresh()
-    const removedAtMs = this.#team?.removalTimeOf(account)
+    await this.#options.team?.refresh()
+    const removedAtMs = this.#options.team?.removalTimeOf(account)
     return removedAtMs !== undefined && removedAtMs >= beganAtMs
   }
 
@@ -225,8 +244,9 @@ export class Access {
    * person's name.
    */
   async #readNames(identity: Identity): Promise<ReadonlySet<string>> {
-    await this.#team?.refresh()
-    const names = new Set<string>([identity, ...(await this.#membership.groupsOf(identity))])
+    await this.#options.team?.refresh()
+    const groups = await this.#membership.groupsOf(identity)
+    const names = new Set<string>([identity, ...groups.ids])
     const person = this.person(identity)
     return person ? names.add(person.name) : names
   }
@@ -243,7 +263,7 @@ export class Access {
     const identity = webRecipientOf(channel) ?? (this.person(channel) ? channel : (caller ?? ''))
     if (!isDirectMessage({ identity, target: channel })) return this.grants
 
-    const clusterChannels = this.#channelsOf?.(cluster === any ? undefined : cluster) ?? []
+    const clusterChannels = this.#options.channelsOf?.(cluster === any ? undefined : cluster) ?? []
     const isVerifiedUser = this.isVerified(identity)
     const restrictWildcards = (grant: Grant): Grant => ({
       ...grant,
@@ -254,7 +274,7 @@ export class Access {
     const channelGrants = this.grants
       .filter(({ channels }) => channels?.some((granted) => clusterChannels.includes(granted)))
       .map((grant) => ({ ...restrictWildcards(grant), channels: [channel] }))
-    const baseGrants = this.#hasListedChannels ? this.grants.map(restrictWildcards) : this.grants
+    const baseGrants = this.#options.hasListedChannels ? this.grants.map(restrictWildcards) : this.grants
     return [...baseGrants, ...channelGrants]
   }
 
@@ -306,7 +326,8 @@ export class Access {
    * quorum.yaml has a UPS rule for that cluster.
    */
   letsUpsRuleOrder({ worker, cluster }: { worker: string; cluster: string }): boolean {
-    return upsRuleWorkers.includes(worker) && this.#clustersWithUpsRule.includes(cluster)
+    const { clustersWithUpsRule = [] } = this.#options
+    return upsRuleWorkers.includes(worker) && clustersWithUpsRule.includes(cluster)
   }
 
   /** Whether any configured grant is limited to pools. If not, we don't need to look up guests' pools. */

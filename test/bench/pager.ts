@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'
 import { strings } from '../../src/app/runtime.ts'
 import type { OncallPlan } from '../../src/cluster/access/oncall-plan.ts'
-import { Access } from '../../src/core/roles.ts'
+import { Access, noGroups } from '../../src/core/roles.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { CardStore } from '../../src/engine/messaging/outbox.ts'
 import { applyEvents } from '../../src/features/incidents/apply-events.ts'
@@ -71,7 +71,7 @@ async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<st
     incidents,
     context: async () => ({ now: now(), plan, swaps: [], windows: [] }),
     send: pagerClient({ url, key: new Secret('key') }),
-    renderContext: createRenderContext(strings, new Access([], [], { groupsOf: async () => [] }), {
+    renderContext: createRenderContext(strings, new Access([], [], { groupsOf: async () => noGroups }), {
       language: 'en',
       tz: 'UTC',
     }),

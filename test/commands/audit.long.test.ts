@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { type AuditRecord, readTrail } from '../../src/core/audit.ts'
 import { Unavailable } from '../../src/core/errors.ts'
-import { Access } from '../../src/core/roles.ts'
+import { Access, noGroups } from '../../src/core/roles.ts'
 import { CommandHarness, catalogue, strings } from './fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -127,7 +127,7 @@ test('an admin of one cluster reads the trail of that cluster alone', async () =
     { role: 'admin' as const, who: ['web:some'], clusters: ['main'] },
     { role: 'viewer' as const, who: ['web:some'] },
   ]
-  const access = new Access(grants, [], { groupsOf: async () => [] })
+  const access = new Access(grants, [], { groupsOf: async () => noGroups })
   const read = async (who: string, filter: Partial<Parameters<typeof readTrail>[1]> = {}) => {
     const caller = { identity: `web:${who}`, role: 'admin' as const, language: 'en' as const, tz: 'UTC' }
     const services = { catalogue, access, strings, trail: harness.trail, clusterNames: ['main', 'other'] } as never

@@ -5,7 +5,7 @@ import { type Addressing, chooseCluster, requireOpenChannel } from '../../src/or
 const channelsByCluster: Record<string, string[]> = { main: ['slack:CMAIN', 'discord:1'], east: ['slack:CEAST'] }
 const allChannels = Object.values(channelsByCluster).flat()
 const people = [{ name: 'ana', ids: ['slack:UANA', 'discord:42', 'web:ana'] }]
-const membership = { groupsOf: async () => ['slack:*'] }
+const membership = { groupsOf: async () => ({ ids: ['slack:*'], isComplete: true }) }
 
 const accessWith = (...grants: Grant[]): Access =>
   new Access(grants, people, membership, {

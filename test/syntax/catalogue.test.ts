@@ -156,7 +156,7 @@ describe('roles', () => {
         { role: 'operator', who: ['ana'], clusters: ['lab'], channels: ['web:ops'] },
       ],
       [{ name: 'ana', ids: ['web:ana', 'slack:U1'] }],
-      { groupsOf: async (identity) => (identity.startsWith('web:') ? ['web:*'] : []) },
+      { groupsOf: async (identity) => ({ ids: identity.startsWith('web:') ? ['web:*'] : [], isComplete: true }) },
     )
     const role = (identity: string, cluster: string, channel: string) => access.roleOf(identity, { cluster, channel })
     expect(await role('web:ana', 'lab', 'web:ops')).toBe('operator')

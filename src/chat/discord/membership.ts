@@ -7,7 +7,7 @@
  */
 import { type REST, Routes } from 'discord.js'
 import type { Log } from '../../core/log.ts'
-import type { Identity, Membership } from '../../core/roles.ts'
+import { type Groups, type Identity, type Membership, mergeGroups, noGroups } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { Code, isCode } from './errors.ts'
 
@@ -37,28 +37,31 @@ export interface MembershipOptions {
  */
 export class DiscordMembership implements Membership {
   readonly #options: MembershipOptions
-  readonly #members: AnswerCache<ServerMember | undefined>
+  /** The groups of each user in each server. */
+  readonly #groups: AnswerCache<readonly string[]>
   readonly #names = new Map<Identity, string>()
 
   constructor(options: MembershipOptions) {
     this.#options = options
     const { now, log } = options
     const onError = ({ message }: Error) => log.warn({ error: message }, 'Discord does not say who a member is')
-    this.#members = new AnswerCache({ freshMs, now, onError })
+    this.#groups = new AnswerCache({ freshMs, now, onError })
   }
 
-  async groupsOf(identity: Identity): Promise<readonly string[]> {
+  async groupsOf(identity: Identity): Promise<Groups> {
     const user = /^discord:(\d+)$/.exec(identity)?.[1]
-    if (user === undefined) return []
-    const members = await Promise.all(
-      this.#options.guilds.map((guild) => this.#members.get(`${guild} ${user}`, () => this.#fetchMember(guild, user))),
-    )
-    return [...new Set(members.flatMap((member) => (member ? listGroups(member) : [])))]
+    if (user === undefined) return noGroups
+
+    const readServer = async (guild: string): Promise<Groups> => {
+      const ids = await this.#groups.get(`${guild} ${user}`, () => this.#fetchGroups(guild, user))
+      return { ids: ids ?? [], isComplete: ids !== undefined }
+    }
+    return mergeGroups(await Promise.all(this.#options.guilds.map(readServer)))
   }
 
   /** Caches the member details that came with an interaction. */
   set(guild: string, user: string, member: ServerMember): void {
-    if (this.#options.guilds.includes(guild)) this.#members.set(`${guild} ${user}`, member)
+    if (this.#options.guilds.includes(guild)) this.#groups.set(`${guild} ${user}`, listGroups(member))
   }
 
   /** Returns the display name from the user's last interaction. */
@@ -70,7 +73,7 @@ export class DiscordMembership implements Membership {
     this.#names.set(`discord:${user}`, name)
   }
 
-  async #fetchMember(guild: string, user: string): Promise<ServerMember | undefined> {
+  async #fetchGroups(guild: string, user: string): Promise<string[]> {
     try {
       const member = (await this.#options.rest.get(Routes.guildMember(guild, user))) as {
         roles: string[]
@@ -79,9 +82,10 @@ export class DiscordMembership implements Membership {
         user?: { bot?: boolean }
       }
       const { roles, pending = false, flags = 0 } = member
-      return { roles, isPending: pending, isBot: member.user?.bot === true, isGuest: (flags & guestFlag) !== 0 }
+      const isGuest = (flags & guestFlag) !== 0
+      return listGroups({ roles, isPending: pending, isBot: member.user?.bot === true, isGuest })
     } catch (error) {
-      if (isCode(error, Code.unknownMember, Code.unknownUser)) return undefined
+      if (isCode(error, Code.unknownMember, Code.unknownUser)) return []
       throw error
     }
   }

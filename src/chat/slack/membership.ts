@@ -8,7 +8,7 @@
 import type { webApi } from '@slack/bolt'
 import type { Log } from '../../core/log.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { Identity, Membership } from '../../core/roles.ts'
+import { type Groups, type Identity, type Membership, noGroups } from '../../core/roles.ts'
 import { withTimeLimit } from '../../core/time-limit.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { classifyFailure } from './failure.ts'
@@ -25,6 +25,8 @@ interface Member {
   locale: string | undefined
 }
 
+const unknownUser: Member = { isFull: false, locale: undefined }
+
 interface Options {
   client: webApi.WebClient
   health: SlackHealth
@@ -40,7 +42,7 @@ interface Options {
  */
 export class SlackMembership implements Membership {
   readonly #options: Options
-  readonly #members: AnswerCache<Member | undefined>
+  readonly #members: AnswerCache<Member>
   readonly #groups: AnswerCache<ReadonlyMap<string, readonly string[]>>
   readonly #names = new Map<Identity, string>()
   #self: { team: string; user: string } | undefined
@@ -53,20 +55,23 @@ export class SlackMembership implements Membership {
     this.#groups = new AnswerCache({ freshMs, now, onError })
   }
 
-  async groupsOf(identity: Identity): Promise<readonly string[]> {
+  async groupsOf(identity: Identity): Promise<Groups> {
     const user = /^slack:([UW][A-Z0-9]+)$/.exec(identity)?.[1]
     const { members, groups } = this.#options.names
-    if (user === undefined || !(members || groups)) return []
+    if (user === undefined || !(members || groups)) return noGroups
 
     const member = await this.#members.get(user, () => this.#fetchMember(user))
-    if (!member?.isFull) return []
+    if (member === undefined) return { ids: [], isComplete: false }
+    if (!member.isFull) return noGroups
 
-    const usersByGroup = groups ? await this.#groups.get('all', () => this.#fetchGroups()) : undefined
-    const identities = ['slack:*']
+    const ids = ['slack:*']
+    if (!groups) return { ids, isComplete: true }
+
+    const usersByGroup = await this.#groups.get('all', () => this.#fetchGroups())
     for (const [group, users] of usersByGroup ?? []) {
-      if (users.includes(user)) identities.push(`slack:group:${group}`)
+      if (users.includes(user)) ids.push(`slack:group:${group}`)
     }
-    return identities
+    return { ids, isComplete: usersByGroup !== undefined }
   }
 
   /** Returns the user's display name, or `undefined` if we haven't looked them up yet. */
@@ -99,14 +104,14 @@ export class SlackMembership implements Membership {
     return this.#self
   }
 
-  async #fetchMember(user: string): Promise<Member | undefined> {
+  async #fetchMember(user: string): Promise<Member> {
     const { client, health } = this.#options
     try {
       const [{ team }, { user: account }] = await Promise.all([
         this.askSelf(),
         health.watch('users.info', undefined, () => client.users.info({ user, include_locale: true })),
       ])
-      if (!account) return undefined
+      if (!account) return unknownUser
 
       const name = account.profile?.display_name || account.real_name || account.name
       if (name) this.#names.set(`slack:${user}`, name)
@@ -118,7 +123,7 @@ export class SlackMembership implements Membership {
       const isFull = !isOutside && !account.is_bot && !account.deleted && user !== 'USLACKBOT'
       return { isFull, locale: account.locale }
     } catch (error) {
-      if (['user_not_found', 'user_not_visible'].includes(classifyFailure(error).code ?? '')) return undefined
+      if (['user_not_found', 'user_not_visible'].includes(classifyFailure(error).code ?? '')) return unknownUser
       throw error
     }
   }

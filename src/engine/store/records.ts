@@ -151,6 +151,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'oncall-window': defineRecord({ id: text, cluster: text, from: number, until: number }),
   'oncall-pending': defineRecord({ page: text, incident: text, person: text, at: number }),
   'oncall-shift': defineRecord({ person: text, sinceMs: number, seenAtMs: number }),
+  groups: { schema: z.array(text) },
   'oncall-shown': defineRecord({ person: text, identity: text }),
   pager: defineRecord({ state: text, alerts: number }),
   push: defineRecord({ id: text, cause: object, person: text, service: text, state: text, notBeforeMs: number }),

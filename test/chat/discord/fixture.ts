@@ -10,6 +10,7 @@ import { connectDiscord, type DiscordConnection, discordMembership } from '../..
 import { createCardKeys } from '../../../src/core/cards/card-keys.ts'
 import type { Message } from '../../../src/core/message.ts'
 import type { ProxmoxPort } from '../../../src/core/ports.ts'
+import type { Groups } from '../../../src/core/roles.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import type { Click, TypedLine } from '../../../src/orders/events.ts'
@@ -49,7 +50,7 @@ export interface Adapter {
   discord: DiscordStandIn
   connection: DiscordConnection
   sender: ReturnType<DiscordConnection['sender']>
-  groupsOf(identity: string): Promise<readonly string[]>
+  groupsOf(identity: string): Promise<Groups>
   /**
    * The typed commands that reached the inbox, without duplicates. `clicked` has the button clicks, and `deliveries`
    * has the ID of every event, including duplicates.

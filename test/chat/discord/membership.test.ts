@@ -10,7 +10,7 @@ test("by typing a command, only a full member gains the wildcard, and nobody who
     const identity = `discord:${discord.users[user]}`
     await discord.slash('status', {}, { user, channel: 'general' })
     await discord.until(() => said.some((line) => line.identity === identity))
-    expect(await groupsOf(identity), user).toEqual(groups)
+    expect(await groupsOf(identity), user).toEqual({ ids: groups, isComplete: true })
   }
   // The groups came from the commands, and not from a lookup.
   expect(discord.calls('get_guild_member')).toEqual([])

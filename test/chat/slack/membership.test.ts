@@ -1,8 +1,12 @@
 /** Who gets `slack:*` and the user groups of the workspace. */
 import { expect, onTestFinished, test } from 'vitest'
 import { openClients } from '../../../src/chat/slack/clients.ts'
+import { noGroups } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { workspace } from './installation.ts'
+
+const log = { info: () => {}, warn: () => {}, error: () => {} }
+const names = { members: true, groups: true }
 
 test('only full members of our own workspace have groups', async () => {
   const slack = await workspace({
@@ -18,16 +22,29 @@ test('only full members of our own workspace have groups', async () => {
     usergroups: [{ id: 'S1', handle: 'ops', users: ['luis', 'guest', 'stranger'] }],
   })
   onTestFinished(() => slack.close())
-  const log = { info: () => {}, warn: () => {}, error: () => {} }
-  const names = { members: true, groups: true }
   const { membership } = openClients({ botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log, names })
   const groupsOf = (name: string) => membership.groupsOf(`slack:${slack.users[name]}`)
 
-  expect(await groupsOf('ana')).toEqual(['slack:*'])
-  expect(await groupsOf('luis')).toEqual(['slack:*', 'slack:group:S1'])
+  expect(await groupsOf('ana')).toEqual({ ids: ['slack:*'], isComplete: true })
+  expect(await groupsOf('luis')).toEqual({ ids: ['slack:*', 'slack:group:S1'], isComplete: true })
   for (const name of ['guest', 'visitor', 'stranger', 'robot', 'deactivated']) {
-    expect(await groupsOf(name), name).toEqual([])
+    expect(await groupsOf(name), name).toEqual(noGroups)
   }
-  expect(await membership.groupsOf('slack:U0NOBODY0')).toEqual([])
-  expect(await membership.groupsOf('discord:1')).toEqual([])
+  expect(await membership.groupsOf('slack:U0NOBODY0')).toEqual(noGroups)
+  expect(await membership.groupsOf('discord:1')).toEqual(noGroups)
+})
+
+test.each([
+  ['users.info', []],
+  ['usergroups.list', ['slack:*']],
+])('the groups are incomplete if %s fails', async (method, ids) => {
+  const slack = await workspace({
+    users: [{ name: 'luis' }],
+    usergroups: [{ id: 'S1', handle: 'ops', users: ['luis'] }],
+  })
+  onTestFinished(() => slack.close())
+  const { membership } = openClients({ botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log, names })
+
+  slack.fail(method, 500)
+  expect(await membership.groupsOf(`slack:${slack.users.luis}`)).toEqual({ ids, isComplete: false })
 })

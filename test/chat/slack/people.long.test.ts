@@ -58,7 +58,8 @@ test('at the start, the log has the repair for an app that was not made from the
 describe('who is who in Slack', () => {
   const clients = (names = { members: true, groups: true }) =>
     openClients({ botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log, names })
-  const groupsOf = (name: string, { membership } = clients()) => membership.groupsOf(`slack:${slack.users[name]}`)
+  const groupsOf = async (name: string, { membership } = clients()) =>
+    (await membership.groupsOf(`slack:${slack.users[name]}`)).ids
 
   test('on Enterprise Grid, the members of our workspace have groups and those of its siblings have none', async () => {
     expect(await groupsOf('colleague')).toEqual(['slack:*'])

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ClusterOverviews } from '../../../src/app/bot/cluster-overviews.ts'
 import type { ClusterOverview } from '../../../src/chat/web/page/wire.ts'
-import { Access } from '../../../src/core/roles.ts'
+import { Access, noGroups } from '../../../src/core/roles.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
@@ -44,7 +44,7 @@ async function seenBy(user: string, channel = 'general'): Promise<ClusterOvervie
 /** Overviews of the clusters `main` and `other`, of which the only role covers `main`. */
 function openOverviews(client: Proxmox, now: () => number = Date.now): () => Promise<ClusterOverview[]> {
   const access = new Access([{ role: 'viewer', who: ['web:ana'], clusters: ['main'] }], [], {
-    groupsOf: async () => [],
+    groupsOf: async () => noGroups,
   })
   const clusters = { names: ['main', 'other'], get: () => client }
   const overviews = new ClusterOverviews({ clusters, access, clusterOf: () => undefined, now })

@@ -12,7 +12,7 @@ afterAll(() => harness.close())
 const { services } = harness
 const people = harness.team.people
 const configuredGrants = [...harness.grants, { role: 'admin' as const, who: ['web:boss'] }]
-const groupsOf = async (identity: string) => (identity.startsWith('web:g-') ? ['web:*'] : [])
+const groupsOf = async (identity: string) => ({ ids: identity.startsWith('web:g-') ? ['web:*'] : [], isComplete: true })
 
 beforeEach(() => {
   harness.grants.splice(0, Infinity, ...configuredGrants)

@@ -4,7 +4,7 @@ import { strings } from '../../../src/app/runtime.ts'
 import type { Card } from '../../../src/core/cards/outbox.ts'
 import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
 import type { Expectation, ExpectedChange } from '../../../src/core/expected.ts'
-import { Access } from '../../../src/core/roles.ts'
+import { Access, noGroups } from '../../../src/core/roles.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import type { ObservedGuest } from '../../../src/features/incidents/affected.ts'
 import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
@@ -27,7 +27,7 @@ beforeAll(async () => {
 })
 afterAll(() => testRedis.close())
 
-const access = new Access([], [{ name: 'ana', ids: ['web:ana', 'slack:UANA'] }], { groupsOf: async () => [] })
+const access = new Access([], [{ name: 'ana', ids: ['web:ana', 'slack:UANA'] }], { groupsOf: async () => noGroups })
 const places = [
   ['web:general', 'en'],
   ['slack:C1', 'es'],

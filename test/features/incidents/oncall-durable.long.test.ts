@@ -6,7 +6,7 @@ import { Hono } from 'hono'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { strings } from '../../../src/app/runtime.ts'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
-import { Access } from '../../../src/core/roles.ts'
+import { Access, noGroups } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
@@ -36,7 +36,7 @@ const people = [
   { name: 'ana', ids: ['slack:UANA', 'discord:7'] },
   { name: 'luis', ids: ['web:luis'] },
 ]
-const access = new Access([{ role: 'operator', who: ['ana', 'luis'] }], people, { groupsOf: async () => [] })
+const access = new Access([{ role: 'operator', who: ['ana', 'luis'] }], people, { groupsOf: async () => noGroups })
 const renderContext = createRenderContext(strings, access, { language: 'en', tz: 'UTC' })
 const posts = [{ target: 'web:general', renderContext }]
 const plan: OncallPlan = {

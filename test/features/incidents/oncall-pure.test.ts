@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { strings } from '../../../src/app/runtime.ts'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
-import { Access } from '../../../src/core/roles.ts'
+import { Access, noGroups } from '../../../src/core/roles.ts'
 import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
@@ -15,7 +15,7 @@ import { listEscalationOrder, quietUntil, turnAt } from '../../../src/features/i
 const at = (iso: string) => Date.parse(iso)
 const everyone = ['ana', 'luis', 'eva']
 const turns = (weekday: number, minute: number, who = everyone) => ({ everyone: who, handoff: { weekday, minute } })
-const noGroups = { groupsOf: async () => [] }
+const membership = { groupsOf: async () => noGroups }
 const iso = (ms: number | undefined) => (ms === undefined ? undefined : new Date(ms).toISOString().slice(0, 16))
 
 const plan: OncallPlan = {
@@ -204,7 +204,7 @@ describe('escalation', () => {
     const shown = (language: 'en' | 'es', one = incident) => {
       const { fields } = incidentCard(
         one,
-        createRenderContext(strings, new Access([], [], noGroups), { language, tz: 'UTC' }),
+        createRenderContext(strings, new Access([], [], membership), { language, tz: 'UTC' }),
       )
       return fields?.find(({ name }) => ['Maintenance', 'Mantenimiento'].includes(name))?.value
     }

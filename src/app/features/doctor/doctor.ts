@@ -16,7 +16,7 @@ import { listOwnHosts } from '../../../cluster/nodes/ownership.ts'
 import { type Config, type Env, type Environment, locateKey, readVariables } from '../../../config.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import type { ProxmoxAccessPort } from '../../../core/ports.ts'
-import { Access } from '../../../core/roles.ts'
+import { Access, noGroups } from '../../../core/roles.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import { inspectRedis } from '../../../engine/store/redis-info.ts'
 import type { ValidateCards } from '../../../features/doctor/card-checks.ts'
@@ -191,7 +191,7 @@ function inspectOncall(config: Config, { isBot }: { isBot: boolean }): OncallFac
   else if (isBot) pagerState = pager.hookSecret ? 'both-ways' : 'one-way'
 
   // `couldRespond` looks up no groups.
-  const access = new Access(config.roles, config.people, { groupsOf: async () => [] })
+  const access = new Access(config.roles, config.people, { groupsOf: async () => noGroups })
   const rights = { access, channels: describeChannels(config) }
 
   const people = (rotation?.everyone ?? []).map((name) => {

@@ -8,7 +8,7 @@
  */
 
 import type { Log } from '../../../core/log.ts'
-import type { Identity, Membership } from '../../../core/roles.ts'
+import { type Groups, type Identity, type Membership, noGroups } from '../../../core/roles.ts'
 import {
   answerQuestions,
   RemoteAnswers,
@@ -19,6 +19,10 @@ import {
 /** The queue's settings. `waitMs` is long enough to cover a restart of the bot. */
 const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000, checkIntervalMs: 200 }
 
+interface Question {
+  account: Identity
+}
+
 type AnsweringBot = RemoteStore & {
   membership: Membership
   log: Pick<Log, 'warn'>
@@ -26,7 +30,7 @@ type AnsweringBot = RemoteStore & {
 
 /** The bot's side: starts responding to other processes' requests for a user's chat groups. */
 export function answerMembership({ membership, log, ...installation }: AnsweringBot): { close(): Promise<void> } {
-  return answerQuestions<Identity, readonly string[]>(topic, installation, (who) => membership.groupsOf(who), {
+  return answerQuestions<Question, Groups>(topic, installation, ({ account }) => membership.groupsOf(account), {
     concurrency: 20,
     onError: (error) => log.warn({ error: error.message }, 'membership'),
   })
@@ -34,7 +38,7 @@ export function answerMembership({ membership, log, ...installation }: Answering
 
 /** The worker's side: looks up a user's chat groups by asking the bot, and caches each result for five minutes. */
 export class RemoteGroupMembership implements Membership {
-  readonly #answers: RemoteAnswers<Identity, readonly string[]>
+  readonly #answers: RemoteAnswers<Question, Groups>
   readonly #platforms: readonly string[]
 
   /** @param platforms The chat platforms whose groups the bot can look up, such as `slack` and `discord`. */
@@ -44,9 +48,9 @@ export class RemoteGroupMembership implements Membership {
   }
 
   /** Returns the user's groups. If the bot doesn't respond, returns none, so nobody gets a group's role unverified. */
-  async groupsOf(identity: Identity): Promise<readonly string[]> {
-    if (!this.#platforms.some((platform) => identity.startsWith(`${platform}:`))) return []
-    return (await this.#answers.ask(identity)) ?? []
+  async groupsOf(identity: Identity): Promise<Groups> {
+    if (!this.#platforms.some((platform) => identity.startsWith(`${platform}:`))) return noGroups
+    return (await this.#answers.ask({ account: identity })) ?? { ids: [], isComplete: false }
   }
 
   close = (): Promise<void> => this.#answers.close()

@@ -9,9 +9,7 @@
 import { isGroup } from '../../../config/people-kinds.ts'
 import { directTargetOf } from '../../../core/direct-messages.ts'
 import type { Target } from '../../../core/message.ts'
-import { bestEffort } from '../../../core/observed.ts'
 import type { Access, Identity } from '../../../core/roles.ts'
-import { withTimeLimit } from '../../../core/time-limit.ts'
 import { isReachable, type Reach } from './pages/pages.ts'
 
 /** The roles, and the channels that receive each cluster's incidents. A command's `services` has this shape. */
@@ -34,9 +32,6 @@ export interface Responder extends Reach {
 /** The ID that stands for all students in the lab (the simulated cluster). It looks like an account but isn't one. */
 export const labStudents = 'web:student'
 
-/** How long an alert waits to learn an account's chat groups. A worker has to ask the bot, which may be down. */
-const groupLookupMs = 3000
-
 /**
  * Returns whether a user may respond to an alert that they have received in the direct messages `target`. A role in one
  * of the cluster's channels is enough, because they would see the same card there.
@@ -56,8 +51,7 @@ export async function mayRespond(
  * colleague's page, only needs some role.
  *
  * This gives the answer of `mayRespond`, but only looks up the account's groups if they matter, so that alerts don't
- * depend on the bot. If the lookup gets no answer, we assume that the account is in the group: otherwise a team whose
- * roles all come from a group would get no push notifications while the chat is down.
+ * depend on the bot. While the bot or the chat is down, the groups that were last read count.
  */
 export async function mayBeAlerted(
   account: Identity,
@@ -67,11 +61,9 @@ export async function mayBeAlerted(
   const verdict = judgeByGrants(account, cluster, rights)
   if (verdict !== 'depends-on-groups') return verdict === 'named'
 
-  const lookup =
-    cluster === undefined
-      ? rights.access.grantsOf(account).then((grants) => grants.length > 0)
-      : mayRespond(account, { cluster }, rights)
-  return bestEffort(withTimeLimit(groupLookupMs, lookup), 'an alert must not be lost', true)
+  const access = rights.access.forAlerts()
+  if (cluster === undefined) return (await access.grantsOf(account)).length > 0
+  return mayRespond(account, { cluster }, { access, channels: rights.channels })
 }
 
 /** Returns what the grants alone say about an account. It sends no request, so it also works without Redis. */

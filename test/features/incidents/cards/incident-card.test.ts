@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { withPlainTimes } from '../../../../src/chat/web/plain-times.ts'
 import type { ClusterEvent } from '../../../../src/core/cluster-events.ts'
 import { forPeople } from '../../../../src/core/message.ts'
-import { Access } from '../../../../src/core/roles.ts'
+import { Access, noGroups } from '../../../../src/core/roles.ts'
 import { recordNotification } from '../../../../src/features/incidents/actions.ts'
 import type { ObservedGuest } from '../../../../src/features/incidents/affected.ts'
 import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
@@ -16,7 +16,7 @@ import { visibleText } from '../../../card-text.ts'
 import { strings } from '../../../commands/fixtures/harness.ts'
 import { at, Cluster, lost, type Reported } from '../scripted-incidents.ts'
 
-const access = new Access([], [], { groupsOf: async () => [] })
+const access = new Access([], [], { groupsOf: async () => noGroups })
 const context = createRenderContext(strings, access, { language: 'en', tz: 'UTC' })
 const web: ObservedGuest = { guest: 'vm:100', name: 'web', node: 'pve1', running: true, haState: 'started' }
 const recovered: ObservedGuest = { ...web, node: 'pve2' }

@@ -6,7 +6,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFin
 import { type Runtime, strings } from '../../../../src/app/runtime.ts'
 import { AlarmMemory } from '../../../../src/app/store-alarm/memory.ts'
 import type { OncallPlan } from '../../../../src/cluster/access/oncall-plan.ts'
-import type { Grant, Membership, Person } from '../../../../src/core/roles.ts'
+import { RememberedGroups } from '../../../../src/cluster/access/remembered-groups.ts'
+import { type Grant, type Groups, type Membership, noGroups, type Person } from '../../../../src/core/roles.ts'
 import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
 import { mayClick } from '../../../../src/features/incidents/cards/click-rights.ts'
 import { createRenderContext } from '../../../../src/features/incidents/cards/incident-lines.ts'
@@ -36,6 +37,7 @@ const people: Person[] = [
   { name: 'eva', ids: ['slack:UEVA'] },
 ]
 const luisIsOperator: Grant = { role: 'operator', who: ['luis'] }
+const inOperatorGroup: Groups = { ids: ['slack:group:S1'], isComplete: true }
 const nowMs = Date.parse('2026-01-06T12:00:00Z')
 const plan: OncallPlan = {
   tz: 'UTC',
@@ -105,7 +107,7 @@ describe('an alert', () => {
     ['a group', { role: 'operator', who: ['slack:group:S1'] }, 'slack:UANA'],
     ['their second account', { role: 'operator', who: ['discord:7'] }, 'discord:7'],
   ])('reaches an operator by %s', async (_how, grant, account) => {
-    const { pushed, notify } = await failNode([grant, luisIsOperator], { groupsOf: async () => ['slack:group:S1'] })
+    const { pushed, notify } = await failNode([grant, luisIsOperator], { groupsOf: async () => inOperatorGroup })
 
     expect(Object.keys(await notify())).toEqual([account])
     expect(pushed).toEqual(['ana'])
@@ -138,22 +140,50 @@ describe('an alert', () => {
   })
 
   test('does not ask the bot for the groups of somebody whom a role names', async () => {
-    const groupsOf = vi.fn(async () => [])
+    const groupsOf = vi.fn(async () => noGroups)
     const { pushed, notify } = await failNode([{ role: 'operator', who: ['ana', 'luis', 'slack:*'] }], { groupsOf })
 
     await notify()
     expect([pushed, groupsOf.mock.calls]).toEqual([['ana'], []])
   })
 
-  test("still reaches a group's possible member while the bot does not answer", async () => {
-    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-    onTestFinished(() => void vi.useRealTimers())
-    const silentBot = { groupsOf: () => new Promise<never>(() => {}) }
-    const directory = createDirectory([{ role: 'operator', who: ['slack:group:S1'] }], people, silentBot)
+  describe.each<[string, () => Promise<Groups>]>([
+    ['the bot does not answer', () => new Promise(() => {})],
+    ['the chat is down', async () => ({ ids: [], isComplete: false })],
+    ['the chat only lists its members', async () => ({ ids: ['slack:*'], isComplete: false })],
+  ])('while %s', (_outage, groupsOf) => {
+    test('goes to the last known members of a group', async () => {
+      const grants: Grant[] = [{ role: 'operator', who: ['slack:group:S1'] }]
+      const keyspace = redis.newKeyspace()
+      const members = new Set(['slack:UANA', 'slack:ULUIS'])
+      const chat = { groupsOf: async (account: string) => (members.has(account) ? inOperatorGroup : noGroups) }
+      const before = createDirectory(grants, people, chat, new RememberedGroups(chat, keyspace))
+      expect([await isResponder('ana', 'main', before), await isResponder('luis', 'main', before)]).toEqual([
+        true,
+        true,
+      ])
+      members.delete('slack:UANA')
+      expect(await isResponder('ana', 'main', before)).toBe(false)
 
-    const verdict = isResponder('luis', 'main', directory)
-    vi.advanceTimersByTime(3000)
-    expect(await verdict).toBe(true)
+      // A process that starts during the outage. Nobody has ever looked up eva.
+      vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+      onTestFinished(() => void vi.useRealTimers())
+      const during = createDirectory(grants, people, { groupsOf }, new RememberedGroups({ groupsOf }, keyspace))
+      // Ask twice, because the first incomplete answer must not replace the stored groups.
+      for (let round = 0; round < 2; round++) {
+        const verdicts = Promise.all(['ana', 'luis', 'eva'].map((person) => isResponder(person, 'main', during)))
+        await vi.advanceTimersByTimeAsync(3000)
+        expect(await verdicts).toEqual([false, true, false])
+      }
+    })
+  })
+
+  test('does not lend its remembered groups to a command', async () => {
+    const chatIsDown = { groupsOf: async () => ({ ids: [], isComplete: false }) }
+    const remembered = { groupsOf: async () => inOperatorGroup }
+    const { access } = createDirectory([{ role: 'operator', who: ['slack:group:S1'] }], people, chatIsDown, remembered)
+
+    expect(await access.may('slack:ULUIS', 'viewer', { cluster: 'main', channel: 'slack:C-main' })).toBe(false)
   })
 
   test.each<[Grant[], boolean]>([
