@@ -26,6 +26,7 @@ export default defineCommand({
         person: 'Person',
         nobody: 'not listed under `people:` in quorum.yaml',
         noRole: 'none: you can use `help`, `whoami` and `language`',
+        onlyInPools: 'only in some pools',
         inPools: 'Roles in pools',
         language: 'Language',
         languageValue: '{language}. To change it: `language es`',
@@ -47,6 +48,7 @@ export default defineCommand({
         person: 'Persona',
         nobody: 'no está bajo `people:` en quorum.yaml',
         noRole: 'ninguno: puedes usar `help`, `whoami` y `language`',
+        onlyInPools: 'solo en algunos pools',
         inPools: 'Roles en pools',
         language: 'Idioma',
         languageValue: '{language}. Para cambiarlo: `language en`',
@@ -68,7 +70,8 @@ export default defineCommand({
     const { identity, role, language, tz } = caller
     const person = services.access.person(identity)
     const place: RoleScope = { cluster: cluster || any, channel }
-    const admins = services.access.whoMay('admin', place)
+    // Only an admin without limits can use `team add`.
+    const admins = services.access.whoMay('admin', { channel, everything: true })
 
     const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(identity, place, role)))
     // For each pool, list only the user's highest role, and only if it's higher than their general role. `roles` is in
@@ -79,10 +82,11 @@ export default defineCommand({
     })
     const clusters = await knownClusters({ identity, target: channel }, services)
 
+    const withoutRole = translate(poolRoleLines.length > 0 ? 'onlyInPools' : 'noRole')
     const fields: Field[] = [
       { name: translate('identity'), value: (person?.ids ?? [identity]).join(', ') },
       { name: translate('person'), value: person?.name ?? translate('nobody') },
-      { name: labels.role, value: role === undefined ? translate('noRole') : roleNames[role] },
+      { name: labels.role, value: role === undefined ? withoutRole : roleNames[role] },
     ]
     if (poolRoleLines.length > 0) fields.push({ name: translate('inPools'), value: poolRoleLines.join('\n') })
     if (clusters.length > 0) {

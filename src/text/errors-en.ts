@@ -37,7 +37,7 @@ export const errorsEn = {
   },
   'missing-argument': { says: '{arg} is required.', hint: 'help {command}' },
   // Roles, pools and channels.
-  'not-allowed': { says: '{command} needs the role {needs}; here you have {have}.', hint: 'Ask one of: {who}' },
+  'not-allowed': { says: '{command} needs the role {needs}. Your role for this: {have}.', hint: 'Ask one of: {who}' },
   'removed-since': {
     says: 'This no longer counts: {who} asked for it or approved it, and was then removed from the team.',
     hint: 'If it is still needed, type the command again.',

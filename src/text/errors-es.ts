@@ -37,7 +37,7 @@ export const errorsEs = defineTranslation(errorsEn, {
     hint: 'Envía la misma línea con {arg} más corto.',
   },
   'missing-argument': 'Falta {arg}.',
-  'not-allowed': { says: '{command} necesita el rol {needs}; aquí tienes {have}.', hint: 'Pídeselo a: {who}' },
+  'not-allowed': { says: '{command} necesita el rol {needs}. Tu rol para esto: {have}.', hint: 'Pídeselo a: {who}' },
   'removed-since': {
     says: 'Esto ya no cuenta: {who} lo pidió o lo aprobó, y después se le quitó del equipo.',
     hint: 'Si aún hace falta, escribe el comando otra vez.',

@@ -77,7 +77,16 @@ test('lists show only what the pools hold; what concerns no guest is out of reac
   expect(await about('vm stop')).toContain('guest:')
   expect(await about('vm list')).toContain('see only')
   expect(await about('status')).toContain('cannot use it')
-  expect((await harness.say('whoami', 'pat')).fields?.map(({ value }) => value)).toContain('operator: web')
+})
+
+test('whoami names the pools, and only the admins who can give a role', async () => {
+  harness.grants.push({ role: 'admin', who: ['web:local-admin'], clusters: ['main'] })
+  const { fields = [] } = await harness.say('whoami', 'pat')
+  harness.grants.pop()
+
+  const values = fields.map(({ value }) => value)
+  expect(values).toEqual(expect.arrayContaining(['only in some pools', 'operator: web']))
+  expect(values.at(-1)).toMatch(/^Ask an admin: web:admin\. /)
 })
 
 test('a form offers only the guests of the pools, and its answer is held to them', async () => {
