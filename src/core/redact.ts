@@ -15,13 +15,17 @@ import { splitUrl, urlPattern } from './url-parts.ts'
 
 export const redactedPlaceholder = '[secret]'
 
+/** Matches the word for a password, also as people mistype it, and as they type it on a keyboard without `ñ`. */
+const passwordWord = '(?:pas{1,3}w(?:or?|ro?)?d|passphrase|contrase(?:ñ|n[iy]?)a)'
+
 /**
  * Matches a name that indicates a secret, optionally with a prefix, as in `root-password` or `cipassword`. The length
- * of the prefix is limited, because matching a long line would otherwise take half a second.
+ * of the prefix is limited, because matching a long line would otherwise take half a second. A password's name may also
+ * say whose it is, as in `contraseña-root`.
  */
 const secretName = `(?:${[
-  String.raw`[\w-]{0,20}(?:password|secret|token)`,
-  String.raw`(?:[\w-]{0,20}[-_])?(?:pass|passwd|passphrase|pwd?|pin|credentials?|contraseña|clave)`,
+  String.raw`[\w-]{0,20}(?:${passwordWord}(?:\d|[-_](?:root|admin))?|secreto?|token)`,
+  String.raw`(?:[\w-]{0,20}[-_])?(?:pass|pwd?|pin|credentials?|credencial(?:es)?|clave)`,
   String.raw`(?:[\w-]{0,20}[-_])?(?:keyring|(?:api|access|private)[-_]?key)`,
 ].join('|')})`
 /**
@@ -120,11 +124,11 @@ const secretPatterns: readonly [RegExp, string][] = [
     new RegExp(String.raw`((?:--|\u2014|\u2013)${secretName}\s+)(?!${publicValue})${secretValue}`, 'giu'),
     `$1${redactedPlaceholder}`,
   ],
-  // "password VALUE" and "the password is VALUE". The lookahead requires a digit, or a symbol before a letter, so that
-  // plain words are kept, as in "password authentication failed".
+  // "password VALUE", "the password is VALUE" and "la clave de root es VALUE". The lookahead requires a digit, or a
+  // symbol before a letter, so that plain words are kept, as in "password authentication failed".
   [
     new RegExp(
-      String.raw`((?:^|\s)(?:password|passwd|passphrase|contraseña|clave)\s+(?:(?:is|es)\s+)?)(?!${publicValue})(?=\S*(?:\d|[^\p{L}\s]\p{L}))${secretValue}`,
+      String.raw`((?:^|\s)(?:${passwordWord}|clave)\s+(?:(?:(?:for|of|de|del|para)\s+\S{1,64}\s+)?(?:is|es)\s+)?)(?!${publicValue})(?=\S*(?:\d|[^\p{L}\s]\p{L}))${secretValue}`,
       'giu',
     ),
     `$1${redactedPlaceholder}`,

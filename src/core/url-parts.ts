@@ -17,7 +17,10 @@ interface UrlParts {
   /** The `user:password@` before the host, or an empty string if the URL has none. */
   credentials: string
   path: string
-  /** The query and fragment, including the leading `?` or `#`. Empty if there are none. */
+  /**
+   * The query and fragment, including the leading `?` or `#`. Empty if there are none. A parameter in the path, such as
+   * `;jsessionid=ID`, counts as the start of the query.
+   */
   suffix: string
 }
 
@@ -35,7 +38,7 @@ export function splitUrl(url: string): UrlParts {
   const credentials = credentialsPattern.exec(url.slice(schemeLength))?.[0] ?? ''
 
   const rest = url.slice(schemeLength + credentials.length)
-  const [, host = '', path = '', suffix = ''] = /^([^/?#]*)([^?#]*)(.*)$/s.exec(rest) ?? []
+  const [, host = '', path = '', suffix = ''] = /^([^/?#]*)(.*?)((?:[?#]|;\w{1,64}=).*)?$/s.exec(rest) ?? []
   const origin = url.slice(0, schemeLength) + host
   if (manualLinkPattern.test(url)) return { origin, credentials, path: path + suffix, suffix: '' }
   return { origin, credentials, path, suffix }
@@ -45,7 +48,7 @@ export function splitUrl(url: string): UrlParts {
 export function listUrlSecrets(url: string): string[] {
   const { credentials, suffix } = splitUrl(url)
   const password = credentials.slice(credentials.indexOf(':') + 1, -1)
-  const values = suffix.split(/[?#&]/).map((parameter) => parameter.slice(parameter.indexOf('=') + 1))
+  const values = suffix.split(/[?#&;]/).map((parameter) => parameter.slice(parameter.indexOf('=') + 1))
   // Unlike `decodeURIComponent`, this accepts a stray `%`.
   const decode = (value: string): string => new URLSearchParams(`v=${value}`).get('v')!
   return [password, ...values].flatMap((value) => [value, decode(value)])

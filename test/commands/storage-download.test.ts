@@ -49,6 +49,7 @@ test('a storage that has no room is told before the download', async () => {
 test.each([
   ['https://example.com/e.iso?[secret]', 'typed-secret'],
   ['https://example.com/e.iso?hidden-0123456789abcdefghij', 'url-gone'],
+  ['<https://example.com/e.iso?sig=a>', 'bad-url'],
   ['http://user:word@127.0.0.1/e.iso?a=1', 'url-local'],
   ['http://127.0.0.1/e.iso', 'url-local'],
   ['http://[fe80::1]/e.iso', 'url-local'],

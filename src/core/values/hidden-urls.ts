@@ -18,7 +18,7 @@ export interface HiddenUrls {
 }
 
 /** Matches a text that starts with a stand-in. Its last 20 characters come from `RecordCrypto.name`. */
-export const standInPattern = /^[^?#]*\?hidden-[A-Za-z\d]{20}/
+export const standInPattern = /^[a-zA-Z]+:\/\/[^?#]*\?hidden-[A-Za-z\d]{20}/
 
 /**
  * Removes the secrets from a user's text. Also returns the real URL for each stand-in, for the caller to store. A text
