@@ -10,6 +10,8 @@ import { openLog } from '../../src/app/log.ts'
 import { readEnvironment } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
 import { Forms } from '../../src/dialog/forms.ts'
+import type { JobRecord } from '../../src/engine/jobs/runs.ts'
+import { findDownloadJobs } from '../../src/engine/store/format-4/download-jobs.ts'
 import { openQueue } from '../../src/engine/store/queues.ts'
 import { fail } from '../../src/simulator/base/fault.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
@@ -168,6 +170,36 @@ test('a line that an earlier release left in the inbox runs, and its card hides 
 
   expect(JSON.stringify(await untilState(`c-${recordCrypto.name('old')}`, 'warning'))).not.toContain('stored-in-clear')
   expect(downloaded).toContain(url)
+})
+
+test('the migration stores a download of format 4 as if it had been typed today', async () => {
+  const { redis, prefix } = watch
+  const { recordCrypto } = installation
+  const url = 'https://example.com/format-4.iso?sig=stored-in-clear'
+  const { job: id = '' } = await untilState((await watch.type(`storage download ${url}`)).key, 'warning')
+  const key = `${prefix}:run:${id}`
+  const read = async () => {
+    const [record, plan] = await redis.hmget(key, 'record', 'plan')
+    // Format 4 had no `shown`.
+    const { shown: _shown, ...job } = recordCrypto.verify('record', id, record!) as JobRecord
+    return { record: job, plan: recordCrypto.verify('run plan', id, plan!) }
+  }
+  const today = await read()
+
+  // Format 4 had the whole URL in every place, also in the hash of the plan.
+  const { record, plan } = JSON.parse(JSON.stringify(today).replaceAll(/https:[^"?]*format-4\.iso[^"]*/g, url))
+  const { worker, payload, cluster } = record
+  record.plan = recordCrypto.name({ worker, payload, cluster, state: { volid: 'NASAccess:iso/format-4.iso' } })
+  await redis.hset(key, {
+    record: recordCrypto.wrap('record', id, record),
+    plan: recordCrypto.wrap('run plan', id, plan),
+  })
+
+  const context = { redis, prefix, recordCrypto, tz: 'UTC', onUnreadable() {} }
+  for await (const { apply } of findDownloadJobs(context)) await apply()
+
+  expect(await read()).toEqual(today)
+  expect((await findDownloadJobs(context).next()).done).toBe(true)
 })
 
 test('none of the secrets is in Redis, the audit trail, a backup or the page', async () => {

@@ -3,7 +3,7 @@
  *
  * When a user's text arrives, such a URL is replaced by a stand-in, such as `https://example.com/a.iso?hidden-Ab3…`.
  * The stand-in is ordinary text, so it passes through sentences, forms, buttons, schedules and retries like any other
- * value. Only the code that needs the real URL asks for it. engine/messaging/url-store.ts keeps it encrypted.
+ * value. Only the code that needs the real URL asks for it. engine/store/url-store.ts keeps it encrypted.
  */
 import { redact, redactAroundUrls, redactedPlaceholder, toPublicUrl } from '../redact.ts'
 

@@ -25,8 +25,8 @@ import {
 } from '../store/queues.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
+import { UrlStore } from '../store/url-store.ts'
 import { burstGate } from './burst-gate.ts'
-import { UrlStore } from './url-store.ts'
 
 type ChatEvent = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
 /** An event and the time at which it was received or, if delayed, becomes due (in milliseconds since the epoch). */

@@ -6,7 +6,7 @@
  */
 import { UserError } from '../../core/errors.ts'
 import { type HiddenUrls, separateSecrets, standInPattern } from '../../core/values/hidden-urls.ts'
-import { KeyspaceStore } from '../store/keyspace-store.ts'
+import { KeyspaceStore } from './keyspace-store.ts'
 
 const encryptionPurpose = 'url'
 

@@ -5,6 +5,7 @@
  * old shape, so that an interrupted migration can resume.
  */
 import type { Conversion } from '../migration.ts'
+import { findDownloadJobs } from './download-jobs.ts'
 import type { WebChatContext } from './old-channel.ts'
 import { findCommonShift, type ShiftContext } from './shift.ts'
 import { findWebMessages } from './web-messages.ts'
@@ -14,4 +15,5 @@ export type Format4Context = WebChatContext & ShiftContext
 export async function* findFormat4Records(context: Format4Context): AsyncGenerator<Conversion> {
   yield* findWebMessages(context)
   yield* findCommonShift(context)
+  yield* findDownloadJobs(context)
 }
