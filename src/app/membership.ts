@@ -1,9 +1,9 @@
 /**
  * Looks up which groups a user is in, so that quorum.yaml can grant a role to a group such as `web:*`.
  *
- * Each chat platform only knows its own users, so we combine the results from all platforms.
+ * Each chat platform only knows its own users, so each has a lookup of its own.
  */
-import { type Membership, mergeGroups, noGroups } from '../core/roles.ts'
+import { type Identity, type Membership, noGroups, unknownGroups } from '../core/roles.ts'
 
 /** The built-in web users of the lab (Quorum on a simulated cluster). Any other web user there is a student. */
 const labUsers = ['admin', 'operator', 'viewer']
@@ -26,14 +26,18 @@ export function localMembership(lab: boolean): Membership {
   }
 }
 
-/** Returns a lookup that combines several platforms. Slack's and Discord's lookups are added later with `add`. */
-export function createMembership(first: Membership): Membership & { add(source: Membership): void } {
-  const sources = [first]
+/** A lookup for all platforms. Those of Slack and Discord are added once the process has started. */
+interface CombinedMembership extends Membership {
+  add(platform: 'slack' | 'discord', source: Membership): void
+}
+
+/** Returns a lookup that asks the account's own platform. Until that has been added, the groups are unknown. */
+export function createMembership(web: Membership): CombinedMembership {
+  const sources = new Map([['web', web]])
+  const findSource = (identity: Identity): Membership | undefined => sources.get(identity.split(':')[0] ?? '')
   return {
-    add: (source) => void sources.push(source),
-    async groupsOf(identity) {
-      return mergeGroups(await Promise.all(sources.map((source) => source.groupsOf(identity))))
-    },
-    nameOf: (identity) => sources.map((source) => source.nameOf?.(identity)).find(Boolean),
+    add: (platform, source) => void sources.set(platform, source),
+    groupsOf: async (identity) => findSource(identity)?.groupsOf(identity) ?? unknownGroups,
+    nameOf: (identity) => findSource(identity)?.nameOf?.(identity),
   }
 }

@@ -122,12 +122,7 @@ export interface Groups {
 }
 
 export const noGroups: Groups = { ids: [], isComplete: true }
-
-/** Combines the results of several lookups, such as one for each chat platform. */
-export const mergeGroups = (results: readonly Groups[]): Groups => ({
-  ids: [...new Set(results.flatMap(({ ids }) => ids))],
-  isComplete: results.every(({ isComplete }) => isComplete),
-})
+export const unknownGroups: Groups = { ids: [], isComplete: false }
 
 /** Looks up a user's current groups on their chat platform. The platform's adapter caches the results. */
 export interface Membership {

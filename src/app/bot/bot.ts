@@ -131,9 +131,9 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   // Set up the group lookups first. Stored messages are handled as soon as the inbox starts, and their authors' roles
   // may come from Slack or Discord groups.
   const discordAccess = await openDiscordMembership(config, runtime)
-  if (discordAccess) membership.add(discordAccess.membership)
+  if (discordAccess) membership.add('discord', discordAccess.membership)
   const slackClients = await openSlackClients(config, runtime)
-  if (slackClients) membership.add(slackClients.membership)
+  if (slackClients) membership.add('slack', slackClients.membership)
 
   // Create the services that commands use. `readers` has one read-only Proxmox client per cluster.
   const readers = wrapReaders(runtime, openQuorumCheckedReaders(runtime))

@@ -78,8 +78,9 @@ export async function startWorker(
   const queueOptions = toQueueOptions(runtime)
 
   // Only the bot has the chat tokens, so workers ask it which groups a user is in.
-  const remoteMembership = new RemoteGroupMembership(queueOptions, ['slack', 'discord'])
-  membership.add(remoteMembership)
+  const remoteMembership = new RemoteGroupMembership(queueOptions)
+  membership.add('slack', remoteMembership)
+  membership.add('discord', remoteMembership)
 
   const writers = openWriters(runtime)
   const worker = await runWorker(runtime, { ...options, writers, secrets: openSecrets(runtime, runtime.queueRedis) })

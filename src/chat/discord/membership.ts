@@ -7,7 +7,7 @@
  */
 import { type REST, Routes } from 'discord.js'
 import type { Log } from '../../core/log.ts'
-import { type Groups, type Identity, type Membership, mergeGroups, noGroups } from '../../core/roles.ts'
+import { type Groups, type Identity, type Membership, noGroups } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { Code, isCode } from './errors.ts'
 
@@ -52,11 +52,11 @@ export class DiscordMembership implements Membership {
     const user = /^discord:(\d+)$/.exec(identity)?.[1]
     if (user === undefined) return noGroups
 
-    const readServer = async (guild: string): Promise<Groups> => {
-      const ids = await this.#groups.get(`${guild} ${user}`, () => this.#fetchGroups(guild, user))
-      return { ids: ids ?? [], isComplete: ids !== undefined }
-    }
-    return mergeGroups(await Promise.all(this.#options.guilds.map(readServer)))
+    const idsByServer = await Promise.all(
+      this.#options.guilds.map((guild) => this.#groups.get(`${guild} ${user}`, () => this.#fetchGroups(guild, user))),
+    )
+    const ids = new Set(idsByServer.flatMap((serverIds) => serverIds ?? []))
+    return { ids: [...ids], isComplete: !idsByServer.includes(undefined) }
   }
 
   /** Caches the member details that came with an interaction. */

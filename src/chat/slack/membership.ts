@@ -8,7 +8,7 @@
 import type { webApi } from '@slack/bolt'
 import type { Log } from '../../core/log.ts'
 import { bestEffort } from '../../core/observed.ts'
-import { type Groups, type Identity, type Membership, noGroups } from '../../core/roles.ts'
+import { type Groups, type Identity, type Membership, noGroups, unknownGroups } from '../../core/roles.ts'
 import { withTimeLimit } from '../../core/time-limit.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { classifyFailure } from './failure.ts'
@@ -61,7 +61,7 @@ export class SlackMembership implements Membership {
     if (user === undefined || !(members || groups)) return noGroups
 
     const member = await this.#members.get(user, () => this.#fetchMember(user))
-    if (member === undefined) return { ids: [], isComplete: false }
+    if (member === undefined) return unknownGroups
     if (!member.isFull) return noGroups
 
     const ids = ['slack:*']

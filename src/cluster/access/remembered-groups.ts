@@ -8,7 +8,7 @@
  * The alarm about Redis lists the responders every few seconds, so the groups of everyone on call are known in advance.
  */
 import { bestEffort } from '../../core/observed.ts'
-import type { Groups, Identity, Membership } from '../../core/roles.ts'
+import { type Groups, type Identity, type Membership, unknownGroups } from '../../core/roles.ts'
 import { withTimeLimit } from '../../core/time-limit.ts'
 import type { Keyspace } from '../../engine/store/record-crypto.ts'
 
@@ -34,7 +34,7 @@ export class RememberedGroups implements Membership {
 
   async groupsOf(identity: Identity): Promise<Groups> {
     const lookup = withTimeLimit(lookupMs, this.#source.groupsOf(identity))
-    const current = await bestEffort(lookup, 'the stored groups are used', { ids: [], isComplete: false })
+    const current = await bestEffort(lookup, 'the stored groups are used', unknownGroups)
     if (current.isComplete) {
       await bestEffort(this.#store(identity, current.ids), 'the next lookup stores them')
       return current

@@ -8,7 +8,7 @@
  */
 
 import type { Log } from '../../../core/log.ts'
-import { type Groups, type Identity, type Membership, noGroups } from '../../../core/roles.ts'
+import { type Groups, type Identity, type Membership, unknownGroups } from '../../../core/roles.ts'
 import {
   answerQuestions,
   RemoteAnswers,
@@ -39,18 +39,14 @@ export function answerMembership({ membership, log, ...installation }: Answering
 /** The worker's side: looks up a user's chat groups by asking the bot, and caches each result for five minutes. */
 export class RemoteGroupMembership implements Membership {
   readonly #answers: RemoteAnswers<Question, Groups>
-  readonly #platforms: readonly string[]
 
-  /** @param platforms The chat platforms whose groups the bot can look up, such as `slack` and `discord`. */
-  constructor(installation: RemoteStore, platforms: readonly string[]) {
+  constructor(installation: RemoteStore) {
     this.#answers = new RemoteAnswers(topic, installation)
-    this.#platforms = platforms
   }
 
   /** Returns the user's groups. If the bot doesn't respond, returns none, so nobody gets a group's role unverified. */
   async groupsOf(identity: Identity): Promise<Groups> {
-    if (!this.#platforms.some((platform) => identity.startsWith(`${platform}:`))) return noGroups
-    return (await this.#answers.ask({ account: identity })) ?? { ids: [], isComplete: false }
+    return (await this.#answers.ask({ account: identity })) ?? unknownGroups
   }
 
   close = (): Promise<void> => this.#answers.close()
