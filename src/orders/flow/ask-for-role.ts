@@ -8,16 +8,16 @@
  * During an incident, the "Ask" button also pages one holder of the role. page-for-role.ts decides when and whom.
  */
 
-import { answerCardKey, originalCard, replyCardKey } from '../../core/cards/card-keys.ts'
+import { answerCardKey, originalCard } from '../../core/cards/card-keys.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
-import { type Card, CardStage, keepCardsSeconds } from '../../core/cards/outbox.ts'
+import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { directTargetOf, isDirectMessage, type Speaker } from '../../core/direct-messages.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { type ActionId, type Message, runAction, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
-import { any, type Identity, type Person, roles, roleToRequest } from '../../core/roles.ts'
+import { any, type Identity, roles, roleToRequest } from '../../core/roles.ts'
 import { assignArguments } from '../../syntax/parse.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { isComplete } from '../../syntax/repair-hint.ts'
@@ -30,6 +30,7 @@ import { formatFormLine } from '../request.ts'
 import { toRoleScope } from '../rights.ts'
 import { executeLine, executeOrder } from './execute.ts'
 import { askLabels, findRolePage, type RolePage, toAskAction, type Wish } from './page-for-role.ts'
+import { reserveRequest } from './request-slots.ts'
 
 const texts = defineTexts({
   en: {
@@ -37,7 +38,6 @@ const texts = defineTexts({
     requestText: 'For {who}: this needs the role {role}. It runs in your name, and a risky change asks you first.',
     run: 'Run this command',
     taken: '{who} has taken the request of {asker}',
-    ended: 'Request ended: {asker} was removed from the team',
     here: 'Your request for {who} goes to this channel',
     elsewhere: 'Your request for {who} goes to {channel}',
     direct: 'Your request goes to {who} as a direct message',
@@ -54,7 +54,6 @@ const texts = defineTexts({
       'Para {who}: esto necesita el rol {role}. Se ejecuta a tu nombre, y un cambio riesgoso te pregunta antes.',
     run: 'Ejecutar este comando',
     taken: '{who} tomó la solicitud de {asker}',
-    ended: 'Solicitud terminada: se quitó a {asker} del equipo',
     here: 'Tu solicitud para {who} va a este canal',
     elsewhere: 'Tu solicitud para {who} va a {channel}',
     direct: 'Tu solicitud va a {who} como mensaje directo',
@@ -68,9 +67,6 @@ const texts = defineTexts({
   },
 })
 
-/** The rate limit: how many requests a user may make in each fixed time window. */
-const requestLimit = { count: 3, minutes: 15 } as const
-const requestPeriodMs = requestLimit.minutes * 60_000
 /** The longest command that can be requested. We never truncate it, so that nobody runs a part they haven't seen. */
 const maxLineLength = 300
 /** How many of the role's holders a request lists by name. */
@@ -330,63 +326,6 @@ async function sendPage(
   }
   if (thread !== undefined) typed.thread = thread
   await executeOrder(await readOrder(typed, locale, services), services)
-}
-
-/**
- * Claims one of the user's request slots in the current time window, and returns the key for the request's card. The
- * same command line gets the same key within a window.
- * @throws UserError `asked-too-often` if all slots are taken
- */
-async function reserveRequest(identity: Identity, line: string, services: DispatchServices): Promise<string> {
-  const { access, conversations, now } = services
-  const person = access.person(identity)?.name ?? identity
-  const period = Math.floor(now() / requestPeriodMs)
-
-  for (let slot = 0; slot < requestLimit.count; slot++) {
-    const key = toRequestKey(person, period, slot, services)
-    if (await conversations.claim(`${key}.line`, line)) return key
-  }
-  throw new UserError('asked-too-often', requestLimit)
-}
-
-const toRequestKey = (person: string, period: number, slot: number, { hash }: DispatchServices): string =>
-  replyCardKey(hash(['ask', person, period, slot]))
-
-/** Closes the requests of a removed person that nobody has taken, and returns how many there were. */
-export async function endRoleRequests({ name, ids }: Person, services: DispatchServices): Promise<number> {
-  const { conversations, outbox } = services
-  // The person may have asked before their accounts had a name.
-  const cards = await Promise.all([...new Set([name, ...ids])].map((asker) => listRequestCards(asker, services)))
-  const openCards = cards.flat().filter(({ order }) => order === CardStage.waiting)
-
-  for (const card of openCards) {
-    const request = card.message.request!
-    const title = interpolate(texts[card.language ?? 'en'].ended, { asker: request.by })
-    await outbox.put({ ...card, message: { title, state: 'warning', request }, order: CardStage.decided })
-    // Block the slot. Otherwise the same line would count as a repetition of this request if it is asked for again.
-    await conversations.release(`${card.key}.line`)
-    await conversations.claim(`${card.key}.line`, '')
-  }
-  return openCards.length
-}
-
-/** Returns a user's stored requests. Cards have no index, so we try the key of each time window that they last for. */
-async function listRequestCards(person: string, services: DispatchServices): Promise<Card[]> {
-  const readPeriod = async (period: number): Promise<Card[]> => {
-    const cards: Card[] = []
-    for (let slot = 0; slot < requestLimit.count; slot++) {
-      const card = await services.outbox.find(toRequestKey(person, period, slot, services))
-      // Stop at the first unused slot. `reserveRequest` fills a period's slots in order, so no later one has a card.
-      if (!card) break
-      cards.push(card)
-    }
-    return cards
-  }
-
-  const currentPeriod = Math.floor(services.now() / requestPeriodMs)
-  const periodCount = Math.ceil((keepCardsSeconds * 1000) / requestPeriodMs) + 1
-  const periods = Array.from({ length: periodCount }, (_, age) => currentPeriod - age)
-  return (await Promise.all(periods.map(readPeriod))).flat()
 }
 
 /** Replies to the "Ask" click with a message addressed only to the asker. */
