@@ -7,7 +7,7 @@ import { openSite } from './trial.ts'
 const site = await openSite()
 afterAll(() => site.installation.close())
 
-function play(manner: Sequence['manner'], lines: string, afterTicks = 0): Promise<string[] | 'unfit'> {
+function play(manner: Sequence['manner'], lines: string, afterTicks = 0): ReturnType<typeof playSequence> {
   const candidates = lines.split('; ')
   return playSequence(site, {
     manner,

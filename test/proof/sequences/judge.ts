@@ -70,11 +70,16 @@ const readField = ({ fields = [] }: Message, name: string): string =>
   fields.find((field) => field.name.startsWith(name))?.value ?? ''
 
 /**
- * Returns whether a task of `root@pam`, the user that HA acts as, has failed. The test injects no faults, but its
- * commands can tell HA to start or move a guest where it can't run.
+ * Describes the failed tasks of `root@pam`, the user that HA acts as. The test injects no faults, but its commands can
+ * tell HA to start or move a guest where it can't run.
  */
-export const hasFault = ({ nodes }: SimCluster): boolean =>
-  nodes.some(({ tasks }) => tasks.some(({ user, exitstatus = 'OK' }) => user === 'root@pam' && exitstatus !== 'OK'))
+export const listFaults = ({ nodes }: SimCluster): string[] =>
+  nodes
+    .flatMap(({ tasks }) => tasks)
+    .filter(({ user, exitstatus = 'OK' }) => user === 'root@pam' && exitstatus !== 'OK')
+    .map(({ upid, exitstatus }) => `${upid} ${exitstatus}`)
+
+export const hasFault = (cluster: SimCluster): boolean => listFaults(cluster).length > 0
 
 function judgeStatus(card: Message, cluster: SimCluster): string[] {
   const guests = listGuests(cluster).filter(({ template }) => !template)

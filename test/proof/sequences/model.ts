@@ -6,10 +6,10 @@
  * expected order only from what the users typed and clicked, never from what Quorum says a command is waiting for. The
  * ordering rules are listed in docs/develop/sequences.md.
  */
-import { describeState, hasFault, listDifferences, listSnapshots } from './judge.ts'
+import { describeState, hasFault, listDifferences, listFaults, listSnapshots } from './judge.ts'
 import type { Played } from './manners.ts'
 import { danger, precaution } from './precautions.ts'
-import { hasSucceeded, type Sent, type Site, Trial } from './trial.ts'
+import { describeSent, hasSucceeded, type Sent, type Site, Trial } from './trial.ts'
 
 /** The result of running commands one at a time. */
 export interface Model {
@@ -20,6 +20,8 @@ export interface Model {
   /** The cluster's final state, from `describeState`. */
   state: string[]
   hasFailedJob: boolean
+  /** The answers to the commands that didn't succeed, and HA's failed tasks. */
+  setbacks: string[]
 }
 
 /** Matches a command that renames a guest, such as `vm set web1 name:web9`, and captures both names. */
@@ -40,12 +42,15 @@ async function playAlone(trial: Trial, line: string): Promise<Sent> {
  */
 export function playOneByOne(site: Site, candidates: readonly string[], length: number): Promise<Model> {
   return Trial.run(site, 'unwatched', async (trial) => {
-    const model: Model = { lines: [], askingLines: [], state: [], hasFailedJob: false }
+    const model: Model = { lines: [], askingLines: [], state: [], hasFailedJob: false, setbacks: [] }
     for (const line of candidates) {
       if (model.lines.length === length) break
 
-      const { message, answerNumber } = await playAlone(trial, line)
+      const sent = await playAlone(trial, line)
+      const { message, answerNumber } = sent
       if (hasSucceeded(message!)) model.lines.push(line)
+      else model.setbacks.push(describeSent(sent))
+      model.setbacks.push(...listFaults(trial.cluster))
       if (hasSucceeded(message!) && answerNumber !== undefined) model.askingLines.push(line)
       if (message!.state === 'failed' && message!.job) model.hasFailedJob = true
       // Stop here. HA ignores all requests for a guest that it keeps failing to move, so further jobs would only time

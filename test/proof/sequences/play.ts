@@ -50,12 +50,12 @@ async function judgeState(
 }
 
 /**
- * Plays a sequence and returns the faults found. Returns `unfit` if fewer than two of its commands succeed when run one
- * at a time, or if a job fails in that run.
+ * Plays a sequence and returns the faults found. Returns the reasons as `unfit` if fewer than two of its commands
+ * succeed when run one at a time, or if a job fails in that run.
  */
-export async function playSequence(site: Site, sequence: Sequence): Promise<string[] | 'unfit'> {
+export async function playSequence(site: Site, sequence: Sequence): Promise<string[] | { unfit: string[] }> {
   const model = await playOneByOne(site, sequence.candidates, sequence.length)
-  if (model.lines.length < 2 || model.hasFailedJob) return 'unfit'
+  if (model.lines.length < 2 || model.hasFailedJob) return { unfit: model.setbacks }
 
   const lines = sequence.isDangerFirst ? putDangerFirst(model.lines) : model.lines
   const manner = chooseManner(sequence, lines, model)
@@ -78,7 +78,7 @@ export async function playSequence(site: Site, sequence: Sequence): Promise<stri
 export async function playSeed(site: Site, seed: number): Promise<string[]> {
   const property = fc.property(drawSequences(await loadCatalogue()), async (sequence) => {
     const faults = await playSequence(site, sequence).catch((error) => [String(error), JSON.stringify(sequence)])
-    fc.pre(faults !== 'unfit')
+    fc.pre(Array.isArray(faults))
     if (faults.length > 0) throw new Error(faults.join('\n    '))
   })
 
