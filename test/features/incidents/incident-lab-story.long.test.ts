@@ -17,6 +17,8 @@ let killed: KilledInstallation
 /** A watcher corrects its idea of the cluster's clock when that is off by 5 s and one poll. */
 const clockToleranceSeconds = 6
 const shortlyBeforeResetSeconds = 48
+const shortlyBeforeRecoverySeconds = 104
+const stepSeconds = 4
 
 /**
  * Watchers date a loss by their own clock, so the cluster's runs in real time until they have seen it. After that it
@@ -57,6 +59,15 @@ async function untilClockIsKnown(): Promise<void> {
       return Math.abs(Date.parse(poll?.view?.clock ?? '') / 1000 - clock.now()) <= clockToleranceSeconds
     }, "the watcher to learn the cluster's clock")
   }
+}
+
+/**
+ * Advances the cluster's clock by one step, and waits until the watchers have read it. An incident dates a VM's start
+ * by subtracting its uptime from the watcher's clock, so a clock that runs ahead would shorten the downtime.
+ */
+async function advanceWatched(): Promise<void> {
+  await installation.sim.cluster.clock.advance(stepSeconds)
+  await untilClockIsKnown()
 }
 
 afterAll(async () => {
@@ -143,10 +154,10 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   const forBoth = (work: (chat: Chat, i: number) => Promise<unknown>) => Promise.all(chats().map(work))
 
   /** Lets time pass until both incidents have such a line in their thread. */
-  const line = (what: string, fits: (message: Message) => boolean) =>
+  const line = (what: string, fits: (message: Message) => boolean, advance = () => clock.advance(stepSeconds)) =>
     until(
       async () => {
-        await clock.advance(4)
+        await advance()
         const found = await Promise.all(
           chats().map(async (chat) => {
             const messages = await chat.messages('ops').catch(() => [])
@@ -158,7 +169,8 @@ test('a node loses its network: the cards are the same, whether or not bot and w
       what,
       40_000,
     )
-  const lineAbout = (kind: string) => line(kind, ({ event }) => event?.kind === kind)
+  const lineAbout = (kind: string, advance?: () => Promise<void>) =>
+    line(kind, ({ event }) => event?.kind === kind, advance)
 
   // The VM runs on until its node resets itself.
   let stoppedAt = 0
@@ -198,17 +210,22 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   )
   clock.setSpeed(0)
 
-  await lineAbout('node.fencing')
-  // The VM is recovered while the second installation does not run.
+  await lineAbout('node.fencing', advanceWatched)
+  while (clock.now() < cutAt + shortlyBeforeRecoverySeconds) await advanceWatched()
+  // The VM is recovered while the second installation does not run. That happens in real time, because a restarted
+  // worker assumes that the cluster's clock has kept pace with its own.
+  clock.setSpeed(1)
   await killed.kill()
-  await clock.advance(40)
+  const findStart = () => cluster.nodes[1]!.tasks.find(({ type }) => type === 'qmstart')
+  await until(() => findStart()?.endtime, 'the start on pve2')
   await killed.start()
-  await lineAbout('guest.recovered')
-  const recovered = await line('the recovery', ({ title }) => / started on /.test(title))
+  clock.setSpeed(0)
+  await lineAbout('guest.recovered', advanceWatched)
+  const recovered = await line('the recovery', ({ title }) => / started on /.test(title), advanceWatched)
   const [one, other] = recovered.map(({ message }) => readDowntime(message.title))
   const difference = Math.abs(one!.seconds - other!.seconds)
   expect(difference).toBeLessThanOrEqual(one!.uncertainty + other!.uncertainty)
-  const start = cluster.nodes[1]!.tasks.find(({ type }) => type === 'qmstart')!
+  const start = findStart()!
   for (const { seconds, uncertainty } of [one!, other!]) {
     expect(Math.abs(start.endtime! - stoppedAt - seconds)).toBeLessThanOrEqual(uncertainty + clockToleranceSeconds)
   }
