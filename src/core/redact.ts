@@ -21,7 +21,7 @@ const passwordWord = '(?:pas{1,3}w(?:or?|ro?)?d|passphrase|contrase(?:ñ|n[iy]?)
 /**
  * Matches a name that indicates a secret, optionally with a prefix, as in `root-password` or `cipassword`. The length
  * of the prefix is limited, because matching a long line would otherwise take half a second. A password's name may also
- * say whose it is, as in `contraseña-root`.
+ * end with its user, as in `contraseña-root`.
  */
 const secretName = `(?:${[
   String.raw`[\w-]{0,20}(?:${passwordWord}(?:\d|[-_](?:root|admin))?|secreto?|token)`,

@@ -24,7 +24,7 @@ const renewMs = 3_600_000
 export class RememberedGroups implements Membership {
   readonly #source: Membership
   readonly #keyspace: Keyspace
-  /** What this process last stored for each account. It saves a write on each lookup. */
+  /** The groups that this process last stored for each account, so that a lookup can skip an identical write. */
   readonly #stored = new Map<Identity, { json: string; atMs: number }>()
 
   constructor(source: Membership, keyspace: Keyspace) {

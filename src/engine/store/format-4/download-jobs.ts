@@ -21,7 +21,7 @@ const Download = z.looseObject({
 })
 type Download = z.output<typeof Download>
 
-/** The part of a job that a newer plan replaces. That plan is stored beside the job's record. */
+/** The part of a job that a newer plan replaces. The job's hash has that plan in its field `plan`. */
 type JobPlan = Pick<OrderedJob, 'payload' | 'shows'>
 
 export async function* findDownloadJobs(context: StoreContext): AsyncGenerator<Conversion> {
