@@ -19,6 +19,7 @@ import { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
+import type { SimOptions } from '../../src/simulator/sim.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../commands/fixtures/harness.ts'
 
 /** A change to the simulated cluster. It is awaited if it returns a promise. */
@@ -122,8 +123,8 @@ export const inTurn =
     for (const change of changes) await change(site)
   }
 
-export async function openSite(scenario: Scenario): Promise<Site> {
-  const harness = await CommandHarness.open({ scenario, speed: 0 })
+export async function openSite(scenario: Scenario, options: Pick<SimOptions, 'pve'> = {}): Promise<Site> {
+  const harness = await CommandHarness.open({ scenario, speed: 0, ...options })
   connectInProcess(harness)
   onTestFinished(() => harness.close())
   harness.grants.push({ role: 'admin', who: ['web:approver'] })
