@@ -104,9 +104,16 @@ const ManagedService = z
     maintenance_node: z.string().optional(),
     /** The nodes on which the guest has failed to start since it last ran. */
     failed_nodes: z.array(z.string()).optional(),
+    uid: z.string().optional(),
   })
-  .transform(({ maintenance_node, failed_nodes, ...row }) =>
-    omitUndefined({ ...row, maintenanceNode: maintenance_node, failedNodes: failed_nodes }),
+  .transform(({ maintenance_node, failed_nodes, uid, ...row }) =>
+    omitUndefined({
+      ...row,
+      maintenanceNode: maintenance_node,
+      failedNodes: failed_nodes,
+      /** Identifies the current attempt to move the guest. The manager gives each attempt a new ID. */
+      moveId: row.target === undefined ? undefined : uid,
+    }),
   )
 
 const Lrm = z
