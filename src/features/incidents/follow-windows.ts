@@ -14,7 +14,6 @@ import { listOpenWindows } from './maintenance.ts'
 import { isOpenEnded, watcherIdentity } from './oncall/oncall.ts'
 
 export const followWindowsIntervalMs = 5000
-const maxIncidents = 1000
 
 /** Updates these windows for one cluster. Sends no request to Proxmox unless the cluster has such a window. */
 export async function followWindows(
@@ -33,7 +32,7 @@ export async function followWindows(
 
   // Wait until the node's incident has seen it return. Ending the window earlier would page someone.
   const isStillReported = async (node: string | undefined): Promise<boolean> => {
-    const open = await incidents.list({ cluster, live: true, limit: maxIncidents })
+    const open = await incidents.list({ cluster, live: true })
     return open.some(({ problems }) => problems.some((problem) => isActive(problem) && problem.key === `node ${node}`))
   }
 

@@ -335,8 +335,11 @@ export type ActionResult =
 
 /** What commands, buttons and the on-call notifier can do with incidents. */
 export interface Incidents {
-  /** Lists incidents, newest first. With `live`, only lists unresolved ones. */
-  list(filter: { cluster?: string; live?: boolean; limit: number }): Promise<Incident[]>
+  /**
+   * Lists incidents, newest first. The list always has every unresolved incident, and with `live` no others.
+   * @param filter.limit how many of the newest incidents to search for resolved ones. Without it, all are searched.
+   */
+  list(filter: { cluster?: string; live?: boolean; limit?: number }): Promise<Incident[]>
   get(id: string): Promise<Incident | undefined>
   /** Lists the ongoing problems that aren't incidents because a job was expected to cause them. */
   listPending(cluster: string): Promise<readonly { job: string; event: ClusterEvent }[]>

@@ -23,7 +23,7 @@ interface Options {
   now(): number
 }
 
-/** How many of the newest incidents we search. */
+/** How many of the newest incidents we search for resolved ones. */
 const maxSearched = 200
 /** For this long after an incident ends, changes such as moving guests back still belong to it. */
 const aftermathMs = 3600_000
@@ -50,7 +50,7 @@ export class AlertThreads {
 
   /** Returns the unresolved incidents about which this account has received a direct message, newest first. */
   async alerting(speaker: Speaker): Promise<Incident[]> {
-    const open = await this.#options.incidents.list({ live: true, limit: maxSearched })
+    const open = await this.#options.incidents.list({ live: true })
     const pages = await Promise.all(open.map((incident) => this.#listPages(incident, speaker)))
     return open.filter((_, index) => pages[index]!.length > 0)
   }
@@ -65,7 +65,7 @@ export class AlertThreads {
     if (conversation.thread !== undefined) candidates = [(await this.incidentOfThread(conversation)) ?? []].flat()
     else if (isDirectMessage(conversation)) candidates = await this.alerting(conversation)
     else {
-      const open = await incidents.list({ live: true, limit: maxSearched })
+      const open = await incidents.list({ live: true })
       candidates = open.filter(({ cluster }) => channels.posts(cluster).includes(conversation.target))
     }
 

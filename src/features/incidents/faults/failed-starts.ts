@@ -19,8 +19,6 @@ interface Context {
   signal: AbortSignal
 }
 
-const maxIncidents = 50
-
 /** Returns the failed starts in the form of incident problems, so that they can be displayed the same way. */
 export async function readFailedStarts(
   { proxmox, services, cluster, signal }: Context,
@@ -36,7 +34,7 @@ export async function readFailedStarts(
     })
   if (failures.length === 0) return []
 
-  const incidents = await services.incidents.list({ cluster, limit: maxIncidents })
+  const incidents = await services.incidents.list({ cluster })
   const resolvedEntries = incidents.filter(({ resolved }) => resolved?.by).flatMap(({ timeline }) => timeline)
   const dismissedUpids = new Set(resolvedEntries.map(({ event }) => event?.upid))
   const open = failures.filter(({ task }) => !dismissedUpids.has(task.upid))
