@@ -48,12 +48,15 @@ export class IncidentService implements Incidents {
     this.#options = options
   }
 
-  async list({ cluster, live, limit }: { cluster?: string; live?: boolean; limit: number }): Promise<Incident[]> {
-    const newest = await this.#options.store.newest()
-    return newest
-      .filter((incident) => cluster === undefined || incident.cluster === cluster)
-      .filter(({ state }) => !live || state !== 'resolved')
-      .slice(0, limit)
+  async list({ cluster, live, limit }: { cluster?: string; live?: boolean; limit?: number }): Promise<Incident[]> {
+    const { store } = this.#options
+    const [unresolved, newest] = await Promise.all([
+      store.unresolved(cluster),
+      live ? [] : store.newest(cluster, limit),
+    ])
+
+    const byId = new Map([...unresolved, ...newest].map((incident) => [incident.id, incident]))
+    return [...byId.values()].sort((a, b) => Date.parse(b.learntAt) - Date.parse(a.learntAt) || (a.id < b.id ? 1 : -1))
   }
 
   async listPending(cluster: string): Promise<readonly PendingProblem[]> {

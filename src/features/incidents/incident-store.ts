@@ -10,7 +10,8 @@
  *
  * - `all`: the incidents by creation time.
  * - `order`: the incidents by last change.
- * - `live:CLUSTER`: the incidents that may still receive events.
+ * - `live:CLUSTER`: the incidents that may still receive events, which includes all unresolved ones.
+ * - `clusters`: the clusters that have had a `live` set.
  * - `due` and `from`: which incidents have a change that isn't in the chat yet, and where in the timeline posting has
  *   to resume. This lets another process post the change after a crash.
  */
@@ -24,18 +25,20 @@ import type { PendingProblem } from './separate-expected.ts'
 const retentionSeconds = 180 * 24 * 3600
 /** How long a resolved incident still accepts events. */
 const recentMs = 30 * 60_000
-/** How many of the newest incidents `newest` returns. */
-const maxListed = 500
+/** How many incidents we load at a time while going through an index. */
+const pageSize = 200
 /** How long we give a process to post the change that it stored, before a worker posts it instead. */
 const showAfterMs = 5000
+/** How many expired incidents each new one removes from the indexes, at most. */
+const maxForgottenAtOnce = 20
 
 /**
  * Atomically stores changed incidents and the new position in the event log. Returns 0 and stores nothing if another
  * process has changed one of the incidents, or the position, in the meantime.
  *
- * - KEYS 1-7: `seq`, `order`, `all`, `live`, `due`, `from`, `cursor`. Then one key per incident.
- * - ARGV 1-4: the previous cursor (`-` to leave it unchanged), the new cursor, the current time, the retention in
- *   seconds.
+ * - KEYS 1-8: `seq`, `order`, `all`, `live`, `due`, `from`, `cursor`, `clusters`. Then one key per incident.
+ * - ARGV 1-5: the previous cursor (`-` to leave it unchanged), the new cursor, the current time, the retention in
+ *   seconds, the cluster.
  * - Then seven per incident, starting at index `a`: ID, previous version, new version, sealed record, creation time,
  *   whether to list it, and the `seq` of its last timeline entry before the change.
  *
@@ -44,12 +47,12 @@ const showAfterMs = 5000
  */
 const commitScript = `
 if ARGV[1] ~= '-' and (redis.call('GET', KEYS[7]) or '') ~= ARGV[1] then return 0 end
-for i = 8, #KEYS do
-  local a = 5 + (i - 8) * 7
+for i = 9, #KEYS do
+  local a = 6 + (i - 9) * 7
   if (redis.call('HGET', KEYS[i], 'version') or '0') ~= ARGV[a + 1] then return 0 end
 end
-for i = 8, #KEYS do
-  local a = 5 + (i - 8) * 7
+for i = 9, #KEYS do
+  local a = 6 + (i - 9) * 7
   local id = ARGV[a]
   redis.call('HSET', KEYS[i], 'version', ARGV[a + 2], 'sealed', ARGV[a + 3])
   redis.call('EXPIRE', KEYS[i], ARGV[4])
@@ -58,6 +61,7 @@ for i = 8, #KEYS do
     redis.call('ZADD', KEYS[3], ARGV[a + 4], id)
   end
   redis.call('SADD', KEYS[4], id)
+  redis.call('SADD', KEYS[8], ARGV[5])
   redis.call('ZADD', KEYS[5], ARGV[3], id)
   redis.call('HSETNX', KEYS[6], id, ARGV[a + 6])
 end
@@ -173,8 +177,11 @@ export class IncidentStore {
     changes: readonly { before: Incident | undefined; after: Incident }[],
     read?: CommittedEvents,
   ): Promise<boolean> {
+    // The indexes only grow with new incidents, so that is when we trim them.
+    if (changes.some(({ before }) => !before)) await this.#forgetExpired()
+
     // See `commitScript` for the order of the keys and arguments.
-    const sharedKeys = ['seq', 'order', 'all', `live:${cluster}`, 'due', 'from', `cursor:${cluster}`].map(this.#key)
+    const sharedNames = ['seq', 'order', 'all', `live:${cluster}`, 'due', 'from', `cursor:${cluster}`, 'clusters']
     const incidentArgs = changes.flatMap(({ before, after }) => [
       after.id,
       before?.version ?? 0,
@@ -184,11 +191,11 @@ export class IncidentStore {
       after.isNotice ? '0' : '1',
       before?.timeline.at(-1)?.seq ?? 0,
     ])
-    const keys = [...sharedKeys, ...changes.map(({ after }) => this.#incidentKey(after.id))]
+    const keys = [...sharedNames.map(this.#key), ...changes.map(({ after }) => this.#incidentKey(after.id))]
     const sealedCursor = read
       ? this.#recordCrypto.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending })
       : ''
-    const sharedArgs = [read ? read.from.raw : '-', sealedCursor, this.#now(), retentionSeconds]
+    const sharedArgs = [read ? read.from.raw : '-', sealedCursor, this.#now(), retentionSeconds, cluster]
 
     const reply = await this.#redis.eval(commitScript, keys.length, ...keys, ...sharedArgs, ...incidentArgs)
     if (reply !== 1) return false
@@ -197,9 +204,35 @@ export class IncidentStore {
     return true
   }
 
-  /** Returns the most recently created incidents, newest first. */
-  async newest(): Promise<Incident[]> {
-    return this.getAll(await this.#redis.zrevrange(this.#key('all'), 0, maxListed - 1))
+  /** Removes incidents whose records have expired from the indexes. Records expire in the order of `order`. */
+  async #forgetExpired(): Promise<void> {
+    const oldestIds = await this.#redis.zrange(this.#key('order'), 0, maxForgottenAtOnce - 1)
+    const counts = await Promise.all(oldestIds.map((id) => this.#redis.exists(this.#incidentKey(id))))
+    const expiredIds = oldestIds.filter((_, index) => counts[index] === 0)
+    if (expiredIds.length === 0) return
+
+    // Trim `order` last, so that the next call finds the same IDs after a crash.
+    await this.#redis.zrem(this.#key('all'), ...expiredIds)
+    await this.#redis.zrem(this.#key('order'), ...expiredIds)
+  }
+
+  /** Returns every unresolved incident of one cluster or of all, without the notices and in no particular order. */
+  async unresolved(cluster?: string): Promise<Incident[]> {
+    const clusters = cluster === undefined ? await this.#redis.smembers(this.#key('clusters')) : [cluster]
+    const ids = await Promise.all(clusters.map((name) => this.#redis.smembers(this.#key(`live:${name}`))))
+    return (await this.getAll(ids.flat())).filter(({ state, isNotice }) => state !== 'resolved' && !isNotice)
+  }
+
+  /** Returns the `limit` most recently created incidents of one cluster or of all, newest first. */
+  async newest(cluster?: string, limit = Number.POSITIVE_INFINITY): Promise<Incident[]> {
+    const ids = await this.#redis.zrevrange(this.#key('all'), 0, -1)
+
+    const found: Incident[] = []
+    for (let start = 0; start < ids.length && found.length < limit; start += pageSize) {
+      const page = await this.getAll(ids.slice(start, start + pageSize))
+      found.push(...page.filter((incident) => cluster === undefined || incident.cluster === cluster))
+    }
+    return found.slice(0, limit)
   }
 
   /** Returns the incidents that changed after the sequence number `after`, and the number to continue from. */

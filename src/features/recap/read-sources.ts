@@ -69,7 +69,7 @@ const maxAuditEntries = 20_000
 const maxTasksPerNode = 2000
 /** The task limit for all nodes together, which bounds the time and memory needed on a large cluster. */
 const maxTasks = 16_000
-/** The most incidents that the incident store will list, across all clusters. */
+/** How many of the cluster's newest incidents we read. Older ones are only included while they are open. */
 const maxIncidents = 500
 /**
  * If a node has fewer tasks than this, it hasn't dropped any. Proxmox keeps tasks in two 50 kB files and discards the
@@ -98,7 +98,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
   const [history, trail, incidents, tokens, spares] = await Promise.all([
     readTaskHistory(proxmox, resources.nodes, sinceMs),
     services.trail.since(sinceMs - clockOffsetMs - lookBehindMs, maxAuditEntries),
-    services.incidents.list({ limit: maxIncidents }),
+    services.incidents.list({ cluster, limit: maxIncidents }),
     services.ownTokens(cluster),
     readSpareNodes({ proxmox, services, cluster }),
   ])
@@ -136,7 +136,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
     resources,
     records: trail.records,
     tasks: history.tasks,
-    incidents: incidents.filter((incident) => incident.cluster === cluster).reverse(),
+    incidents: incidents.toReversed(),
     backups: await withoutStoppedTasks(history.tasks.filter(isEndedBackup), { work: services.work, cluster }),
     backupLogs: history.backupLogs,
     ownTokens: tokens.all,

@@ -6,6 +6,7 @@
  */
 import type { Conversion } from '../migration.ts'
 import { findDownloadJobs } from './download-jobs.ts'
+import { findIncidentClusters } from './incident-clusters.ts'
 import type { WebChatContext } from './old-channel.ts'
 import { findCommonShift, type ShiftContext } from './shift.ts'
 import { findWebMessages } from './web-messages.ts'
@@ -16,4 +17,5 @@ export async function* findFormat4Records(context: Format4Context): AsyncGenerat
   yield* findWebMessages(context)
   yield* findCommonShift(context)
   yield* findDownloadJobs(context)
+  yield* findIncidentClusters(context)
 }
