@@ -16,8 +16,8 @@ import { orderQdeviceNodes } from './qdevice.ts'
 import { answeredBy, type ClusterSnapshot } from './snapshot.ts'
 import { readStartErrors, type StartErrors } from './start-errors.ts'
 import type { WatchState } from './state.ts'
+import { findTasksNeededSince } from './stop-reasons.ts'
 import { StoragePoller, type StorageRequests } from './storage-poller.ts'
-import { findReadUntil } from './tasks.ts'
 
 type Requests = Pick<Proxmox, 'resources' | 'clusterTasks' | 'taskLog' | 'votes' | 'replication'>
 type Responses = Partial<ClusterSnapshot>
@@ -142,8 +142,9 @@ export class BackgroundPoller {
 
     // `follow` also fetches tasks that newer ones have pushed out of the list. Its position is part of the stored
     // state, so if a response is lost in a crash, those tasks are requested again.
+    const seenAtMs = snapshot.at - snapshot.gapMs + state.clockSkewMs
     const follow = {
-      endedSince: (node: string) => findReadUntil(state, node),
+      endedSince: (node: string) => findTasksNeededSince(state, node, seenAtMs),
       onlineNodes: listUpNodes(snapshot.status?.members ?? []),
     }
     const tasks = await proxmox.clusterTasks({ ...options, follow })

@@ -1,6 +1,6 @@
 /**
- * Detects guests outside HA that stop without anyone asking, and VMs that QEMU has frozen or halted. Also reports when
- * each fault ends. The cluster watcher calls `compareGuestFaults` after every poll.
+ * Detects guests that stop without anyone asking and that HA won't restart, and VMs that QEMU has frozen or halted.
+ * Also reports when each fault ends. The cluster watcher calls `compareGuestFaults` after every poll.
  *
  * In Proxmox's guest list, a crash and a requested shutdown both show up as `stopped`. Only the task list can tell them
  * apart, and the two lists arrive in different polls. The guest list also lags, because each node's status daemon
@@ -15,17 +15,26 @@
 
 import { findFailedStarts } from '../../core/evidence/failed-start.ts'
 import { isSwitchedOff, isWorking, judgeTraffic } from '../../core/evidence/guest-condition.ts'
-import { judgeLiveness } from '../../core/evidence/node-liveness.ts'
+import { type HaVerdict, judgeHa } from '../../core/evidence/ha-protection.ts'
+import { judgeLiveness, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { quote } from '../../core/observed.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { getCachedSid } from './cached-sid.ts'
 import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
+import { type HaRestart, isManagedByHa, judgeHaRestart } from './ha-restarts.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import { getTaskError, type StartErrors } from './start-errors.ts'
 import type { FaultsState, KnownGuest, PendingStop, ServiceState, WatchedGuest, WatchState } from './state.ts'
-import { findDeletedGuests, isSuccessfulStart, rememberLongTasks, StopReasons, staleListMs } from './stop-reasons.ts'
+import {
+  findDeletedGuests,
+  isSuccessfulStart,
+  listLagMs,
+  rememberLongTasks,
+  StopReasons,
+  staleListMs,
+} from './stop-reasons.ts'
 import { findReadUntil } from './tasks.ts'
 import { awaitsFirstList } from './unwatched.ts'
 
@@ -45,8 +54,6 @@ const thawedAfterMs = 15_000
 const unfamiliarAfterMs = 30_000
 /** How long a guest may have a migration or snapshot status without its lock, or an unrecognized status with a lock. */
 const stuckAfterMs = 10 * 60_000
-/** The longest it takes for a stop to be listed, as long as pvestatd and the watcher are working. */
-const listLagMs = 60_000
 /** How much too late a start time can be when we compute it from a listed uptime. */
 const uptimeLagMs = 15_000
 /**
@@ -74,6 +81,8 @@ interface Context {
   inventory: TableDraft<KnownGuest>
   /** The guests that HA manages. */
   services: TableDraft<ServiceState>
+  /** Judges this poll's HA status on first use, since most polls don't need it. */
+  readHaVerdict(): HaVerdict | undefined
   /** Each node's uptime in seconds. */
   uptimes: ReadonlyMap<string, number>
   collector: EventCollector
@@ -94,6 +103,7 @@ export function compareGuestFaults(
   if (!before.faults) return resources && { beganAtMs: collector.now, guests: emptyTable, unseenSince: {} }
 
   const faults = recordPollingGap(before, before.faults, snapshot, collector.now)
+  let haVerdict: HaVerdict | undefined
   const context: Context = {
     before,
     faults,
@@ -101,6 +111,10 @@ export function compareGuestFaults(
     guests: new TableDraft(faults.guests),
     inventory: new TableDraft<KnownGuest>(before.inventory ?? emptyTable),
     services: new TableDraft(before.services),
+    readHaVerdict() {
+      haVerdict ??= snapshot.ha && judgeHa(snapshot.ha, listAbsentNodes(snapshot.status?.members ?? []))
+      return haVerdict
+    },
     uptimes: new Map(resources?.nodes?.map(({ name, uptime }) => [name, uptime])),
     collector,
   }
@@ -276,9 +290,10 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   if (watched.reported === 'died') return watched
 
   const stop = watched.stop ?? createPendingStop(sid, row, context)
-  if (!stop || isManagedByHa(sid, row, context) || isStopExpected(row, stop)) {
-    return dismissStop(sid, row, watched, context)
-  }
+  if (!stop || isStopExpected(row, stop)) return dismissStop(sid, row, watched, context)
+
+  const haRestart = findHaRestart(sid, row, stop.since, context)
+  if (haRestart === 'handled') return dismissStop(sid, row, watched, context)
 
   // Count pvestatd's rounds by the distinct node uptimes that we have seen. While it hangs, the uptime stays the same
   // and the guest may already be running again.
@@ -289,13 +304,16 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   const isNodeLossJudged = nodeDownAtMs === undefined || stop.nodeDownAtMs !== undefined
   // Only report once `judgeStops` has checked the task list (`isCovered`), knowing of any node outage.
   const isConfirmed = stop.isCovered && isNodeLossJudged && !isListStale && watchedMs - stop.since >= diedAfterMs
-  if (!isConfirmed) return { reported: watched.reported, stop: { ...stop, nodeUptimes, nodeDownAtMs } }
+  // Keep the stop pending until HA has restarted the guest, in case it turns out that HA can't.
+  if (!isConfirmed || haRestart === 'expected')
+    return { reported: watched.reported, stop: { ...stop, nodeUptimes, nodeDownAtMs } }
 
   // Nothing explains the stop, so report it.
   const details = { ...describeGuest(sid, row), ...stop.failedStart, cause: stop.failedStart && 'failed-start' }
   // Only log entries since this process started are relevant, so that an earlier crash isn't taken for the cause.
   const notBeforeMs = Math.max(stop.notBeforeMs - staleListMs, stop.startedAtMs - uptimeLagMs)
-  const values = { ...details.values, notBeforeMs }
+  const values: Record<string, string | number> = { ...details.values, notBeforeMs }
+  if (isManagedByHa({ haState: row.haState, service: context.services.get(sid) })) values.isManagedByHa = 1
   const beganAt = collector.fromClusterTime(stop.listedAtMs)
   collector.report('guest.died', sid, { ...details, values, beganAt }, stop.listedAtMs)
   return { reported: 'died' }
@@ -306,12 +324,11 @@ function addUptime(seenUptimes: readonly number[], uptime: number | undefined): 
   return isNew && seenUptimes.length <= confirmingRounds ? [...seenUptimes, uptime] : seenUptimes
 }
 
-/** Creates the record for a new stop. Returns `undefined` if the guest was already off or was managed by HA. */
+/** Creates the record for a new stop. Returns `undefined` if the guest was already off. */
 function createPendingStop(sid: string, row: ListedGuest, context: Context): PendingStop | undefined {
   const { before, faults, watchedMs, inventory, collector } = context
   const inventoryEntry = inventory.get(sid)
-  if (!inventoryEntry || !isListedAsRunning(inventoryEntry) || isManagedByHa(sid, inventoryEntry, context))
-    return undefined
+  if (!inventoryEntry || !isListedAsRunning(inventoryEntry)) return undefined
 
   // A guest that was moved off a failed node went down with that node, which needs no further explanation.
   if (!before.nodes[inventoryEntry.node]?.isOnline) return undefined
@@ -361,7 +378,9 @@ function noteFailedStarts(starts: ReadonlyMap<number, Task>, errors: StartErrors
     // a reboot, which would have cleared the pending stop.
     const isRecent = endMs >= collector.now - listLagMs
     const known = inventory.get(sid)
-    if (endMs < faults.beganAtMs || !(isNew || isRecent) || isManagedByHa(sid, known ?? {}, context)) continue
+    if (endMs < faults.beganAtMs || !(isNew || isRecent)) continue
+    // `compareTasks` reports the starts that HA attempts.
+    if (findHaRestart(sid, known ?? {}, watchedMs, context) !== 'none') continue
 
     const failedStart = { upid, raw: getTaskError(task, errors) }
     const { reported, stop } = guests.get(sid) ?? noFault
@@ -383,10 +402,16 @@ function noteFailedStarts(starts: ReadonlyMap<number, Task>, errors: StartErrors
 const isListedAsRunning = (inventoryEntry: KnownGuest | undefined): boolean =>
   inventoryEntry?.isRunning === true && inventoryEntry.stoppedSince === undefined
 
-/** Returns whether HA manages the guest. The guest list lags behind the HA manager's status, so we check both. */
-function isManagedByHa(sid: string, { haState }: { haState?: string | undefined }, { services }: Context): boolean {
-  const states = [haState, services.get(sid)?.state]
-  return states.some((state) => state !== undefined && state !== 'ignored')
+/** Returns what HA does about a stop that we first saw at the watched time `listedAtMs`. */
+function findHaRestart(
+  sid: string,
+  guest: { haState?: string | undefined },
+  listedAtMs: number,
+  context: Context,
+): HaRestart {
+  const service = context.services.get(sid)
+  const ranAtMs = listedAtMs - listLagMs
+  return judgeHaRestart(sid, { haState: guest.haState, service, readVerdict: context.readHaVerdict, ranAtMs })
 }
 
 /** Returns whether the guest list itself explains the stop: the guest has moved or has one of the `stoppingLocks`. */

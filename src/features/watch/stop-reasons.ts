@@ -5,22 +5,23 @@
  * Proxmox records every requested operation as a task, such as `qmshutdown` for a VM, `vzstop` for a container,
  * `stopall` for a whole node or `vzdump` for a backup. If no task explains a stop, the guest has died.
  *
- * However, the list only holds about 25 tasks per node, not counting consoles. If it is full and doesn't reach back to
- * the stop, the relevant task may have dropped out. We then treat the stop as explained, to avoid a false alarm. If the
- * node's task history couldn't be read, we postpone the decision until it can.
+ * Proxmox only lists about 25 tasks per node, so the poller adds all others that could explain a stop (see
+ * `findTasksNeededSince`). If some may be missing because the node's task history couldn't be read, we postpone the
+ * decision until it can.
  */
 
 import { findFailedStarts, isFailedStart } from '../../core/evidence/failed-start.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
-import { listedTasksPerNode, type RecentTask } from '../../proxmox/calls/recent-tasks.ts'
+import type { RecentTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { Draft } from './copy-on-write.ts'
-import type { PendingStop } from './state.ts'
+import type { PendingStop, WatchState } from './state.ts'
+import { findReadUntil } from './tasks.ts'
 
 /**
  * The result of checking a stop:
  *
- * - `explained`: a task stopped the guest, or may have.
+ * - `explained`: a task stopped the guest.
  * - `pending`: it's too early to tell. Either a backup stopped the guest and will start it again, or we haven't read
  *   all tasks yet.
  * - `unexplained`: the list covers the time of the stop, and no task accounts for it.
@@ -41,6 +42,8 @@ export const staleListMs = 6 * 60_000
 const slowShutdownMs = 30 * 60_000
 /** The tolerance for a guest's start time, which we compute from an uptime that lags. */
 const startToleranceMs = 30_000
+/** The longest it takes for a stop to be listed, as long as pvestatd and the watcher are working. */
+export const listLagMs = 60_000
 
 type TasksByUpid = Readonly<Record<string, Task>>
 
@@ -58,6 +61,21 @@ export function findDeletedGuests(tasks: readonly Task[]): string[] {
   const newestByVmid = new Map(changes.sort((a, b) => getEndMs(a) - getEndMs(b)).map((task) => [task.id, task]))
   const deletions = [...newestByVmid.values()].filter(({ type }) => type.endsWith('destroy'))
   return deletions.map(({ type, id }) => `${type === 'vzdestroy' ? 'ct' : 'vm'}:${id}`)
+}
+
+/**
+ * Returns the time since which the watcher needs all finished tasks of a node, in seconds: those that it hasn't seen
+ * yet, and those that could explain a stop that is pending or still to be listed.
+ * @param seenAtMs the time of the previous poll, on Proxmox's clock
+ */
+export function findTasksNeededSince(state: WatchState, node: string, seenAtMs: number): number {
+  const { guests, unseenSince } = state.faults ?? {}
+  const stops = guests?.pages.flatMap((page) => Object.values(page).flatMap(({ stop }) => stop ?? [])) ?? []
+  const earliestStopMs = Math.min(
+    (unseenSince?.[node] ?? seenAtMs) - listLagMs,
+    ...stops.filter((stop) => stop.node === node || stop.formerNode === node).map(({ notBeforeMs }) => notBeforeMs),
+  )
+  return Math.min(findReadUntil(state, node), Math.floor((earliestStopMs - slowShutdownMs) / 1000))
 }
 
 /** Returns whether the task can leave its guest stopped. A successful migration can't, as it keeps the power state. */
@@ -156,22 +174,12 @@ export class StopReasons {
     // Wait for a running backup of this guest. It releases its lock before it cleans up and restarts the guest.
     if (backups.some(({ id, endtime }) => id === vmid && endtime === undefined)) return 'pending'
 
-    // No task explains the stop. `followsGap` marks a list in which we couldn't fetch the tasks that have dropped out.
-    const lists = nodes.map((node) => this.#listedByNode.get(node) ?? [])
-    const truncatedLists = lists.filter((listedTasks) => mayHaveDroppedTasks(listedTasks, stop))
-    if (truncatedLists.flat().some(({ followsGap }) => followsGap)) return 'pending'
+    // No task explains the stop, but one that we haven't been able to read might.
+    if (nodes.some((node) => mayLackTasks(this.#listedByNode.get(node) ?? [], stop))) return 'pending'
 
-    // If an earlier list covered the time of the stop, it doesn't matter that this one no longer does.
-    if (stop.isCovered) return 'unexplained'
-
-    // A list that still has the guest's start task also has all later tasks.
-    if (isStartedByTask) return 'unexplained'
-
-    // If the guest has moved but the migration isn't listed, the list may be missing the stop too.
+    // A guest that has moved without a migration was already off. For example, an admin has moved its configuration.
     const hasMovedUnseen = stop.formerNode !== undefined && !guestTasks.some(({ type }) => migrations.test(type))
-    if (hasMovedUnseen) return 'explained'
-
-    return truncatedLists.length > 0 ? 'explained' : 'unexplained'
+    return hasMovedUnseen && !isStartedByTask && !stop.isCovered ? 'explained' : 'unexplained'
   }
 }
 
@@ -210,8 +218,9 @@ function hasStartedProcess(backup: Task, { startedAtMs, notBeforeMs }: PendingSt
   return isStartDuringBackup && getEndMs(backup) >= notBeforeMs
 }
 
-function mayHaveDroppedTasks(nodeTasks: readonly Task[], { notBeforeMs }: PendingStop): boolean {
+/** Returns whether tasks from the time of the stop may have dropped out of a node's list before we could read them. */
+function mayLackTasks(nodeTasks: readonly RecentTask[], { notBeforeMs }: PendingStop): boolean {
   // Look at end times. An early start time proves nothing, because a long task stays listed due to its late end.
   const reachesBack = nodeTasks.some((task) => getEndMs(task) <= notBeforeMs)
-  return nodeTasks.length >= listedTasksPerNode && !reachesBack
+  return nodeTasks.some(({ followsGap }) => followsGap) && !reachesBack
 }

@@ -14,10 +14,9 @@ import { steadyNow } from '../../core/time.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Task } from '../replies/task.ts'
 
-export const listedTasksPerNode = 25
+const listedTasksPerNode = 25
 /** The limit for a history request. It is more than the two files of a node's task history can hold. */
 export const maxHistoryTasks = 5000
-const maxRememberedPerNode = 1000
 /**
  * How many VNC tasks a node's list may have before a command fills its gap. A few are normal, and aren't worth delaying
  * the command with a request to each node.
@@ -192,7 +191,7 @@ function mergeEnded(known: readonly Task[], tasks: readonly Task[]): readonly Ta
   const added = tasks.filter((task) => hasEnded(task) && !isVncProxy(task) && !knownUpids.has(task.upid))
   if (added.length === 0) return known
 
-  return [...added, ...known].sort((a, b) => b.endtime! - a.endtime!).slice(0, maxRememberedPerNode)
+  return [...added, ...known].sort((a, b) => b.endtime! - a.endtime!).slice(0, maxHistoryTasks)
 }
 
 /** Returns the 25 most recently finished tasks, plus any others that finished at or after `endedSince`. */

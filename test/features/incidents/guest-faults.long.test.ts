@@ -165,6 +165,19 @@ describe('guests that die or freeze on a watched cluster', () => {
     expect((await awaitResolved()).title).toBe('Resolved: VM 103 (web1) was frozen by an I/O error')
   })
 
+  test.each(['ignore', 'freeze'])('a VM that crashes while HA is disarmed with %s has an incident', async (mode) => {
+    await cluster.call('POST', '/cluster/ha/status/disarm-ha', { 'resource-mode': mode })
+    await cluster.pass(60)
+    crashGuest(sim, 103)
+    await cluster.pass(80)
+    const incident = (await listOpen()).find(({ problems }) => problems.some(({ key }) => key === 'died vm:103'))
+    expect(incident?.state).toBe('open')
+    expect((await harness.say('why web1')).title).toBe('VM 103 (web1) stopped: QEMU crashed')
+
+    await cluster.call('POST', '/cluster/ha/status/arm-ha')
+    await awaitResolved()
+  })
+
   test('a freeze that no storage explains has an unknown cause, and ends when the VM is stopped', async () => {
     freezeVm(sim, 101)
     expect((await awaitIncident()).en.title).toBe('VM 101 (lab1) is frozen by an I/O error, cause unknown')

@@ -163,15 +163,9 @@ describe('a guest without HA that stops', () => {
     expect(cluster.list(stopped).pass(60)).toEqual(['guest.died'])
   })
 
-  test('is not reported if newer tasks may have pushed its own out of the list', () => {
+  test('is reported however many tasks its node has just run', () => {
     const cluster = new Cluster()
-    for (let vmid = 200; vmid < 225; vmid++) cluster.task('qmstop', { id: String(vmid) })
-    expect(cluster.list(stopped).pass(120)).toEqual([])
-  })
-
-  test('is reported on a busy node as long as the list has its start', () => {
-    const cluster = new Cluster().task('qmstart')
-    for (let vmid = 200; vmid < 224; vmid++) cluster.task('qmstart', { id: String(vmid) })
+    for (let vmid = 200; vmid < 260; vmid++) cluster.task('qmstop', { id: String(vmid) })
     expect(cluster.list(stopped).pass(60)).toEqual(['guest.died'])
   })
 

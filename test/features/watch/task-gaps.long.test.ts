@@ -104,6 +104,37 @@ describe.each([30, 200])('with %i consoles between two polls', (count) => {
   })
 })
 
+describe.each([
+  { count: 30, when: 'while the watcher polls', pollSeconds: 2 },
+  { count: 300, when: 'between two polls', pollSeconds: 0 },
+])('with $count tasks $when', ({ count, pollSeconds }) => {
+  async function runTasks({ lab }: ConsoleLab): Promise<void> {
+    for (let i = 0; i < count; i++) {
+      startTask(lab.sim, lab.sim.nodes[0]!, { type: 'qmstop', id: String(200 + i), user: 'ana@pve' }, async () => {})
+      await lab.sim.clock.advance(0.01)
+      if (i % 10 === 0) await lab.pass(pollSeconds)
+    }
+  }
+
+  test('a stop by a person is no crash, and a crash is reported, also across a restart', async () => {
+    const site = await ConsoleLab.start()
+    await site.lab.call('POST', `/nodes/pve1/qemu/${web}/status/stop`)
+    await runTasks(site)
+    await site.lab.pass(6)
+    site.restart()
+    await site.lab.pass(120)
+    expect(site.listEvents()).toEqual([])
+
+    await site.lab.startGuest(web)
+    await site.lab.pass(90)
+    await runTasks(site)
+    await site.lab.pass(10)
+    crashGuest(site.lab.sim, web)
+    await site.lab.pass(70)
+    expect(site.listEvents()).toEqual(['guest.died vm:100'])
+  })
+})
+
 test('failed consoles are no event, and cost no request while the lists overlap', async () => {
   const site = await ConsoleLab.start()
   for (let round = 0; round < 8; round++) {
@@ -215,6 +246,8 @@ describe('the stored state', () => {
     await site.failTask('qmstart', web, hungStart)
     const first = await watch(site.lab, undefined)
     for (let i = 0; i < 30; i++) await site.failTask('imgdel', 999, 'no such volume')
+    // The watcher keeps the tasks of the last half hour.
+    await site.lab.sim.clock.advance(3600)
 
     const second = await watch(site.lab, first.state)
     expect(second.state.openStarts).toMatchObject([{ id: String(web) }])
