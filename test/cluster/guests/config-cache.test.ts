@@ -18,8 +18,7 @@ test('a new process knows where the guests of a failed node can start, and no se
   }
   await site.wait(60)
 
-  // One refresh reads 20 guests, and the next continues where it stopped, even in another process.
-  await startProcess().refresh(Date.now(), signal)
+  // The first refresh reads all HA guests, although later ones only read 20.
   await startProcess().refresh(Date.now(), signal)
   await site.powerOff(3)
 

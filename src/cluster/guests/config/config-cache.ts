@@ -14,6 +14,7 @@ import { requestEach } from '../../../core/parallel.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { isMissingGuestConfig } from '../../../proxmox/errors/faults.ts'
 import type { Guest, GuestConfig, Proxmox, Resources } from '../../../proxmox/port.ts'
+import { createConfigReader } from './config-reader.ts'
 import type { ConfigStore, StoredConfig } from './config-store.ts'
 
 const numberedKeys = /^(?:ide|sata|scsi|virtio|mp|unused|efidisk|tpmstate|net|ipconfig)\d+$/
@@ -113,12 +114,18 @@ export async function readGuestConfigs(context: ConfigContext, request: ConfigRe
 
 /** Limits the requests per refresh, whatever the cluster's size. A large cluster needs several refreshes. */
 const maxGuestsPerRefresh = 20
+/**
+ * The limit for HA guests that haven't been read on their current node, as after Quorum's first start or a drain. It is
+ * higher because an alert can't predict their restarts until then, and each guest needs this only once.
+ */
+const maxNewHaGuestsPerRefresh = 300
 /** How long until an entry is due to be read again. It is still used in the meantime. */
 const freshForMs = 5 * 60_000
 
 /**
- * Reads one batch of guests in the background: first those without a current entry, then those with the oldest. HA
- * guests go before others, because an alert needs their configurations after their node has failed.
+ * Reads one batch of guests in the background. HA guests that have no entry from their current node come first, because
+ * an alert needs their configurations after that node has failed. Then come guests without a current entry, and then
+ * those with the oldest.
  * @returns all stored configurations by VMID
  */
 export async function refreshConfigs(
@@ -130,17 +137,24 @@ export async function refreshConfigs(
   const stored = await configStore.load(proxmox.cluster)
 
   const offlineNodes = new Set(listAbsentNodes(nodes))
-  const queue = guests
+  const due = guests
     .filter(({ node }) => !offlineNodes.has(node))
     .map((guest) => ({ guest, readAtMs: findCurrentEntry(stored, guest, nowMs)?.readAtMs ?? 0 }))
     // An entry from the future is due too, because the clock has been set back.
     .filter(({ readAtMs }) => Math.abs(nowMs - readAtMs) >= freshForMs)
     .sort((a, b) => a.readAtMs - b.readAtMs || Number(!a.guest.haState) - Number(!b.guest.haState))
-    .slice(0, maxGuestsPerRefresh)
+    .map(({ guest }) => guest)
+  const isNewHaGuest = ({ vmid, node, haState }: Guest): boolean =>
+    haState !== undefined && stored.get(vmid)?.node !== node
+  const queue = [
+    ...due.filter(isNewHaGuest).slice(0, maxNewHaGuestsPerRefresh),
+    ...due.filter((guest) => !isNewHaGuest(guest)).slice(0, maxGuestsPerRefresh),
+  ]
 
   const changes = new Map<number, StoredConfig | undefined>()
-  await requestEach(queue, async ({ guest }) => {
-    const config = await observe(proxmox.guestConfig(guest, { signal: context.signal }))
+  const readGuest = createConfigReader(proxmox, nodes, { signal: context.signal })
+  await requestEach(queue, async (guest) => {
+    const config = await readGuest(guest)
     // Keep the old entry if the request fails. The node may have just failed, and then that entry is all we have.
     if (config.isKnown) changes.set(guest.vmid, toEntry({ guest, config: config.value }, nowMs))
   })

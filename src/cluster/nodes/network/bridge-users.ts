@@ -11,9 +11,10 @@ import { joinFirstNames } from '../../../core/cards/name-list.ts'
 import { UserError } from '../../../core/errors.ts'
 import { readResources } from '../../../core/guests/find.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
-import { describeReason, observe, type Reason, type Unobserved } from '../../../core/observed.ts'
+import { describeReason, type Reason } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
+import { createConfigReader } from '../../guests/config/config-reader.ts'
 import { parseNics } from '../../guests/config/nics.ts'
 import { guestTitle } from '../../guests/guest.ts'
 import { withLowerInterfaces } from './network.ts'
@@ -47,21 +48,15 @@ export async function readGuestBridges(
   isWanted: (guest: Guest) => boolean,
   options: { signal?: AbortSignal } = {},
 ): Promise<GuestBridges> {
-  const { guests, hidden = [] } = await readResources(proxmox, options.signal)
+  const { guests, nodes, hidden = [] } = await readResources(proxmox, options.signal)
   const hiddenReason = hidden.find(({ list }) => list === 'guests')?.reason
   const result: GuestBridges = { read: [], unread: [], hiddenReason }
 
-  // Each request to an unresponsive node takes seconds to fail, so skip its other guests after the first failure.
-  const failureByNode = new Map<string, Unobserved>()
+  const readConfig = createConfigReader(proxmox, nodes, options)
   await requestEach(guests.filter(isWanted), async (guest) => {
-    const config = failureByNode.get(guest.node) ?? (await observe(proxmox.guestConfig(guest, options)))
-    if (config.isKnown) {
-      result.read.push({ guest, bridges: parseNics(config.value).flatMap(({ bridge }) => bridge ?? []) })
-      return
-    }
-
-    result.unread.push({ guest, reason: config.reason })
-    if (config.reason.kind === 'no-answer' || config.reason.kind === 'offline') failureByNode.set(guest.node, config)
+    const config = await readConfig(guest)
+    if (!config.isKnown) result.unread.push({ guest, reason: config.reason })
+    else result.read.push({ guest, bridges: parseNics(config.value).flatMap(({ bridge }) => bridge ?? []) })
   })
   return result
 }
