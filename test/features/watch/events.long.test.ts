@@ -20,7 +20,7 @@ interface Sample {
   gap: number
 }
 
-/** A recorded moment as the client would have read it. */
+/** A recorded moment as the client would have read it. The recordings have no task list. */
 function toSnapshot(frame: Frame): ClusterSnapshot {
   const read = <T>(schema: Parameters<typeof parseReply<T>>[0], data: unknown) =>
     parseReply(schema, { method: 'GET', path: '/', endpoint: '', data, total: undefined })
@@ -32,7 +32,6 @@ function toSnapshot(frame: Frame): ClusterSnapshot {
     manager: read(ManagerStatusReply, frame.manager),
     status: read(ClusterStatusReply, frame.status),
     resources: { guests: read(GuestRows, frame.resources), storages: [] },
-    tasks: [],
   }
 }
 
