@@ -13,8 +13,6 @@ type Context = Pick<
   'proxmox' | 'startTaskOnce' | 'waitForTask'
 >
 
-const maxLogLines = 500
-
 /** Runs `apt-get update` as the job step `refresh`. Returns the error message if it failed, or else `undefined`. */
 export async function refreshPackageLists(
   { proxmox, startTaskOnce, waitForTask }: Context,
@@ -35,7 +33,7 @@ export async function refreshPackageLists(
     taskError = error.raw ?? error.code
   }
 
-  const { lines } = await proxmox.taskLog(upid, { start: 0, limit: maxLogLines })
+  const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 0 })
   return findAptError(lines) ?? taskError
 }
 

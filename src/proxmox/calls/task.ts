@@ -9,13 +9,16 @@ import { type Client, send } from './api.ts'
 import { maxHistoryTasks, type RecentTask, type RecentTaskOptions, RecentTasks } from './recent-tasks.ts'
 
 export const taskReads = ({ api, read }: Client) => ({
-  /** Lists a node's tasks. `until` is a time like `since`, and `errors` selects only the tasks that failed. */
+  /**
+   * Lists a node's tasks, newest first. `until` is a time like `since`, and `errors` selects only the tasks that failed.
+   * Without a `limit` it lists all that match, whereas Proxmox would stop at 50.
+   */
   tasks: (node: string, filter?: TaskFilter & { until?: number; errors?: boolean }, options?: CallOptions) =>
     read(
       TasksReply,
       api(options)
         .nodes.$(node)
-        .tasks.$get({ ...filter }),
+        .tasks.$get({ limit: maxHistoryTasks, ...filter }),
     ),
   /** Lists the cluster's recent tasks, about 25 per node, without VNC consoles. See `recent-tasks.ts`. */
   clusterTasks: createRecentTaskReader({ api, read }),

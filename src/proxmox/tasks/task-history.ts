@@ -21,7 +21,7 @@ import { isUpid, parseUpid } from '../replies/upid.ts'
 
 type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
 
-/** How many tasks Proxmox returns if no `limit` is given. */
+/** How many tasks we ask each node for at first, if the caller only wants the newest. */
 const defaultPageLength = 50
 const shownIdPattern = /^t-[\da-f]{6}$/i
 const shortIdPattern = /^(.+)-([\da-f]{8})-([\da-f]{1,8})$/i
@@ -92,12 +92,13 @@ export async function readTasksWithoutScreenshots(
   nodes: readonly Node[],
   filter: Filter,
 ): ReturnType<typeof readTasks> {
-  const firstPages = await readTasks(proxmox, nodes, filter)
+  const { limit = defaultPageLength } = filter
+  const firstPages = await readTasks(proxmox, nodes, { ...filter, limit })
   if (filter.typefilter !== undefined) return firstPages
 
   const crowdedNodes = nodes.filter(({ name }) => {
     const page = firstPages.tasks.filter(({ node }) => node === name)
-    return page.length >= (filter.limit ?? defaultPageLength) && page.some(isScreenshot)
+    return page.length >= limit && page.some(isScreenshot)
   })
   const fullHistories = await readTasks(proxmox, crowdedNodes, { ...filter, limit: maxHistoryTasks })
 
@@ -139,7 +140,7 @@ export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: 
 
   const startSeconds = Number.parseInt(hexTime, 16)
   const node = findNode(nodes, nodeName, proxmox.cluster).name
-  const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds, limit: 1000 })
+  const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds })
 
   const task = tasks.find(({ upid }) => toShortTaskId(upid).toLowerCase() === shortId)
   if (!task) throw taskError('unknown-task', { given: input })
@@ -147,7 +148,7 @@ export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: 
 }
 
 async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], input: string): Promise<Task> {
-  const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { limit: maxHistoryTasks })
+  const { tasks, unreadNodes } = await readTasks(proxmox, nodes, {})
   const matches = tasks.filter(({ upid }) => shownTaskId(upid) === input.toLowerCase())
 
   const [task] = matches
