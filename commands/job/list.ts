@@ -10,7 +10,7 @@ import { interpolate } from '../../src/core/language.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { listScheduledJobs, visibleJobs } from '../../src/orders/job.ts'
+import { listScheduledJobs, listVisibleJobs, visibleJobs } from '../../src/orders/job.ts'
 
 const maxJobs = 20
 /** How many scheduled jobs to show above the other jobs. The limit leaves room for those. */
@@ -95,8 +95,9 @@ export default defineCommand({
     const lookup = { services, caller, channel }
     const filter = { live: args.live, limit: maxJobs }
     // Load the regular and the scheduled jobs. An empty `cluster` means all clusters.
-    const listed = args.scheduled ? [] : await services.jobs.list(cluster === '' ? filter : { ...filter, cluster })
-    const regularJobs = await visibleJobs(lookup, listed)
+    const regularJobs = args.scheduled
+      ? []
+      : await listVisibleJobs(lookup, cluster === '' ? filter : { ...filter, cluster })
 
     const allScheduled = args.live && !args.scheduled ? [] : await listScheduledJobs(services.jobs)
     const inCluster = allScheduled.filter((job) => cluster === '' || job.cluster === cluster)

@@ -9,6 +9,8 @@ export interface JobFilter {
   live?: boolean
   /** Only include jobs that are waiting for their scheduled time, soonest first. They are omitted otherwise. */
   scheduled?: boolean
+  /** Only include jobs that pass this check, such as those that a user may see. `limit` applies afterwards. */
+  isVisible?(job: Pick<JobView, 'cluster' | 'within'>): Promise<boolean>
   limit: number
 }
 

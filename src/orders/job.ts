@@ -14,7 +14,7 @@ import { matchJobId, withJobPrefix } from '../core/job-id.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { Message, Target } from '../core/message.ts'
 import type { Role } from '../core/roles.ts'
-import type { Services } from '../core/services.ts'
+import type { JobFilter, Services } from '../core/services.ts'
 import type { JobView } from '../core/worker.ts'
 import type { CardClicks, Click, DispatchServices } from './events.ts'
 import { requireAccess, toRoleScope } from './rights.ts'
@@ -26,12 +26,20 @@ interface Lookup {
   channel: Target
 }
 
-/** Returns the jobs for whose cluster and pools the caller has at least the viewer role. */
-export async function visibleJobs({ services, caller, channel }: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
-  const isVisible = await Promise.all(
-    jobs.map((job) => services.access.may(caller.identity, 'viewer', toRoleScope(job, channel))),
-  )
+/** Returns the check for whether the caller has at least the viewer role for a job's cluster and pools. */
+const createVisibilityCheck =
+  ({ services, caller, channel }: Lookup): NonNullable<JobFilter['isVisible']> =>
+  (job) =>
+    services.access.may(caller.identity, 'viewer', toRoleScope(job, channel))
+
+export async function visibleJobs(lookup: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
+  const isVisible = await Promise.all(jobs.map(createVisibilityCheck(lookup)))
   return jobs.filter((_, i) => isVisible[i])
+}
+
+/** Lists the newest jobs that the caller may see, however many newer ones are hidden from them. */
+export async function listVisibleJobs(lookup: Lookup, filter: JobFilter): Promise<JobView[]> {
+  return visibleJobs(lookup, await lookup.services.jobs.list({ ...filter, isVisible: createVisibilityCheck(lookup) }))
 }
 
 /**
@@ -54,7 +62,7 @@ const maxLogLines = 200
 export async function findJob(lookup: Lookup, given: string | undefined): Promise<JobView> {
   const { jobs } = lookup.services
   if (given === undefined) {
-    const [recent] = await visibleJobs(lookup, await jobs.list({ limit: maxSearchedJobs }))
+    const [recent] = await listVisibleJobs(lookup, { limit: 1 })
     const scheduled = await visibleJobs(lookup, await listScheduledJobs(jobs))
     // `recent` is the newest visible job that isn't scheduled, if any. A scheduled job may have been created after it.
     const newest = scheduled.reduce((a, b) => (a && a.createdAt > b.createdAt ? a : b), recent)
@@ -63,7 +71,7 @@ export async function findJob(lookup: Lookup, given: string | undefined): Promis
   }
 
   const exact = await jobs.get(withJobPrefix(given))
-  const candidates = await visibleJobs(lookup, exact ? [exact] : await listRecentAndOpen(jobs))
+  const candidates = await visibleJobs(lookup, exact ? [exact] : await listRecentAndOpen(lookup))
   const job = chooseById(candidates, given, 'job list')
   if (!job) throw new UserError('unknown-job', { given })
   return job
@@ -73,11 +81,11 @@ export async function findJob(lookup: Lookup, given: string | undefined): Promis
  * Lists the recent jobs plus the unfinished and scheduled ones, without duplicates. This way a long-running or
  * scheduled job is still found after many newer jobs.
  */
-async function listRecentAndOpen(jobs: Services['jobs']): Promise<JobView[]> {
+async function listRecentAndOpen(lookup: Lookup): Promise<JobView[]> {
   const lists = await Promise.all([
-    jobs.list({ limit: maxSearchedJobs }),
-    jobs.list({ live: true, limit: maxSearchedJobs }),
-    listScheduledJobs(jobs),
+    listVisibleJobs(lookup, { limit: maxSearchedJobs }),
+    listVisibleJobs(lookup, { live: true, limit: Number.POSITIVE_INFINITY }),
+    listScheduledJobs(lookup.services.jobs),
   ])
   return [...new Map(lists.flat().map((job) => [job.id, job])).values()]
 }

@@ -155,6 +155,8 @@ test('jobs are seen and changed by the pools in which they work', async () => {
     { ...job, ...rest, id: 'j-lone', within: at(300) },
     { ...job, ...rest, id: 'j-none' },
   ]
+  // More newer jobs than the list has rows, none of which pat may see.
+  harness.jobs.views.unshift(...Array.from({ length: 120 }, (_, i) => ({ ...job, ...rest, id: `j-none${i}` })))
   const seen = JSON.stringify((await harness.say('job list', 'pat')).table?.rows)
   expect(seen).toContain('j-web')
   expect(seen).not.toMatch(/j-db|j-lone|j-none/)

@@ -116,6 +116,7 @@ const claimForSeconds = 12 * 3600
 const keepForSeconds = 30 * 24 * 3600
 /** Once the index has more jobs than this, the oldest finished ones are removed. */
 const maxStoredJobs = 5000
+const recordsPerPage = 50
 
 /**
  * Stores a new job, adds it to the index, and prunes the oldest finished jobs. Returns 0 and does nothing if the job
@@ -337,8 +338,16 @@ export class Runs {
   }
 
   /** Returns the job IDs, newest first. Jobs that are waiting for their scheduled time aren't included. */
-  async ids(limit: number = maxStoredJobs): Promise<string[]> {
-    return this.redis.zrevrange(this.#indexKey(), 0, limit - 1)
+  async ids(limit?: number): Promise<string[]> {
+    return this.redis.zrevrange(this.#indexKey(), 0, limit === undefined ? -1 : limit - 1)
+  }
+
+  /** Yields the records of these jobs in order. It reads them a page at a time, so that a search can stop early. */
+  async *records(ids: readonly string[]): AsyncGenerator<JobRecord> {
+    for (let start = 0; start < ids.length; start += recordsPerPage) {
+      const records = await Promise.all(ids.slice(start, start + recordsPerPage).map((id) => this.record(id)))
+      yield* records.filter((record) => record !== undefined)
+    }
   }
 
   /** Reads a job's record and status, but not its steps, in one round trip. */

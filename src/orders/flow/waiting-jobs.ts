@@ -48,6 +48,8 @@ export function withWaitingOrders(jobs: Jobs, services: DispatchServices): Jobs 
       // Merge by creation time, newest first, because `job cancel` without an ID picks the first job in this list.
       const merged = [...queued]
       for (const job of upcoming) {
+        if (filter.isVisible && !(await filter.isVisible(job))) continue
+
         const index = merged.findIndex(({ createdAt }) => createdAt < job.createdAt)
         merged.splice(index < 0 ? merged.length : index, 0, job)
       }
