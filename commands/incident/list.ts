@@ -12,7 +12,7 @@ import { describeState, incidentCardState, isOffOnPurpose } from '../../src/feat
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
-import type { Incident } from '../../src/features/incidents/incidents.ts'
+import { type Incident, isUnresolved } from '../../src/features/incidents/incidents.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -28,6 +28,7 @@ export default defineCommand({
       strings: {
         title: 'Incidents: {count}',
         none: 'No open incidents.',
+        moreOpen: 'Open incidents shown: the newest {shown} of {count}.',
         id: 'Id',
         what: 'Incident',
         began: 'Started',
@@ -41,6 +42,7 @@ export default defineCommand({
       strings: {
         title: 'Incidentes: {count}',
         none: 'No hay incidentes abiertos.',
+        moreOpen: 'Incidentes abiertos que se muestran: {shown} de {count}, desde el más reciente.',
         id: 'Id',
         what: 'Incidente',
         began: 'Inicio',
@@ -63,11 +65,14 @@ export default defineCommand({
   async plan(context) {
     const { args, caller, translate, services } = context
     const newest = await visibleIncidents(context)
-    // Query the open incidents separately, because an old one may still be open without being among the newest.
-    const listed = args.all ? newest : await visibleIncidents(context, { live: true })
-    const incidents = listed.slice(0, args.most)
+    const open = newest.filter(isUnresolved)
+    // Give the rows to the open incidents first, because one may be older than many resolved ones.
+    const candidates = args.all ? [...open, ...newest.filter((incident) => !isUnresolved(incident))] : open
+    const chosen = new Set(candidates.slice(0, args.most))
+    const incidents = newest.filter((incident) => chosen.has(incident))
 
-    const card: Answer = { title: translate('title', { count: incidents.length }) }
+    const card: Answer = { title: translate('title', { count: Math.max(incidents.length, open.length) }) }
+    if (open.length > args.most) card.text = translate('moreOpen', { shown: args.most, count: open.length })
     const hidesResolved = !args.all && newest.some(({ state }) => state === 'resolved')
     if (hidesResolved) card.actions = [commandButton('incident list all:true', translate('showResolved'))]
     if (incidents.length === 0) return answer(args.all ? card : { ...card, text: translate('none') })

@@ -7,7 +7,7 @@
  * file calls a job, has an empty ID, so we parse the results for each guest from its log.
  *
  * To limit the number of requests, we read these logs from each node:
- * 1. Its three newest failed tasks, and its last job if that failed.
+ * 1. Its 24 newest failed jobs, and the three newest failed tasks for one guest. Further failed jobs are `unknown`.
  * 2. Up to eight more jobs, newest first, as long as they could show that a failed guest has been backed up since.
  */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
@@ -17,7 +17,7 @@ import { withoutStoppedTasks } from '../../core/work/own-work.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
 import { type BackupResult, parseBackupLine } from '../watch/backup-results.ts'
 import { type CheckContext, daySeconds } from './check.ts'
-import { type Unknown, unknownAfter } from './unknown.ts'
+import { type Unknown, unknown, unknownAfter } from './unknown.ts'
 
 export interface GuestFailure {
   vmid: number
@@ -50,7 +50,9 @@ interface History {
 }
 
 const lookBackSeconds = 8 * daySeconds
-const maxFailedLogsPerNode = 3
+const maxFailedJobLogsPerNode = 24
+/** The log of a task for one guest only gives a better error message than its exit status. */
+const maxFailedGuestLogsPerNode = 3
 const maxLaterLogsPerNode = 8
 
 const isJob = ({ id }: Task): boolean => id === ''
@@ -72,6 +74,11 @@ export async function readBackupFailures(context: CheckContext): Promise<BackupF
     await requestEach(onlineNodes, (node) =>
       read(context, history, node).catch((error) => unknowns.push(unknownAfter(error, node))),
     )
+  }
+
+  // Only a failed job's log says which guests it failed for.
+  for (const [node, jobs] of history.unreadJobsByNode) {
+    if (!jobs.every(hasSucceeded)) unknowns.push(unknown('unread-backup-logs', node))
   }
 
   const guestFailures = listOpenFailures(context, history).map(({ vmid, task, error, nodes }): GuestFailure => {
@@ -97,15 +104,17 @@ export async function readBackupFailures(context: CheckContext): Promise<BackupF
 /** Adds a node's backup tasks to `history`, and reads the logs of the latest failed ones. */
 async function readNodeTasks(context: CheckContext, history: History, node: string): Promise<void> {
   const { proxmox, nowSeconds, installation, cluster } = context
-  const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: nowSeconds - lookBackSeconds, limit: 1000 })
+  const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: nowSeconds - lookBackSeconds })
   // Ignore the tasks that a user stopped through Quorum, which Proxmox lists as failed.
   const attempts = await withoutStoppedTasks(tasks, { work: installation?.work, cluster })
   const ended = attempts.filter(({ exit }) => exit !== undefined)
   // The tasks are listed newest first.
   const lastJob = ended.find(isJob)
-  const tasksToRead = ended
-    .filter((task) => !hasSucceeded(task))
-    .filter((task, index) => index < maxFailedLogsPerNode || task === lastJob)
+  const failed = ended.filter((task) => !hasSucceeded(task))
+  const tasksToRead = [
+    ...failed.filter(isJob).slice(0, maxFailedJobLogsPerNode),
+    ...failed.filter((task) => !isJob(task)).slice(0, maxFailedGuestLogsPerNode),
+  ]
 
   for (const task of ended) {
     const results = tasksToRead.includes(task) ? await readResults(proxmox, task) : []

@@ -52,6 +52,7 @@ const en = {
     'unread-storage': 'the storage {detail} cannot be read.',
     'disabled-storage': 'the storage {detail} cannot be read, because it is disabled.',
     'unread-history': 'no forecast, because the statistics cannot be read.',
+    'unread-backup-logs': 'so many backup jobs have failed that the older logs were not read.',
     'unread-placement': 'the replication job or the resource mapping (Mapping.Audit) cannot be read.',
     'reused-vmid': 'the notes of the backup do not name the guest, so it may be of an earlier guest with that VMID.',
     'out-of-reach':
@@ -111,6 +112,7 @@ export const texts = defineTexts({
       'unread-storage': 'no se puede leer el almacenamiento {detail}.',
       'disabled-storage': 'no se puede leer el almacenamiento {detail}, porque está desactivado.',
       'unread-history': 'sin pronóstico, porque no se pueden leer las estadísticas.',
+      'unread-backup-logs': 'fallaron tantos trabajos de respaldo que no se leyeron los registros más antiguos.',
       'unread-placement': 'no se puede leer el trabajo de replicación o el mapeo de recursos (Mapping.Audit).',
       'reused-vmid': 'las notas del respaldo no nombran al guest, así que puede ser de un guest anterior con ese VMID.',
       'out-of-reach':

@@ -15,6 +15,7 @@ export interface Unknown {
     | 'unread-storage'
     | 'disabled-storage'
     | 'unread-history'
+    | 'unread-backup-logs'
     | 'unread-placement'
     | 'reused-vmid'
     | 'out-of-reach'
