@@ -20,7 +20,13 @@ import {
   stopGuestAgent,
   vanishGuest,
 } from './faults/guest-faults.ts'
-import { cutQnetdHost, exhaustMemory, hangNetworkCard, splitNetwork } from './faults/node-faults.ts'
+import {
+  bootWithoutCorosync,
+  cutQnetdHost,
+  exhaustMemory,
+  hangNetworkCard,
+  splitNetwork,
+} from './faults/node-faults.ts'
 import { fillStorage, freeStorage } from './faults/storage-faults.ts'
 import { labState } from './lab-state.ts'
 import { fillFileSystem } from './model/file-systems.ts'
@@ -52,6 +58,7 @@ const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {
   'hung-card': hangNetworkCard,
   split: splitNetwork,
   'qnetd-host-cut': cutQnetdHost,
+  'no-corosync': bootWithoutCorosync,
   'out-of-memory': exhaustMemory,
   'power-key': (sim, node) => shutDown(sim, node, 'shutdown', 'power-key'),
   poweroff: (sim, node) => shutDown(sim, node, 'shutdown', 'shell'),

@@ -29,7 +29,8 @@ export const routes: Routes = {
 }
 
 function getStatus(ctx: Context): Json {
-  const { corosync } = ctx.config
+  // Proxmox takes the members from the running corosync. Without it, a node responds as if it were standalone.
+  const corosync = ctx.node.lacksCorosync ? undefined : ctx.config.corosync
   const members = clusterNodes(ctx.sim, ctx.node).map((node) => ({
     id: `node/${node.name}`,
     type: 'node',

@@ -1,10 +1,11 @@
 /**
- * Injects faults into a simulated node: a hung network card, exhausted memory, a network split and the loss of the
- * QDevice (an external tie-breaker for quorum). Plain power cuts, network cuts and shutdowns are in `node-power.ts`.
+ * Injects faults into a simulated node: a hung network card, exhausted memory, a boot without corosync, a network split
+ * and the loss of the QDevice (an external tie-breaker for quorum). Plain power cuts, network cuts and shutdowns are in
+ * `node-power.ts`.
  */
 
 import { MIB } from '../base/sizes.ts'
-import { cutPower, disconnect } from '../endpoints/nodes/node-power.ts'
+import { cutPower, disconnect, powerOn } from '../endpoints/nodes/node-power.ts'
 import { daemonPid, writeLog } from '../logs/journal.ts'
 import { CARD_HANG, oomKill } from '../logs/kernel-messages.ts'
 import { unitOutOfMemory } from '../logs/system-messages.ts'
@@ -37,6 +38,15 @@ export function exhaustMemory(sim: SimCluster, node: SimNode): void {
     writeLog({ sim, node }, [...oomKill(victim), ...unitOutOfMemory(sim, unit)])
   }
   cutPower(sim, node)
+}
+
+/** Resets the node, and makes corosync fail in this and later boots, until someone starts its service. */
+export function bootWithoutCorosync(sim: SimCluster, node: SimNode): void {
+  if (!node.config.corosync) throw new RangeError(`${node.name} is in no cluster.`)
+
+  cutPower(sim, node)
+  node.lacksCorosync = true
+  powerOn(sim, node)
 }
 
 /**

@@ -186,6 +186,11 @@ export interface SimNode {
   member: boolean
   /** Whether corosync on this node has noticed that it has lost contact with the others. */
   isolated: boolean
+  /**
+   * Set if corosync fails when the node boots, until its service is started. The node then knows no members and has no
+   * quorum, although its network works and it still has its copy of `/etc/pve`.
+   */
+  lacksCorosync?: true
   /** Set if the network is cut only towards the other nodes, so that the node can still reach the QDevice. */
   isSplit?: true
   /** Set if the node's `corosync-qdevice` service has exited (which a reboot fixes), or can't reach its server. */
@@ -336,12 +341,12 @@ export const nodeByName = (sim: SimCluster, name: string) => sim.nodes.find((nod
 export const getVisibleConfig = (node: SimNode): ClusterConfig => node.frozen ?? node.config
 
 /**
- * Returns all nodes of the node's cluster, online or not, in the order of `corosync.conf`. For a standalone node,
- * returns just that node.
+ * Returns all nodes of the node's cluster, online or not, in the order of `corosync.conf`. For a standalone node or
+ * one without corosync, returns just that node.
  */
 export function clusterNodes(sim: SimCluster, node: SimNode): SimNode[] {
   const corosync = getVisibleConfig(node).corosync
-  if (!corosync) return [node]
+  if (!corosync || node.lacksCorosync) return [node]
   return corosync.nodes.flatMap(({ name }) => nodeByName(sim, name) ?? [])
 }
 
@@ -355,6 +360,7 @@ export function seesOnline(viewer: SimNode, other: SimNode): boolean {
 export function isQuorate(sim: SimCluster, node: SimNode): boolean {
   const corosync = getVisibleConfig(node).corosync
   if (!corosync) return true
+  if (node.lacksCorosync) return false
 
   // Quorum is a strict majority of the expected votes, such as 2 of 3 or 3 of 4. Only visible nodes cast theirs.
   let votes = 0

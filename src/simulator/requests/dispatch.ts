@@ -151,7 +151,11 @@ async function findTargetNode(
   const name = facts.proxyTo === undefined ? undefined : String(given[facts.proxyTo] ?? '')
   if (name === undefined || name === 'localhost' || name === entry.name) return entry
 
-  const node = clusterNodes(sim, entry).find((member) => member.name === name)
+  // A node without corosync looks up the name instead, and still trusts its cluster's certificates.
+  const peers = entry.lacksCorosync
+    ? sim.nodes.filter(({ config }) => config === entry.config)
+    : clusterNodes(sim, entry)
+  const node = peers.find((member) => member.name === name)
   if (!node) throw await notAMemberFault(sim, entry, name)
   if (!canReach(entry, node) || lacksProxy(node)) throw await unreachableFault(sim, entry, node)
   if (node.lacksCertificate || reachesOldWorker(sim, node)) throw untrustedFault()

@@ -57,8 +57,14 @@ function quorumEntry(ctx: Context) {
   return { id: 'quorum', type: 'quorum', node: ctx.node.name, status, quorate: bit(quorate) }
 }
 
-const isFresh = (ctx: Context, timestamp: number | undefined) =>
-  timestamp !== undefined && ctx.now - timestamp <= STALE_AFTER_SECONDS && timestamp - ctx.now <= MAX_DRIFT_SECONDS
+/** Returns a timestamp's age by the responding node's clock, although another node's clock may have written it. */
+const measureAge = ({ now, node }: Context, timestamp: number) => now + (node.clockAhead ?? 0) - timestamp
+
+function isFresh(ctx: Context, timestamp: number | undefined) {
+  if (timestamp === undefined) return false
+  const age = measureAge(ctx, timestamp)
+  return age <= STALE_AFTER_SECONDS && -age <= MAX_DRIFT_SECONDS
+}
 
 /** Returns the disarm state, or `undefined` if HA isn't disarmed. Releases before Proxmox VE 9 can't disarm it. */
 const findDisarmState = (ctx: Context) => (runsPve9(ctx) ? ctx.config.ha.manager.disarm : undefined)
@@ -79,8 +85,9 @@ const STALE_TEXT = 'old timestamp - dead?'
 
 /** Returns the `fresh` or `stale` text depending on the timestamp's age, or a warning if it is in the future. */
 function describeAge(ctx: Context, timestamp: number, texts: { fresh: string; stale: string }) {
-  if (timestamp - ctx.now > MAX_DRIFT_SECONDS) return 'detected time drift!'
-  return ctx.now - timestamp > STALE_AFTER_SECONDS ? texts.stale : texts.fresh
+  const age = measureAge(ctx, timestamp)
+  if (-age > MAX_DRIFT_SECONDS) return 'detected time drift!'
+  return age > STALE_AFTER_SECONDS ? texts.stale : texts.fresh
 }
 
 /** Formats a Unix timestamp like Perl's `localtime`, but in UTC: `Sun Nov 22 21:18:12 2026`. */

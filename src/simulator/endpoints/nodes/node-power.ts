@@ -115,8 +115,8 @@ function scheduleMembershipUpdate(sim: SimCluster, node: SimNode) {
  * cut off from its cluster.
  */
 function updateMembership(sim: SimCluster, node: SimNode) {
-  const isMember = isRunning(node) && node.network === 'up'
-  const isIsolated = isRunning(node) && node.network === 'cut' && node.config.corosync !== undefined
+  const isMember = isRunning(node) && canJoin(node)
+  const isIsolated = isRunning(node) && !canJoin(node) && node.config.corosync !== undefined
   if (isMember === node.member && isIsolated === node.isolated) return
 
   function applyMembership(): void {
@@ -126,6 +126,15 @@ function updateMembership(sim: SimCluster, node: SimNode) {
   }
   trackQuorum(sim, node, () => logMembershipChange(sim, node, applyMembership))
   emit(sim, { kind: 'membership', node })
+}
+
+const canJoin = (node: SimNode): boolean => node.network === 'up' && !node.lacksCorosync
+
+/** Starts corosync on a node that has booted without it, so that the node joins its cluster again. */
+export function startCorosync(sim: SimCluster, node: SimNode) {
+  if (!node.lacksCorosync) return
+  delete node.lacksCorosync
+  sim.clock.after(SECONDS.join, () => updateMembership(sim, node))
 }
 
 /** Boots the node. Does nothing unless it is off, able to start (no `staysOff` fault), and its UPS isn't empty. */
@@ -172,7 +181,7 @@ function listBootSteps(sim: SimCluster, node: SimNode): BootStep[] {
     node.power = 'on'
     node.bootAwaits = 'api'
     logServicesStart({ sim, node }, sim.clock.now())
-    if (node.config.corosync && node.network === 'cut') freeze(sim, node)
+    if (node.config.corosync && !canJoin(node)) freeze(sim, node)
     // A cluster's node counts as isolated until the next step lets it join.
     node.isolated = node.config.corosync !== undefined
     emit(sim, { kind: 'power', node })

@@ -5,12 +5,14 @@
  *
  * - The high availability (HA) daemons really stop and start.
  * - Restarting `pveproxy` creates the node's certificate if it is missing, and interrupts the API of a slow node.
+ * - Starting `corosync` brings back a node that has booted without it.
  * - Restarting `chrony` corrects the clock.
  */
 
 import { emit, type SimNode } from '../../model/model.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import { interruptApi, renewCertificate } from '../../system/join.ts'
+import { startCorosync } from './node-power.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/services': ({ node }) => Object.keys(DESCRIPTIONS).map((service) => stateOf(node, service)),
@@ -55,7 +57,7 @@ function stateOf(node: SimNode, service: string) {
     return { ...base, state: 'dead', 'active-state': 'inactive', 'unit-state': 'not-found' }
   }
   // Corosync doesn't run on a node that isn't in a cluster.
-  const isApplicable = service !== 'corosync' || node.config.corosync !== undefined
+  const isApplicable = service !== 'corosync' || (node.config.corosync !== undefined && !node.lacksCorosync)
   const isRunning = isApplicable && node.services.get(service) !== 'stopped'
   return {
     ...base,
@@ -82,6 +84,7 @@ function control(ctx: Context, action: 'start' | 'stop' | 'restart' | 'reload') 
       interruptApi(sim, node)
       await task.sleep(node.slowRestartSeconds)
     }
+    if (service === 'corosync' && action !== 'stop') startCorosync(sim, node)
     if (service === 'chrony' && action === 'restart') delete node.clockAhead
     node.services.set(service, action === 'stop' ? 'stopped' : 'running')
   })
