@@ -9,8 +9,9 @@
  * - `impact pve1` shows which guests HA would restart where, and whether the cluster and Ceph would keep working.
  */
 import { z } from 'zod'
-import { disarmedState } from '../src/cluster/guests/ha-state.ts'
+import { disarmedState, judgeHaSnapshot } from '../src/cluster/guests/ha-state.ts'
 import { type PlacementFacts, readPlacementAhead, readPlacementFacts } from '../src/cluster/guests/prediction.ts'
+import { listWrongClocks } from '../src/cluster/ha/describe-protection.ts'
 import { readEachNodeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
 import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts'
 import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
@@ -19,9 +20,10 @@ import { locateQuorumIn } from '../src/cluster/ha/prediction/own-loss.ts'
 import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { closestMatches } from '../src/core/closest-matches.ts'
-import { answer, defineCommand, type PlanContext } from '../src/core/command.ts'
+import { type Answer, answer, defineCommand, type PlanContext } from '../src/core/command.ts'
 import { hasLeftCluster, listRemainingNodes, pickClockNode } from '../src/core/evidence/node-liveness.ts'
-import { defineTexts } from '../src/core/language.ts'
+import { defineTexts, type Language } from '../src/core/language.ts'
+import { rewriteFields } from '../src/core/message.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
@@ -134,7 +136,7 @@ export default defineCommand({
       const { stops, snapshot } = await readEachNodeStop(proxmox, { nodes: remainingNodes, kind }, needsConfig, signal)
       const facts = await readFacts(snapshot)
       const losses = stops.map((stop) => ({ stop, facts }))
-      return answer(anyNodeImpactCard(losses, context, await sparesReading))
+      return answer(withWrongClocks(anyNodeImpactCard(losses, context, await sparesReading), snapshot, caller.language))
     }
 
     // Look the name up as both a node and a storage. A node wins if both exist.
@@ -165,9 +167,19 @@ export default defineCommand({
     }
 
     const { snapshot: placement, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
-    return answer(nodeImpactCard(stop, await readFacts(placement), context))
+    const card = nodeImpactCard(stop, await readFacts(placement), context)
+    return answer(withWrongClocks(card, placement, caller.language))
   },
 })
+
+/** Names any wrong clock, because Proxmox's interface shows a dead HA service there, which contradicts the card. */
+function withWrongClocks(card: Answer, { ha }: PlacementFacts, language: Language): Answer {
+  const faults = listWrongClocks(judgeHaSnapshot(ha), language)
+  if (faults.length === 0) return card
+
+  const field = { name: 'HA', value: faults.map(({ text }) => text).join('\n'), tone: 'warning' } as const
+  return rewriteFields({ state: 'info', ...card }, (fields) => [...fields, field])
+}
 
 /**
  * The most guest configurations to read when comparing all nodes, since each takes a request. For an HA-managed guest

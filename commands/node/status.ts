@@ -218,12 +218,13 @@ export default defineCommand({
 function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly Node[]): HaVerdict {
   if (!entries.isKnown) return { ...judgeHa([]), manager: { verdict: 'unknown', reason: entries.reason } }
 
-  const { manager, lrms, guests } = judgeHa(entries.value, listAbsentNodes(nodes))
+  const { manager, lrms, guests, clockOffsets } = judgeHa(entries.value, listAbsentNodes(nodes))
   const sids = new Set(entries.value.filter((entry) => entry.node === node).map(({ sid }) => sid))
   return {
     manager,
     lrms: new Map([...lrms].filter(([name]) => name === node)),
     guests: new Map([...guests].filter(([sid]) => sids.has(sid))),
+    clockOffsets: new Map([...clockOffsets].filter(([name]) => name === node)),
   }
 }
 

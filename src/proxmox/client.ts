@@ -31,6 +31,7 @@ import { withClusterProof } from './cluster-identity.ts'
 import { PveError, TfaRequired } from './errors/errors.ts'
 import { nodeReads } from './find-nodes.ts'
 import { createAffinityReader } from './ha-affinities.ts'
+import { withCheckedClocks } from './ha-clocks.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { Auth } from './http/credentials.ts'
 import { Endpoints, endpointOrigin } from './http/endpoints.ts'
@@ -43,6 +44,7 @@ import { MissingStatistics } from './missing-statistics.ts'
 import type { Proxmox, ProxmoxAccess, ProxmoxRoot, ProxmoxWriter } from './port.ts'
 import { withoutRemovedNodes } from './removed-nodes.ts'
 import { parseReply } from './replies/parse.ts'
+import { addUnlistedMembers } from './without-corosync.ts'
 
 export interface ProxmoxOptions {
   /** The cluster's name in our configuration. */
@@ -177,7 +179,22 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
   const clusterCalls = clusterReads(client)
   const capabilities = new CapabilityProbe(() => clusterCalls.version(), now)
   const missingStatistics = new MissingStatistics(client)
-  const { getMembers, ...nodeCalls } = nodeReads(client, endpoints, clusterCalls.joinInfo, options.nodes)
+  const { getMembers, getAbsentNodes, ...nodeCalls } = nodeReads(
+    client,
+    endpoints,
+    clusterCalls.joinInfo,
+    options.nodes,
+  )
+  const hostCalls = hostReads(client)
+  const haCalls = withCheckedClocks(haReads(client), { nodeTime: hostCalls.nodeTime, getAbsentNodes })
+
+  /** Reads the resource list. Fills in missing members, and the guests and nodes that have no current statistics. */
+  async function resources(callOptions?: CallOptions) {
+    const listed = await clusterCalls.resources(callOptions)
+    const readStatus = () => nodeCalls.clusterStatus(callOptions)
+    const completed = await addUnlistedMembers(listed, options.nodes?.names ?? 'unknown', readStatus)
+    return missingStatistics.fill(completed, callOptions)
+  }
 
   const reads = {
     cluster: options.cluster,
@@ -190,15 +207,13 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
     ...backupReads(client),
     ...cephReads(client),
     ...clusterCalls,
-    // Fill in the guests and nodes for which Proxmox has no current statistics, by asking the nodes directly.
-    resources: async (callOptions?: CallOptions) =>
-      missingStatistics.fill(await clusterCalls.resources(callOptions), callOptions),
+    resources,
     ...guestReads(client),
     // Hide the nodes that HA still lists although they have been removed from the cluster.
-    ...withoutRemovedNodes(haReads(client), getMembers),
+    ...withoutRemovedNodes(haCalls, getMembers),
     haAffinities: createAffinityReader(haReads(client), now),
     ...healthReads(client),
-    ...hostReads(client),
+    ...hostCalls,
     ...nodeCalls,
     ...qdeviceReads(client, endpoints),
     ...storageReads(client),

@@ -9,7 +9,7 @@
  * address, also called an origin), and which nodes are outside the quorum and should be tried last.
  */
 import { hasQuorum, listAbsentNodes } from '../core/evidence/node-liveness.ts'
-import { observe } from '../core/observed.ts'
+import { bestEffort, observe } from '../core/observed.ts'
 import type { Client } from './calls/api.ts'
 import { isGatewayStatus, PveError } from './errors/errors.ts'
 import { askAgainIfSlow } from './http/ask-again.ts'
@@ -19,6 +19,7 @@ import type { RequestOptions } from './http/engine.ts'
 import { KnownNodes } from './http/known-nodes.ts'
 import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
 import { HaStatusReply } from './replies/ha.ts'
+import { createStatusCompleter } from './without-corosync.ts'
 
 interface ReachOptions extends CallOptions {
   /**
@@ -37,16 +38,24 @@ export function nodeReads(
 ) {
   /** The latest status request from an outside caller, which `getMembers` waits for. */
   let newestStatus: Promise<unknown> = Promise.resolve()
+  const completeStatus = createStatusCompleter({ api, read })
 
   /** Reads the cluster status, and records what it reveals about the endpoints and the cluster's members. */
   async function clusterStatus(options?: RequestOptions): Promise<ClusterStatus> {
     const call = api(options).cluster.status.$get()
-    const status = await read(ClusterStatusReply, call)
+    const reported = await read(ClusterStatusReply, call)
     // Awaiting the call again sends nothing. It tells us which address responded.
     const { endpoint } = await call
+    const status = await completeStatus(reported, { ...options, only: endpoint })
     const { cluster, members } = status
     endpoints.identify(endpoint, members)
     knownNodes.noteNames(members)
+
+    // A node without corosync is never part of the quorum, even if it has been forced to accept changes.
+    if (cluster && !reported.cluster) {
+      endpoints.noteWithoutCorosync(reported.members.map(({ name }) => name))
+      return status
+    }
 
     const offline = listAbsentNodes(members)
     const isMajorityOnline = 2 * offline.length < members.length
@@ -145,6 +154,12 @@ export function nodeReads(
     async getMembers(): Promise<readonly string[] | 'unknown'> {
       await pace.tryWithin('urgent', () => newestStatus)
       return knownNodes.confirmedNames
+    },
+    /** Returns the nodes that have left the cluster. Only sends a request if no quorate node has just listed them. */
+    async getAbsentNodes(options?: CallOptions): Promise<readonly string[]> {
+      await pace.tryWithin('urgent', () => newestStatus)
+      if (!endpoints.recentlyAbsentNodes) await bestEffort(clusterStatus(options), 'no node is known to be absent')
+      return endpoints.recentlyAbsentNodes ?? []
     },
     /** Queries every node except `nodes` in parallel for its view of the cluster. Omits nodes that don't respond. */
     otherStatuses: (nodes: readonly string[], options?: CallOptions) =>

@@ -113,8 +113,8 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
   }
 
   async function findRoute(status: ClusterStatus): Promise<Route> {
-    // Any route will do if the node has quorum or is a standalone host, which has no `cluster`.
-    if (status.cluster?.quorate !== false) {
+    // Any route will do if the node has quorum.
+    if (status.cluster?.quorate) {
       othersDeadUntilMs = 0
       return {}
     }
@@ -122,7 +122,12 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
     // Query the other nodes even if we won't wait for them, so that the next check knows when one of them is back.
     const areOthersKnownDead = now() < othersDeadUntilMs
     const otherStatuses = askOtherNodes(listSide(status))
-    return chooseRoute(areOthersKnownDead ? [status] : [status, ...(await otherStatuses)])
+    const statuses = areOthersKnownDead ? [status] : [status, ...(await otherStatuses)]
+
+    // A host that says that it is in no cluster may have been taken out of ours. Only believe it if we know no other
+    // node that has quorum.
+    const isStandalone = !status.cluster && !statuses.some(({ cluster }) => cluster?.quorate)
+    return isStandalone ? {} : chooseRoute(statuses)
   }
 
   /** Queries the nodes outside `localSide`. If none responds, they count as dead for `knownDeadForMs`. */

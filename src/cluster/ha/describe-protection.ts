@@ -27,6 +27,12 @@ const texts = defineTexts({
     },
     frozen: { summary: '{count} guests in HA state "freeze"', text: 'HA recovers no guest in the state "freeze".' },
     'not-found': { summary: '{count} guests of HA not found', text: 'HA manages a guest that no longer exists.' },
+    clock: {
+      summary: 'wrong clock on {node}',
+      ahead: 'The clock of {node} is {seconds} s ahead. HA works all the same. To correct it: `node sync-time {node}`',
+      behind:
+        'The clock of {node} is {seconds} s behind. HA works all the same. To correct it: `node sync-time {node}`',
+    },
     unknown: { summary: 'state of HA unknown', text: 'Whether HA protects its guests is unknown: {reason}' },
   },
   es: {
@@ -43,6 +49,13 @@ const texts = defineTexts({
       text: 'HA no recupera ningún guest en el estado «freeze».',
     },
     'not-found': { summary: 'HA no encuentra {count} guests', text: 'HA administra un guest que ya no existe.' },
+    clock: {
+      summary: 'reloj incorrecto en {node}',
+      ahead:
+        'El reloj de {node} está {seconds} s adelantado. HA funciona igual. Para corregirlo: `node sync-time {node}`',
+      behind:
+        'El reloj de {node} está {seconds} s atrasado. HA funciona igual. Para corregirlo: `node sync-time {node}`',
+    },
     unknown: { summary: 'estado de HA desconocido', text: 'No se sabe si HA protege a sus guests: {reason}' },
   },
 })
@@ -82,5 +95,14 @@ export function listHaFaults(ha: HaVerdict, language: Language): HaFault[] {
     const count = listGuestsWithGap(ha, gap).length
     if (count > 0) faults.push({ summary: interpolate(summary, { count }), text })
   }
-  return faults
+  return [...faults, ...listWrongClocks(ha, language)]
+}
+
+/** Names the clocks that make Proxmox's own interface show a working HA service as dead or drifting. */
+export function listWrongClocks({ clockOffsets }: HaVerdict, language: Language): HaFault[] {
+  const { summary, ahead, behind } = texts[language].clock
+  return [...clockOffsets].map(([node, offset]) => ({
+    summary: interpolate(summary, { node }),
+    text: interpolate(offset > 0 ? ahead : behind, { node, seconds: Math.abs(offset) }),
+  }))
 }

@@ -4,7 +4,8 @@
  * Being in the HA configuration isn't enough. The cluster must have quorum, the HA manager (CRM) must be running on one
  * node to make decisions, each node's local resource manager (LRM) must be running to execute them, and HA must be
  * armed. When these services die, Proxmox keeps listing their last states, and the only sign is in the status text:
- * `pve2 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)`.
+ * `pve2 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)`. A wrong clock gives the same text, so the client
+ * checks it before we get the entries (see `src/proxmox/ha-clocks.ts`).
  *
  * Any state that we don't recognize results in the verdict `unknown`, never `protected`.
  */
@@ -16,6 +17,8 @@ interface HaStatusEntry {
   node: string
   status?: string
   timestamp?: number
+  /** How many seconds the clock that wrote `timestamp` is ahead of the others, if it was found to differ. */
+  clockOffset?: number
   quorate?: boolean
   sid?: string
   /**
@@ -62,6 +65,8 @@ export interface HaVerdict {
   lrms: ReadonlyMap<string, LrmVerdict>
   /** The guests by HA service ID, such as `vm:100`. */
   guests: ReadonlyMap<string, Protection>
+  /** How many seconds each wrong clock is ahead, by node name. HA works there all the same. */
+  clockOffsets: ReadonlyMap<string, number>
 }
 
 /** Proxmox considers an HA service dead after this many seconds without an update. */
@@ -108,7 +113,8 @@ const requestedStates = ['started', 'enabled', 'stopped', 'disabled']
 /** Matches the statuses of an LRM that is running, such as `active` or `maintenance mode`. */
 const liveLrmStatus =
   /^(?:active|idle|wait_for_agent_lock|maintenance|(?:maintenance|restart|reboot|shutdown|disarm) mode)$/
-const staleStatus = 'old timestamp - dead?'
+export const staleStatus = 'old timestamp - dead?'
+export const driftStatus = 'detected time drift!'
 
 export const isFamiliarHaState = (state: string): boolean =>
   supervisedStates.has(state) || gapByState.has(state) || ['queued', 'ignored', 'deleting'].includes(state)
@@ -129,7 +135,20 @@ export function judgeHa(entries: readonly HaStatusEntry[], absentNodes: readonly
   for (const entry of entries) {
     if (entry.sid !== undefined) guests.set(entry.sid, judgeService(entry, clusterProtection, lrms.get(entry.node)))
   }
-  return { manager, lrms, guests }
+  const clockOffsets = new Map(entries.flatMap(({ node, clockOffset }) => (clockOffset ? [[node, clockOffset]] : [])))
+  return { manager, lrms, guests, clockOffsets }
+}
+
+/** Returns whether the entry looks dead or ahead of time, both of which a wrong clock can cause. */
+export function hasDoubtfulTimestamp(entry: HaStatusEntry, entries: readonly HaStatusEntry[]): boolean {
+  if (entry.timestamp === undefined) return false
+
+  const status = parseStatus(entry)
+  if (status === staleStatus || status === driftStatus) return true
+  // Proxmox's label hides the age of an LRM in maintenance mode.
+  if (entry.type === 'lrm') return !isLrmReporting(entry.node, entries)
+  // Without guests, a manager that has stopped writing is labelled `idle`, and nothing depends on it.
+  return status === 'active' && secondsSinceManagerUpdate(entries) > silentAfterSeconds
 }
 
 export const protectionOf = ({ guests }: HaVerdict, sid: string): Protection =>
@@ -172,15 +191,28 @@ export function judgeLrm(entry: HaStatusEntry): LrmVerdict {
 }
 
 /**
+ * Returns whether the node's LRM has written its status about as recently as the manager. Unlike `judgeLrm`, this also
+ * notices a dead LRM in maintenance mode, whose label doesn't change.
+ */
+export function isLrmReporting(node: string, entries: readonly HaStatusEntry[]): boolean {
+  const lrm = entries.find((entry) => entry.type === 'lrm' && entry.node === node)
+  const master = entries.find(({ type }) => type === 'master')
+  if (lrm?.timestamp === undefined || parseStatus(lrm) === staleStatus) return false
+  return toClusterTime(master ?? lrm) - toClusterTime(lrm) <= silentAfterSeconds
+}
+
+/**
  * Returns the seconds since the manager last updated its status, using the newest LRM timestamp as the current time.
  */
 export function secondsSinceManagerUpdate(entries: readonly HaStatusEntry[]): number {
   const lrms = entries.filter(({ type, status }) => type === 'lrm' && !status?.includes('time drift'))
-  const now = Math.max(0, ...lrms.map(({ timestamp }) => timestamp ?? 0))
+  const now = Math.max(0, ...lrms.map(toClusterTime))
 
-  const updatedAt = entries.find(({ type }) => type === 'master')?.timestamp ?? now
-  return Math.max(0, now - updatedAt)
+  const master = entries.find(({ type }) => type === 'master')
+  return master?.timestamp === undefined ? 0 : Math.max(0, now - toClusterTime(master))
 }
+
+const toClusterTime = ({ timestamp = 0, clockOffset = 0 }: HaStatusEntry): number => timestamp - clockOffset
 
 /** Checks the conditions that apply to all guests. Proxmox releases that can't disarm HA have no `fencing` entry. */
 function judgeCluster(entries: readonly HaStatusEntry[], manager: ManagerVerdict): Protection {
@@ -225,6 +257,6 @@ const parseStatus = ({ status = '' }: HaStatusEntry): string => /\(([^,)]*)/.exe
 
 /** Returns the `unknown` verdict for a status that is either one of Proxmox's error messages or unfamiliar to us. */
 function toUnknownVerdict(status: string): UnknownVerdict {
-  const isErrorMessage = status === 'detected time drift!' || status === 'unable to read lrm status'
+  const isErrorMessage = status === driftStatus || status === 'unable to read lrm status'
   return { verdict: 'unknown', reason: unobserved(isErrorMessage ? 'error' : 'unfamiliar', status).reason }
 }

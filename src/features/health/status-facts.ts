@@ -15,7 +15,7 @@ import { isCephType } from '../../cluster/storage/storage-types.ts'
 import type { CommonPlanContext } from '../../core/command.ts'
 import { judgeGuest } from '../../core/evidence/guest-condition.ts'
 import type { HiddenList } from '../../core/evidence/hidden-lists.ts'
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { mapObserved, type Observed, observe } from '../../core/observed.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
@@ -92,8 +92,24 @@ export async function readStatusFacts(context: CommonPlanContext): Promise<Statu
   const shownIncidents = mapObserved(openIncidents, (open) =>
     open.filter((incident) => !isOnlyAboutNodes(incident, spares)),
   )
-  const cutOffNodes = listCutOffNodes(openIncidents.isKnown ? openIncidents.value : [])
+  const cutOffNodes = await readCutOffNodes(context, readings)
   return { ...readings, cluster, shownIncidents, cutOffNodes, shutdown, powerJobs, explainingJobs, signals }
+}
+
+/**
+ * Returns the nodes that are on, but outside the cluster. Asking a node that is off takes the whole timeout, so we take
+ * the answer from the node's incident if it has one.
+ */
+async function readCutOffNodes(
+  { proxmox, signal }: CommonPlanContext,
+  { nodes, spares, openIncidents }: Listing & OwnRecords,
+): Promise<string[]> {
+  const incidents = openIncidents.isKnown ? openIncidents.value : []
+  const unexplainedNodes = listAbsentNodes(nodes).filter(
+    (name) => !spares.includes(name) && !incidents.some(({ node }) => node === name),
+  )
+  const answeringNodes = await proxmox.cutOffNodes(unexplainedNodes, { signal, wait: 'glance' })
+  return [...new Set([...listCutOffNodes(incidents), ...answeringNodes])]
 }
 
 async function readListing({ proxmox, signal }: CommonPlanContext): Promise<Listing> {

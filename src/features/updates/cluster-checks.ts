@@ -12,12 +12,12 @@ import { predictQuorum } from '../../cluster/ha/prediction/quorum-outcome.ts'
 import { isQdeviceFaulty, listNodesWithView, type Voters } from '../../cluster/hosts/quorum.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
 import { findStorageFaults, getStorageKey } from '../../cluster/storage/lost-storages.ts'
-import { isFamiliarHaState, silentAfterSeconds } from '../../core/evidence/ha-protection.ts'
+import { isFamiliarHaState, isLrmReporting } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
-import type { ManagerStatus, Proxmox } from '../../proxmox/port.ts'
+import type { HaEntry, ManagerStatus, Proxmox } from '../../proxmox/port.ts'
 import { updateError } from './texts.ts'
 import type { UpdateContext } from './update-job.ts'
 
@@ -35,7 +35,7 @@ export async function requireHealthy(
   const voters = await readVoters(proxmox, {})
   requireSpareVotes(voters, nodes, absentNodes)
 
-  const manager = await proxmox.managerStatus()
+  const [manager, entries] = await Promise.all([proxmox.managerStatus(), proxmox.haStatus()])
   const services = Object.entries(manager.services).map(([sid, { state }]) => ({ sid, state }))
   // HA: refuse if a guest is in a state that we don't know, since we can't tell whether it is safe.
   const unfamiliar = services.find(({ state = '' }) => !isFamiliarHaState(state))
@@ -63,7 +63,7 @@ export async function requireHealthy(
   })
 
   // If there are HA guests, HA must regard every online node as available.
-  const unknownToHa = voters.members.filter(isUp).find(({ name }) => !isKnownToHa(name, manager))
+  const unknownToHa = voters.members.filter(isUp).find(({ name }) => !isKnownToHa(name, manager, entries))
   if (unknownToHa && services.length > 0) throw updateError('update-ha-service', { node: unknownToHa.name })
   return voters
 }
@@ -100,11 +100,10 @@ export function requireSpareVotes(voters: Voters, nodes: readonly string[], abse
  * Returns whether HA considers the node available. After a reboot, the node's HA service (LRM) and then the HA manager
  * each need one round before the node can get its guests back.
  */
-function isKnownToHa(node: string, { nodes, lrms, timestamp = 0 }: ManagerStatus): boolean {
+function isKnownToHa(node: string, { nodes, lrms }: ManagerStatus, entries: readonly HaEntry[]): boolean {
   const state = nodes[node]
   const lrm = lrms[node]
-  if (state === undefined || lrm?.timestamp === undefined) return false
-  if (timestamp - lrm.timestamp > silentAfterSeconds) return false
+  if (state === undefined || !lrm || !isLrmReporting(node, entries)) return false
   return state === 'online' || (state === 'maintenance' && lrm.mode === 'maintenance')
 }
 

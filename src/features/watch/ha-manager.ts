@@ -61,8 +61,9 @@ function acceptTimestamp(ha: ManagerState, snapshot: ClusterSnapshot): boolean {
   if (!manager || (ha.master !== undefined && manager.timestamp === undefined)) return false
 
   const master = snapshot.ha?.find(({ type }) => type === 'master')
-  // Store 0 for a master whose clock was ahead, since its timestamps can't be compared with its successor's.
-  const timestamp = master?.status.includes('time drift') ? 0 : (manager.timestamp ?? 0)
+  // Store 0 for a master with a wrong clock, since its timestamps can't be compared with those of another master.
+  const hasWrongClock = master?.clockOffset !== undefined || master?.status.includes('time drift')
+  const timestamp = hasWrongClock ? 0 : (manager.timestamp ?? 0)
   if (timestamp > 0 && timestamp < ha.timestamp) {
     ha.outdatedSince ??= snapshot.watchedMs
     if (snapshot.watchedMs - ha.outdatedSince < ignoreOutdatedMs) return false

@@ -142,15 +142,9 @@ export class Endpoints {
     const isPreferred = prefer !== undefined && this.#belongsTo(origin, prefer)
     // Unlike `hasFailedRecently`, this doesn't expire, and also counts failures seen by the cluster's other clients.
     const isSilent = this.#nodes.silentOrigins.has(origin)
+    const isOutsideQuorum = this.#nodes.outsideQuorum.names.some((node) => this.#belongsTo(origin, node))
     const hasAnsweredLast = origin === this.#lastAnsweredOrigin
-    return [
-      isAvoided,
-      hasFailedRecently,
-      !isPreferred,
-      this.#isOutsideQuorum(origin, nowMs),
-      isSilent,
-      !hasAnsweredLast,
-    ]
+    return [isAvoided, hasFailedRecently, !isPreferred, isOutsideQuorum, isSilent, !hasAnsweredLast]
   }
 
   get qdeviceMemory(): QdeviceMemory {
@@ -200,14 +194,24 @@ export class Endpoints {
     this.#failedUntil.set(origin, this.#now() + this.#pauseMs)
   }
 
-  /** Ranks these nodes down for a while in all clients of the cluster, even those that never check the quorum. */
+  /**
+   * Ranks these nodes down in all clients of the cluster, even those that never check the quorum. That lasts until a
+   * quorate node lists them as online again.
+   */
   noteOutsideQuorum(names: readonly string[]): void {
     this.#nodes.outsideQuorum = { names, untilMs: this.#now() + this.#pauseMs }
   }
 
-  #isOutsideQuorum(origin: string, nowMs: number): boolean {
+  /** Adds nodes to those outside the quorum. For a node without corosync, we needn't wait for another node's word. */
+  noteWithoutCorosync(names: readonly string[]): void {
+    const { outsideQuorum } = this.#nodes
+    outsideQuorum.names = [...new Set([...outsideQuorum.names, ...names])]
+  }
+
+  /** The nodes outside the quorum, or `undefined` if no quorate node has listed them recently. */
+  get recentlyAbsentNodes(): readonly string[] | undefined {
     const { names, untilMs } = this.#nodes.outsideQuorum
-    return nowMs < untilMs && names.some((node) => this.#belongsTo(origin, node))
+    return this.#now() < untilMs ? names : undefined
   }
 
   /** Records which node responded at `origin`, and identifies other configured origins by the members' IP addresses. */

@@ -110,7 +110,10 @@ function replaceFile(path: string, text: string): void {
 
 /** The names, addresses and certificates of the nodes of one cluster, shared by all its clients in a process. */
 export class KnownNodes {
-  /** The nodes that a quorate node last listed as offline. If one still responds, it is cut off from the others. */
+  /**
+   * The nodes that a quorate node last listed as offline, and until when that list counts as recent. If one of them
+   * still responds, it is cut off from the others.
+   */
   outsideQuorum: { names: readonly string[]; untilMs: number } = { names: [], untilMs: 0 }
   /** The members according to the last quorate node. A standalone or cut-off host can't know which were removed. */
   confirmedNames: readonly string[] | 'unknown' = 'unknown'

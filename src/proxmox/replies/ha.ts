@@ -17,7 +17,13 @@ const entryTypes = ['quorum', 'master', 'fencing', 'lrm', 'service'] as const
  * An entry in the HA status list. Most fields are only set for one `type` of entry. For example, a guest has `{ type:
  * 'service', sid: 'vm:100', node: 'pve1', state: 'started' }`, and each node has an `lrm` entry.
  */
-export type HaEntry = z.output<typeof HaEntryRows>[number]
+export type HaEntry = z.output<typeof HaEntryRows>[number] & {
+  /**
+   * Set by Quorum, not Proxmox: how many seconds the clock that wrote `timestamp` is ahead of the cluster's other
+   * clocks. Negative if it is behind. See `withCheckedClocks`.
+   */
+  clockOffset?: number
+}
 
 const HaEntryRows = rowsOf(
   entryTypes,

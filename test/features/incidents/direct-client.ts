@@ -16,6 +16,7 @@ import { taskReads } from '../../../src/proxmox/calls/task.ts'
 import { PveError } from '../../../src/proxmox/errors/errors.ts'
 import { nodeReads } from '../../../src/proxmox/find-nodes.ts'
 import { createAffinityReader } from '../../../src/proxmox/ha-affinities.ts'
+import { withCheckedClocks } from '../../../src/proxmox/ha-clocks.ts'
 import { Endpoints, type Preference } from '../../../src/proxmox/http/endpoints.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { parseReply } from '../../../src/proxmox/replies/parse.ts'
@@ -72,12 +73,12 @@ export function directClient(sim: SimCluster, isReachable: (node: SimNode) => bo
     read: (parser, call, select) => call.then((reply) => parseReply(parser, reply, select?.(reply))),
   }
   const cluster = clusterReads(client)
-  const reads = [accessReads, cephReads, storageReads, guestReads, haReads, hostReads, taskReads].map((make) =>
-    make(client),
-  )
+  const reads = [accessReads, cephReads, storageReads, guestReads, hostReads, taskReads].map((make) => make(client))
+  const nodes = nodeReads(client, endpoints, cluster.joinInfo)
   return Object.assign(
     cluster,
-    nodeReads(client, endpoints, cluster.joinInfo),
+    nodes,
+    withCheckedClocks(haReads(client), { ...nodes, ...hostReads(client) }),
     qdeviceReads(client, endpoints),
     { haAffinities: createAffinityReader(haReads(client), () => sim.clock.now() * 1000) },
     ...reads,
