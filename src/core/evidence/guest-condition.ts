@@ -30,7 +30,7 @@ export type GuestCondition =
   | 'busy'
   /** The guest is off or paused during a backup. A guest that keeps running during its backup `works`. */
   | 'in-backup'
-  /** The start task failed but left a process behind. */
+  /** The start task failed and left a process behind, and nothing shows that this process works. */
   | 'start-failed'
   | 'storage-unavailable'
   /** The status isn't in `conditionByStatus`. Cards show the raw status instead. */
@@ -186,9 +186,12 @@ export function judgeTraffic({ counters }: Pick<LocatedGuest, 'counters'>): 'som
   return counters.diskread + counters.netin + counters.netout > 0 ? 'some' : 'none'
 }
 
-/** Returns whether the guest booted even though its start task timed out. QEMU keeps going after such a timeout. */
-const hasBootedLate = (guest: LocatedGuest, { exit = '' }: TaskFacts): boolean =>
-  exit.endsWith('got timeout') && judgeTraffic(guest) === 'some'
+/**
+ * Returns whether the guest's process works although its start task failed, as happens when QEMU keeps going after a
+ * timeout. The task's result is only Proxmox's word about one moment, so any traffic outweighs it.
+ */
+const hasBootedAnyway = (guest: LocatedGuest, start: TaskFacts): boolean =>
+  start.exit !== undefined && judgeTraffic(guest) === 'some'
 
 /** Returns the latest start task of each guest on each node, if that task is still running or has failed. */
 export function findOpenStarts<T extends TaskFacts>(tasks: readonly T[]): T[] {
@@ -213,7 +216,7 @@ export function markOpenStarts<G extends LocatedGuest>(guests: readonly G[], tas
 
   return guests.map((guest) => {
     const start = openStarts.get(`${guest.node}/${guest.vmid}`)
-    if (!start || hasBootedLate(guest, start)) return guest
+    if (!start || hasBootedAnyway(guest, start)) return guest
     return { ...guest, openStart: start.exit === undefined ? 'running' : 'failed' }
   })
 }

@@ -11,6 +11,17 @@ export const hasSucceeded = ({ exit = '' }: TaskEnd): boolean => exit === 'OK' |
 
 export const hasFailed = (task: TaskEnd): boolean => task.exit !== undefined && !hasSucceeded(task)
 
+/**
+ * Turns the error of a VM's start into a warning if it is about a reply from QEMU, such as `qmp command 'query-version'
+ * failed - got wrong command id`. Proxmox only talks to QEMU after it has launched the VM, and leaves the VM running
+ * after an error. Returns any other exit status as it is, including the errors that say that QEMU didn't reply.
+ */
+export function softenStartError(type: string, exit: string): string {
+  const isAboutQemu = type === 'qmstart' && /qmp command '[^']+' failed/i.test(exit)
+  const hasNoReply = /time(?:d )?out|connect|not running|broken pipe|interrupt/i.test(exit)
+  return isAboutQemu && !hasNoReply ? `WARNINGS: ${exit}` : exit
+}
+
 /** Returns whether a log line is the one with which Proxmox ends the log of a failed task. */
 export const isTaskErrorLine = (line: string): boolean => line.startsWith('TASK ERROR')
 

@@ -5,6 +5,7 @@
  * after `vm stop web1`, the list still says `running` although the stop task has finished. When the list and the tasks
  * disagree, we query the guest's node. Usually the only extra cost is one request for the task list.
  */
+import { findFailedStarts } from '../evidence/failed-start.ts'
 import { markBackups, markOpenStarts } from '../evidence/guest-condition.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import { hasFailed } from '../evidence/task-exit.ts'
@@ -38,7 +39,7 @@ export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
       readFromNodes(proxmox, findStalePowerStates(listed, tasks.value)),
       readQemuStatuses(proxmox, findStalePauseStates(listed, tasks.value)),
     ])
-    const guests = markOpenStarts(markBackups(listed.guests, tasks.value), tasks.value).map((guest) => {
+    const corrected = markBackups(listed.guests, tasks.value).map((guest) => {
       const qemuStatus = qemuStatusByVmid.get(guest.vmid)
       if (qemuStatus !== undefined) return { ...guest, status: qemuStatus }
 
@@ -49,6 +50,7 @@ export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
       if (guest.backup && guest.kind === 'qemu' && isStopped(guest)) return guest
       return { ...guest, status: current.status, uptime: current.uptime }
     })
+    const guests = markOpenStarts(corrected, tasks.value)
 
     // Return the original object if nothing changed. Plans that get the same object can share follow-up responses.
     const isUnchanged = guests.every((guest, index) => guest === listed.guests[index])
@@ -69,8 +71,12 @@ function findStalePowerStates({ guests, nodes }: Resources, tasks: readonly Task
     if (!last || task.starttime > last.starttime) lastTaskByVmid.set(Number(task.id), task)
   }
 
+  const failedStarts = findFailedStarts(tasks)
   const online = new Set(listUpNodes(nodes))
   return guests.filter((guest) => {
+    // A guest that is listed as running after a failed start may have the statistics of an earlier process.
+    if (failedStarts.has(guest.vmid) && !isStopped(guest)) return online.has(guest.node)
+
     const task = lastTaskByVmid.get(guest.vmid)
     // The listed state is stale if the guest runs after a stop task, or is stopped after a start task.
     return task !== undefined && online.has(guest.node) && isStopped(guest) !== stopTaskPattern.test(task.type)

@@ -6,6 +6,7 @@
  * the task has finished. The HTTP status is 200 even if the task failed.
  */
 import { z } from 'zod'
+import { softenStartError } from '../../core/evidence/task-exit.ts'
 import { Num, omitUndefined, Text } from './parse.ts'
 import { limitLength } from './reply.ts'
 import { isUpid, parseUpid } from './upid.ts'
@@ -35,7 +36,8 @@ export interface Task {
 // differently.
 function toTask(upid: Upid, end: { endtime?: number | undefined; exit?: string | undefined }): Task {
   const { pid: _, pstart: __, ...parsed } = parseUpid(upid)
-  return omitUndefined({ upid, ...parsed, ...end })
+  const exit = end.exit && softenStartError(parsed.type, end.exit)
+  return omitUndefined({ upid, ...parsed, ...end, exit })
 }
 
 /** The result that Proxmox itself uses for a task that finished without a status. */
