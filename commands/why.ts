@@ -7,15 +7,18 @@
  */
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
+import { describeFormerNode, isOnFormerNode } from '../src/cluster/guests/former-nodes.ts'
+import { guestTitle } from '../src/cluster/guests/guest.ts'
 import { GuestId } from '../src/cluster/guests/guest-job.ts'
 import { readWhyFactsAhead } from '../src/cluster/ha/why/why-facts.ts'
 import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readLikelyQdevice } from '../src/cluster/hosts/voters.ts'
 import { spareNodeCard } from '../src/cluster/nodes/describe-node.ts'
-import { answer, type CommonPlanContext, defineCommand } from '../src/core/command.ts'
+import { type Answer, answer, type CommonPlanContext, defineCommand } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../src/core/evidence/node-liveness.ts'
 import { findGuest } from '../src/core/guests/find.ts'
+import { interpolate } from '../src/core/language.ts'
 import type { Action } from '../src/core/message.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
@@ -28,7 +31,7 @@ import { explainNode } from '../src/features/incidents/verdicts/explain-node.ts'
 import { readNodeHistory } from '../src/features/incidents/verdicts/node-history.ts'
 import { leadWithPowerCut } from '../src/features/power/answers/power-lead.ts'
 import { listNotesButton, mayReadNotes } from '../src/features/screen/notes.ts'
-import type { Resources } from '../src/proxmox/port.ts'
+import type { Guest, Resources } from '../src/proxmox/port.ts'
 
 export default defineCommand({
   aliases: { es: ['porqué'] },
@@ -109,6 +112,9 @@ export default defineCommand({
 
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
     if (!node) {
+      const formerNodeCard = explainFormerNode(context, snapshot)
+      if (formerNodeCard) return answer(formerNodeCard)
+
       const [card, notes] = await Promise.all([
         explainGuest(context, snapshot, args.guest).catch(rethrowWithDeletion),
         bestEffort(readNotesButton(context, snapshot), 'the card claims nothing about notes', []),
@@ -140,6 +146,33 @@ export default defineCommand({
     return answer(explainNode(facts, createRenderContext(services.strings, services.access, caller)))
   },
 })
+
+/**
+ * Builds the card for a guest whose node was removed or renamed, or returns `undefined` for any other guest. The user
+ * may also have typed the name of that node.
+ */
+function explainFormerNode(
+  { args, strings }: CommonPlanContext<{ guest: string }>,
+  { nodes, guests }: Pick<Resources, 'guests' | 'nodes'>,
+): Answer | undefined {
+  const given = args.guest.trim().toLowerCase()
+  const isNamed = ({ vmid, name }: Guest): boolean =>
+    String(vmid) === given.replace(/^(?:vm|ct):/, '') || name.toLowerCase() === given
+  const named = guests.filter(isNamed)
+  // Leave an ambiguous name to the usual refusal.
+  if (named.length > 1) return undefined
+
+  const guest = named[0] ?? guests.find(({ node }) => node.toLowerCase() === given)
+  if (!guest || !isOnFormerNode(nodes, guest)) return undefined
+
+  const { cause, action } = describeFormerNode(nodes, guest, strings)
+  return {
+    title: interpolate(strings.guests.formerNode.title, { guest: guestTitle(guest) }),
+    state: 'warning',
+    text: cause,
+    fields: [{ name: strings.ha.outlook.labels.action, value: action }],
+  }
+}
 
 /**
  * Returns the successful Quorum job that deleted the guest with this name or VMID (`web1`, `100`, `vm:100`), if any.

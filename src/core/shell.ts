@@ -26,7 +26,7 @@ export const shellLine = (parts: TemplateStringsArray, ...values: (string | numb
  * a chat command.
  */
 const shellProgram =
-  /^(?:pve(?:sh|sm|um|cm|am|node|ceph)|qm|pct|ha-manager|vzdump|ssh|nc|ping|ls|rm|curl|showmount|smbclient|iscsiadm|zfs|zpool|lvs|pvs|vgs|systemctl|journalctl|xargs) /
+  /^(?:pve(?:sh|sm|um|cm|am|node|ceph)|qm|pct|ha-manager|vzdump|ssh|nc|ping|ls|mv|rm|curl|showmount|smbclient|iscsiadm|zfs|zpool|lvs|pvs|vgs|systemctl|journalctl|xargs) /
 
 export const isShellLine = (text: string): boolean => shellProgram.test(text)
 

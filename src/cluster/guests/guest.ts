@@ -10,11 +10,12 @@
  * Proxmox's checksum of the configuration.
  */
 import { UserError } from '../../core/errors.ts'
-import { findGuest, findVmidsByName, readResources, requireNodeOfGuest } from '../../core/guests/find.ts'
+import { findGuest, findVmidsByName, readResources } from '../../core/guests/find.ts'
 import { refuseOldName } from '../../core/guests/renamed-guests.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, GuestConfig, GuestState, Proxmox, Resources } from '../../proxmox/port.ts'
 import { parseConfig } from './config/parse.ts'
+import { requireReachableGuest } from './former-nodes.ts'
 
 /** A guest with its configuration and state, read from its own node, and the rest of the cluster's resources. */
 export interface GuestFacts extends Resources {
@@ -54,7 +55,7 @@ export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hos
  * kind, so `vm start` also finds containers and `ct start` also finds VMs.
  * @param cloneNode the node that a clone will be created on. It selects among templates with the same name, which users
  *   without shared storage keep on each node.
- * @throws UserError `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `node-offline`
+ * @throws UserError `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `node-offline`, `guest-on-former-node`
  */
 export async function readGuest(
   proxmox: Proxmox,
@@ -66,7 +67,7 @@ export async function readGuest(
   const resources = await readResources(proxmox, signal)
   const listed =
     findTemplateOn(resources.guests, typedGuest, cloneNode) ?? findGuest(resources.guests, typedGuest, cluster)
-  requireNodeOfGuest(resources.nodes, listed, cluster)
+  requireReachableGuest(resources.nodes, listed, cluster)
 
   const [config, state] = await Promise.all([
     proxmox.guestConfig(listed, { signal }),

@@ -5,6 +5,12 @@
 import { defineTranslation } from '../../core/language.ts'
 
 export const guestsEn = {
+  formerNode: {
+    label: 'Former node',
+    title: '{guest} is on no node of the cluster',
+    problem: '{count} guests on a former node',
+    others: 'Also {count} guests. See: `why {vmid}`',
+  },
   clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
   clickEach: 'Select each guest in the tree on the left',
   alreadySet: '{guest} has these settings already',
@@ -104,6 +110,12 @@ export const guestsEn = {
 } as const
 
 export const guestsEs = defineTranslation(guestsEn, {
+  formerNode: {
+    label: 'Nodo anterior',
+    title: '{guest} no está en ningún nodo del clúster',
+    problem: '{count} guests en un nodo anterior',
+    others: 'Además, {count} guests. Mira: `why {vmid}`',
+  },
   clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
   clickEach: 'Selecciona cada guest en el árbol de la izquierda',
   alreadySet: '{guest} ya tiene esa configuración',
@@ -203,6 +215,14 @@ export const guestsEs = defineTranslation(guestsEn, {
 })
 
 export const guestErrorsEn = {
+  'guest-on-former-node': {
+    says: 'The file of guest {vmid} needs moving: it lies under {node}, a node that was removed or renamed.',
+    hint: 'Make sure that the guest runs nowhere, and that {target} has its disks. Then, as root on {target}: `mv /etc/pve/nodes/{node}/{folder}/{vmid}.conf /etc/pve/nodes/{target}/{folder}/`',
+  },
+  'ha-guest-on-former-node': {
+    says: 'The file of guest {vmid} needs moving: it lies under {node}, a node that was removed or renamed.',
+    hint: 'HA normally moves it within three minutes. If not: `ha remove {vmid}`. Make sure that the guest runs nowhere, and that {target} has its disks. Then, as root on {target}: `mv /etc/pve/nodes/{node}/{folder}/{vmid}.conf /etc/pve/nodes/{target}/{folder}/`',
+  },
   'guest-and-filter': {
     says: 'Both a guest ({guest}) and a filter ({filter}) are given.',
     hint: 'Leave one of them out.',
@@ -389,6 +409,14 @@ export const guestErrorsEn = {
 } as const
 
 export const guestErrorsEs = defineTranslation(guestErrorsEn, {
+  'guest-on-former-node': {
+    says: 'Hay que mover el archivo del guest {vmid}: está bajo {node}, un nodo que se quitó o cambió de nombre.',
+    hint: 'Comprueba que el guest no se ejecute en ningún lado y que {target} tenga sus discos. Después, como root en {target}: `mv /etc/pve/nodes/{node}/{folder}/{vmid}.conf /etc/pve/nodes/{target}/{folder}/`',
+  },
+  'ha-guest-on-former-node': {
+    says: 'Hay que mover el archivo del guest {vmid}: está bajo {node}, un nodo que se quitó o cambió de nombre.',
+    hint: 'HA suele moverlo en tres minutos. Si no: `ha remove {vmid}`. Comprueba que el guest no se ejecute en ningún lado y que {target} tenga sus discos. Después, como root en {target}: `mv /etc/pve/nodes/{node}/{folder}/{vmid}.conf /etc/pve/nodes/{target}/{folder}/`',
+  },
   'guest-and-filter': {
     says: 'Indicaste un guest ({guest}) y también un filtro ({filter}).',
     hint: 'Quita uno de los dos.',

@@ -4,6 +4,7 @@
  */
 
 import { readStorageOutage, type StorageOutage } from '../../cluster/ceph/storage-outages.ts'
+import { isOnFormerNode, summarizeFormerNodes } from '../../cluster/guests/former-nodes.ts'
 import { readHa } from '../../cluster/guests/ha-state.ts'
 import { describeUnread } from '../../cluster/guests/prediction.ts'
 import type { HaFault } from '../../cluster/ha/describe-protection.ts'
@@ -15,7 +16,7 @@ import type { SignalledCondition } from '../../core/evidence/guest-condition.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Observed, observe } from '../../core/observed.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
-import type { Proxmox, Task } from '../../proxmox/port.ts'
+import type { Proxmox, Resources, Task } from '../../proxmox/port.ts'
 import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../incidents/affected.ts'
 import { readFailedStarts } from '../incidents/faults/failed-starts.ts'
 import { activeFaultsOf, type FaultProblem } from '../incidents/faults/guest-fault.ts'
@@ -29,6 +30,7 @@ import { leavesGuestOff } from '../power/planned-outage.ts'
 
 interface Sources {
   reading: ClusterReading
+  resources: Resources
   openIncidents: Incident[]
   outage: StorageOutage | undefined
   tasks: Observed<Task[]>
@@ -63,12 +65,15 @@ export interface DownFacts extends NodeGroups, Pick<Sources, 'outage' | 'tasks' 
   haForecast: string
   /** A warning, if `cluster shutdown` has left guests that HA still ignores. */
   leftIgnored: HaFault | undefined
+  /** The guests of nodes that were removed or renamed. They are in none of the `groups`. */
+  onFormerNodes: ReturnType<typeof summarizeFormerNodes>
 }
 
 export async function readDownFacts(context: CommonPlanContext, outlookContext: OutlookContext): Promise<DownFacts> {
   const { proxmox, services, cluster, caller, signal } = context
-  const { reading, openIncidents, outage, tasks, spares } = await readSources(context)
-  const { guests, isQuorate } = reading
+  const { reading, resources, openIncidents, outage, tasks, spares } = await readSources(context)
+  const { isQuorate } = reading
+  const guests = reading.guests.filter((guest) => !isOnFormerNode(resources.nodes, guest))
   const incidents = openIncidents.filter((incident) => !isOnlyAboutNodes(incident, spares))
   const nodeGroups = groupNodes(reading, spares)
 
@@ -105,6 +110,7 @@ export async function readDownFacts(context: CommonPlanContext, outlookContext: 
     explainingJobs,
     haForecast,
     leftIgnored: warnOfLeftIgnored(shutdown, haResources, caller.language)[0],
+    onFormerNodes: summarizeFormerNodes(resources, context.strings),
   }
 }
 
@@ -119,7 +125,7 @@ async function readSources({ proxmox, services, cluster, caller, signal }: Commo
     observe(proxmox.clusterTasks({ signal })),
     readSpareNodes({ proxmox, services, cluster, signal }),
   ])
-  return { reading, openIncidents, outage, tasks, spares }
+  return { reading, resources: await listing, openIncidents, outage, tasks, spares }
 }
 
 function groupNodes(

@@ -49,8 +49,15 @@ function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: E
     return
   }
 
+  // No node is missing if the margin went with one that was removed from the cluster.
+  if (present === expected) {
+    delete next.zeroMarginSince
+    delete next.isZeroMarginReported
+    return
+  }
+
   // Only report a margin that was lost. A two-node cluster never had one.
-  const hasLostMargin = oldMargin === undefined ? present < expected : oldMargin > 0
+  const hasLostMargin = oldMargin === undefined || oldMargin > 0
   if (hasLostMargin) next.zeroMarginSince = snapshot.watchedMs
 
   const { zeroMarginSince, isZeroMarginReported } = next
