@@ -28,6 +28,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'ceph-watch': () => import('./ceph-watch.ts'),
   health: () => import('./health.ts'),
   failover: () => import('./failover.ts'),
+  'node-down': () => import('./node-down.ts'),
   check: () => import('./check.ts'),
   'guest-signals': () => import('./guest-signals.ts'),
   screen: () => import('./screen.ts'),
