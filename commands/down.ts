@@ -293,5 +293,5 @@ function listIncidents(incidents: readonly Incident[], context: RenderContext): 
     const title = titleWithAck(incident, context)
     return `${title} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, context)}`.trim()
   })
-  return lines.slice(0, maxIncidents).join('\n')
+  return shortenList(lines, context.language, maxIncidents).join('\n')
 }

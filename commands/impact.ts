@@ -11,6 +11,7 @@
 import { z } from 'zod'
 import { disarmedState, judgeHaSnapshot } from '../src/cluster/guests/ha-state.ts'
 import { type PlacementFacts, readPlacementAhead, readPlacementFacts } from '../src/cluster/guests/prediction.ts'
+import { withoutOfflineNodes } from '../src/cluster/guests/storage-users.ts'
 import { listWrongClocks } from '../src/cluster/ha/describe-protection.ts'
 import { readEachNodeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
 import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts'
@@ -131,7 +132,7 @@ export default defineCommand({
     // No node or storage was given, so compare the loss of each node.
     if (subjectArg === undefined && kind !== 'storage' && remainingNodes.length > 0) {
       const sparesReading = readSpareNodes({ proxmox, services, cluster, signal })
-      const vmids = chooseGuestsToRead(guests)
+      const vmids = chooseGuestsToRead(withoutOfflineNodes(guests, nodes))
       const needsConfig = ({ vmid }: Guest): boolean => vmids.has(vmid)
       const { stops, snapshot } = await readEachNodeStop(proxmox, { nodes: remainingNodes, kind }, needsConfig, signal)
       const facts = await readFacts(snapshot)

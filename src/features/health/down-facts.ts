@@ -120,7 +120,7 @@ async function readSources({ proxmox, services, cluster, caller, signal }: Commo
   const listing = proxmox.resources({ signal })
   const [reading, openIncidents, outage, tasks, spares] = await Promise.all([
     readCluster(proxmox, { isWanted: () => true, signals, listing, wait: 'probe', signal }),
-    services.incidents.list({ cluster, live: true, limit: 50 }),
+    services.incidents.list({ cluster, live: true }),
     listing.then((resources) => readStorageOutage(proxmox, resources, caller.language, { signal })),
     observe(proxmox.clusterTasks({ signal })),
     readSpareNodes({ proxmox, services, cluster, signal }),

@@ -29,7 +29,6 @@ import type { ShutdownRecord } from '../power/shutdown-record.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
 import { maxTasks } from './status-lines.ts'
 
-const maxIncidents = 50
 
 /** The list of nodes, guests and storages, and what we can only request once we have it. */
 interface Listing {
@@ -142,7 +141,7 @@ async function readOwnRecords({ proxmox, services, cluster, signal }: CommonPlan
   const [jobs, openIncidents, drains, spares] = await Promise.all([
     // This list is only for display. Unlike `services.work`, it includes commands that haven't become jobs yet.
     observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
-    observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
+    observe(services.incidents.list({ cluster, live: true })),
     services.drains.list(cluster),
     readSpareNodes({ proxmox, services, cluster, signal }),
   ])
