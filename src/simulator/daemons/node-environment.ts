@@ -15,11 +15,13 @@ import { containerMigration } from '../endpoints/lxc/lxc-migration.ts'
 import { containerShutdown, containerStart, containerStop } from '../endpoints/lxc/lxc-power.ts'
 import { migrateWorker } from '../endpoints/qemu/qemu-migration.ts'
 import { shutdownWorker, startWorker, stopWorker } from '../endpoints/qemu/qemu-power.ts'
+import { splitVolid } from '../endpoints/storage/storage-access.ts'
 import type { GuestAction, HaEnvironment, HaSettings, ShutdownPolicy } from '../ha/environment.ts'
 import type { Locks } from '../ha/locks.ts'
 import type { Watchdog } from '../ha/watchdog.ts'
 import { noteRecovery } from '../harm/replicas.ts'
-import { formatSid } from '../model/guests.ts'
+import { isVolume, listDrives } from '../model/drives.ts'
+import { formatSid, type GuestConfig } from '../model/guests.ts'
 import {
   clusterNodes,
   emit,
@@ -34,6 +36,7 @@ import {
   seesOnline,
 } from '../model/model.ts'
 import { moveGuest } from '../model/replication.ts'
+import { isStorageOnNode } from '../model/storages.ts'
 import { startTask, type TaskRun } from '../system/tasks.ts'
 
 export interface ClusterLocks {
@@ -67,7 +70,8 @@ export function createNodeEnvironment({
   power,
 }: NodeEnvironmentOptions): Omit<HaEnvironment, 'log'> {
   let uidCount = 0
-  const now = () => Math.floor(sim.clock.now())
+  // The daemons write their timestamps with their node's own clock, which may be wrong.
+  const now = () => Math.floor(sim.clock.now() + (node.clockAhead ?? 0))
   const quorate = () => power.isOn && isRunning(node) && isQuorate(sim, node)
   // Another node's lock can only be taken over once we have seen it go unrenewed, which is why `watchedSince` matters.
   const takeLock = (name: string) =>
@@ -169,6 +173,8 @@ function readSettings({ options, guests }: ReturnType<typeof getVisibleConfig>):
 function runTask(sim: SimCluster, node: SimNode, vmid: number, action: GuestAction): Promise<boolean> {
   const guest = getVisibleConfig(node).guests.get(vmid)
   if (!guest) return Promise.resolve(false)
+  if (guest.type === 'qemu' && action.do === 'migrate' && isRefusedWithoutTask(node, guest, action.target))
+    return Promise.resolve(false)
 
   const makeTask = guest.type === 'lxc' ? containerTask : vmTask
   const [type, run] = makeTask({ sim, node }, vmid, action)
@@ -178,11 +184,27 @@ function runTask(sim: SimCluster, node: SimNode, vmid: number, action: GuestActi
         await run(task)
         resolve(true)
       } catch (error) {
+        // Drop the statistics saved from a failed node. This node reports the guest, although it hasn't started.
+        if (action.do === 'start') node.config.lastSeen.delete(vmid)
         resolve(false)
         throw error
       }
     })
   })
+}
+
+/**
+ * Returns whether Proxmox refuses to migrate the VM before it creates a task: the VM is locked, or one of its storages
+ * isn't enabled on both nodes. For a container, the task makes these checks.
+ */
+function isRefusedWithoutTask(node: SimNode, { lock, keys }: GuestConfig, target: string): boolean {
+  const { storages } = getVisibleConfig(node)
+  const isOnBothNodes = (storage: string): boolean => {
+    const entry = storages.get(storage)
+    return entry !== undefined && !entry.disable && [node.name, target].every((name) => isStorageOnNode(entry, name))
+  }
+  const volumes = listDrives(keys).filter(({ drive }) => isVolume(drive))
+  return lock !== undefined || !volumes.every(({ drive }) => isOnBothNodes(splitVolid(drive.file)[0]))
 }
 
 /** Returns the task type and task body for an action on a VM. A stop with a timeout of 0 is a hard stop. */

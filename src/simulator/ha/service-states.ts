@@ -172,6 +172,9 @@ const handleMoving: Transition = (round, sid, service, resource) => {
 }
 
 const stopped: Transition = (round, sid, service, resource) => {
+  // Only in this state does the master accept that somebody has moved the guest's configuration.
+  service.node = round.env.guest(sid)?.node ?? service.node
+
   // A disabled service isn't fenced or recovered when its node fails, but a merely stopped one is.
   if (requestedState(resource) !== 'disabled' && waitForOfflineNode(round, sid, service)) return
   if (executeMove(round, sid, service)) return
