@@ -10,8 +10,8 @@ import { powerDevicesFeature } from '../features/power-devices.ts'
 import { recapFeature } from '../features/recap.ts'
 import { removedNodesFeature } from '../features/removed-nodes.ts'
 import { restoreTestsFeature } from '../features/restore-tests/feature.ts'
+import { retriesFeature } from '../features/retries.ts'
 import { screenFeature } from '../features/screen.ts'
-import { updatesFeature } from '../features/updates.ts'
 import { usageFeature } from '../features/usage.ts'
 import { watchFeature } from '../features/watch/feature.ts'
 
@@ -25,7 +25,7 @@ export const featureList = [
   drillsFeature,
   restoreTestsFeature,
   recapFeature,
-  updatesFeature,
+  retriesFeature,
   powerFeature,
   doctorFeature,
   usageFeature,

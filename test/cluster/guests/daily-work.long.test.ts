@@ -84,19 +84,33 @@ describe.concurrent('settings', () => {
     expect(guest('raced').keys.memory).toBe('256')
   })
 
-  test.for(['vm disk resize retried1 +1G', 'vm nic set retried2 vlan:5'])(
-    'Retry neither adds twice nor skips a confirmation: %s',
-    async (line) => {
-      const name = line.split(' ')[3]!
-      const channel = await withVms(name, { running: true })
-      const { vmid, config } = guest(name)
-      beforeChange.push(({ path }) => path.includes(`/${vmid}/`) && Object.assign(config.keys, { cores: 2 }))
-      expect((await channel.press(await channel.type(line), 'Retry')).error).toMatchObject({
-        code: 'decide-again',
-        hint: line,
-      })
-    },
-  )
+  /** Types a line whose job fails, because somebody else changes the VM just before it. */
+  async function failOnce(line: string, name: string) {
+    const channel = await withVms(name, { running: true })
+    const { vmid, config } = guest(name)
+    beforeChange.push(({ path }) => path.includes(`/${vmid}/`) && Object.assign(config.keys, { cores: 2 }))
+    return { channel, failed: await channel.type(line) }
+  }
+
+  test('Retry does not add twice', async () => {
+    const line = 'vm disk resize retried1 +1G'
+    const { channel, failed } = await failOnce(line, 'retried1')
+    expect((await channel.press(failed, 'Retry')).error).toMatchObject({ code: 'decide-again', hint: line })
+  })
+
+  test('Retry asks for the confirmation again, and then runs the command', async () => {
+    const { channel, failed } = await failOnce('vm nic set retried2 vlan:5', 'retried2')
+    const untilCardIs = (state: string) =>
+      chat.card((card, { id }) => id === failed.id && card.state === state, `the ${state} card`, channel.name)
+
+    await chat.click('admin', failed.id, 'retry')
+    await untilCardIs('waiting')
+    expect(guest('retried2').keys.net0).not.toContain('tag=5')
+
+    await chat.click('admin', failed.id, 'confirm')
+    await untilCardIs('ok')
+    expect(guest('retried2').config.keys.net0).toContain('tag=5')
+  })
 
   test('disks and network cards of a running VM', async () => {
     const channel = await withVms('parts', { running: true })
