@@ -206,7 +206,14 @@ export default defineCommand({
     const guestWarnings = await requestEach(guests, async (facts) => {
       const join = joins.find(({ sid }) => sid === facts.sid)
       if (join) return warnOfJoin(context, join, snapshot, changes)
-      return checkNewGuest(context, facts, { snapshot, changes, startFacts, failback, anyway: args.anyway })
+      return checkNewGuest(context, facts, {
+        snapshot,
+        changes,
+        startFacts,
+        failback,
+        anyway: args.anyway,
+        maySuggestGroup: true,
+      })
     })
 
     const warnings = hasSeveralGuests ? nameWarnings(guests, guestWarnings) : guestWarnings.flat()

@@ -18,7 +18,6 @@ import {
   type HaSnapshot,
   judgeHaSnapshot,
   readHa,
-  sidOf,
   vmidOfSid,
 } from '../../src/cluster/guests/ha-state.ts'
 import { withLiveStatus } from '../../src/cluster/guests/troubles.ts'
@@ -159,6 +158,9 @@ const commandText = defineTexts({
   },
 })
 
+/** The HA states that don't say whether a guest is running. A disarmed HA lists all as `freeze` or `ignore`. */
+const statesHidingPower = ['queued', 'migrate', 'freeze', 'ignore', 'ignored', 'error']
+
 interface Texts {
   strings: Strings
   translate: Translate<typeof commandText.en.strings>
@@ -235,7 +237,9 @@ async function readStatus(
 
   // HA keeps listing a guest as started after its node has failed, so ask the nodes themselves.
   const startedVmids = new Set(
-    haGuests.filter(({ state }) => state === 'started' || state === 'migrate').map(({ sid = '' }) => vmidOfSid(sid)),
+    haGuests
+      .filter(({ state = '' }) => state === 'started' || statesHidingPower.includes(state))
+      .map(({ sid = '' }) => vmidOfSid(sid)),
   )
   const guests = snapshot.guests.filter(({ vmid, node }) => startedVmids.has(vmid) && !offlineNodes.includes(node))
   const lateNodes = new Set<string>()
@@ -314,18 +318,13 @@ function summarize(status: HaStatus, texts: Texts): string {
 
   const countGuests = (tone: Tone) =>
     haGuests.filter((entry) => describeGuestState(status, entry, texts).tone === tone).length
-  // A `queued` guest has no HA state yet because HA hasn't picked it up, but it may already be running.
-  const queuedSids = new Set(haGuests.filter(({ state }) => state === 'queued').map(({ sid }) => sid))
-  const runningQueuedGuests = snapshot.guests.filter(
-    (guest) => queuedSids.has(sidOf(guest)) && isWorking(guest) && !offlineNodes.includes(guest.node),
-  )
-  // A VM keeps running during a live migration, so count it too. It is only `busy` during the final switchover.
-  const runningMigratingGuests = haGuests
-    .filter(({ state }) => state === 'migrate')
+  // Count the guests that run although HA doesn't say so. A VM is only `busy` during a migration's final switchover.
+  const otherRunningGuests = haGuests
+    .filter(({ state = '' }) => statesHidingPower.includes(state))
     .flatMap(({ sid = '' }) => status.liveGuests.get(vmidOfSid(sid)) ?? [])
     .filter((guest) => ['works', 'busy'].includes(judgeGuest(guest)))
   const counts = {
-    running: countGuests('good') + runningQueuedGuests.length + runningMigratingGuests.length,
+    running: countGuests('good') + otherRunningGuests.length,
     unknownCount: countGuests('unknown'),
     count: Math.max(haGuests.length, snapshot.managed.length),
   }

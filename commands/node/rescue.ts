@@ -23,13 +23,14 @@ import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/f
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { findNamedGuests, type HaSnapshot, readHa } from '../../src/cluster/guests/ha-state.ts'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
+import { moveConfigLine } from '../../src/cluster/guests/stranded/stranded.ts'
 import {
   describeHeldGuests,
   findHeldGuests,
   refuseHeldGuests,
 } from '../../src/cluster/nodes/maintenance/held-guests.ts'
 import { isDiskContent } from '../../src/cluster/nodes/maintenance/stranded-disks.ts'
-import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import { findStrandedGuests, refuseIfAnswering } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'

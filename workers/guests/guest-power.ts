@@ -8,7 +8,8 @@
  * - A VM that was frozen by a disk error can freeze again right after it is resumed (`checkNotFrozenAgain`).
  * - A VM's reboot task only shuts it down, and a second task starts it again (`waitForReboot`).
  *
- * HA drops a stop that arrives while it is moving the guest, so the `find` step first waits for such a move to end.
+ * HA drops a stop that arrives while it is moving the guest, so the `find` step first waits for such a move to end. If
+ * the move keeps failing, no stop gets through, and the job's error offers the HA state `stopped` instead.
  *
  * After a crash, the job finds its task again by type and VMID, so a guest isn't rebooted twice. An unfinished `check`
  * step starts over.
@@ -17,6 +18,7 @@ import { z } from 'zod'
 import { followHaRequest, followReboot, waitForHaMove } from '../../src/cluster/guests/follow-power.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, guestButton, listGuestLocks, taskType } from '../../src/cluster/guests/guest-job.ts'
+import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-actions.ts'
 import {
   type ConditionReading,
@@ -24,11 +26,13 @@ import {
   readCondition,
   warnOfCondition,
 } from '../../src/cluster/guests/read-condition.ts'
+import { describeFailingMove } from '../../src/cluster/guests/stranded/move-retries.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { isHaMoving, mayHaStart } from '../../src/core/evidence/ha-protection.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker, type OutcomeWith, type RunContext, type TaskEnd } from '../../src/core/worker.ts'
 import type { Guest, GuestRef } from '../../src/proxmox/port.ts'
 
@@ -91,6 +95,11 @@ const text = defineTexts({
         says: 'HA is moving {name} ({vmid}), and ignores a stop during a move. Send the command again when the move has ended.',
         hint: 'why {vmid}',
       },
+      'ha-move-fails': { says: '{failure}', hint: 'why {vmid}' },
+      'stop-in-failing-move': {
+        says: '{failure} HA ignores a stop meanwhile, but follows a change of the requested state.',
+        hint: 'ha set {vmid} state:stopped',
+      },
       'frozen-again': {
         says: '{name} ({vmid}) was resumed and froze again: its disk still fails. Make room on its storage, or bring that back.',
         hint: 'why {vmid}',
@@ -120,6 +129,9 @@ const text = defineTexts({
       'ha-start-failed': 'HA no pudo iniciar {name} ({vmid}) y dejó de intentarlo.',
       'ha-moving':
         'HA está moviendo {name} ({vmid}) e ignora una detención durante un movimiento. Envía el comando otra vez cuando termine.',
+      'ha-move-fails': '{failure}',
+      'stop-in-failing-move':
+        '{failure} Mientras tanto, HA ignora una detención, pero sí acata un cambio del estado solicitado.',
       'frozen-again':
         '{name} ({vmid}) se reanudó y volvió a congelarse: su disco sigue fallando. Libera espacio en su almacenamiento o recupéralo.',
     },
@@ -140,7 +152,7 @@ interface InitialState {
 
 export default defineWorker({
   payload: GuestPowerPayload,
-  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  permissions: [readPermissions.cluster, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   interrupts({ vmid, action }) {
     if (action === 'start' || action === 'resume') return []
     return [{ vmid, effect: action === 'reboot' || action === 'reset' ? 'restarts' : 'stops' }]
@@ -214,7 +226,7 @@ async function readInitialState(context: Context): Promise<InitialState> {
 
 /**
  * Returns the guest and its current node. If HA is moving the guest to another node, first waits for that move to end.
- * @throws UserError `ha-moving` if the move hasn't ended when the wait times out.
+ * @throws UserError `ha-moving` if the move hasn't ended when the wait times out, or keeps failing.
  */
 async function findGuestAfterHaMove(context: Context): Promise<Guest> {
   const { payload, proxmox, job, userError } = context
@@ -223,11 +235,17 @@ async function findGuestAfterHaMove(context: Context): Promise<Guest> {
   const before = await findSameGuest(proxmox, payload, job.cluster)
   if (!isHaMoving(before.haState)) return before
 
-  await waitForHaMove(context, vmid)
+  const end = await waitForHaMove(context, vmid)
   const after = await findSameGuest(proxmox, payload, job.cluster)
-  if (isHaMoving(after.haState)) throw userError('ha-moving', { name, vmid })
-  return after
+  if (!isHaMoving(after.haState)) return after
+  if (end !== 'fails') throw userError('ha-moving', { name, vmid })
+
+  const failure = await describeFailure(context, after.node)
+  throw userError('stop-in-failing-move', { failure, vmid }).withCode('ha-moving')
 }
+
+const describeFailure = ({ payload, proxmox, job }: Context, node: string): Promise<string> =>
+  describeFailingMove(proxmox, { sid: sidOf(payload), name: payload.name, node }, job.language)
 
 /** Waits for the task. Returns `overruled` if it failed because of a forced stop, and rethrows any other error. */
 async function waitForPowerTask(
@@ -277,6 +295,8 @@ async function waitForHa(context: Context, guest: GuestRef, task: TaskEnd): Prom
   const end = await followHaRequest(context, payload, task.starttime)
   if (end.kind === 'settled') return describeResult(context, end.reading, guest.node, end.node)
   if (end.kind === 'dropped') throw userError('ha-moving', { name, vmid })
+  if (end.kind === 'move-fails')
+    return failStart(context, userError('ha-move-fails', { failure: await describeFailure(context, end.node), vmid }))
   if (end.kind === 'given-up')
     return failStart(context, userError('ha-start-failed', { name, vmid }, { raw: end.startError }))
 

@@ -17,6 +17,7 @@
 import { z } from 'zod'
 import { readHa, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
+import { describeFailingMove, MoveRetries } from '../../src/cluster/guests/stranded/move-retries.ts'
 import { GroupSettings, HaChange } from '../../src/cluster/ha/changes.ts'
 import { describeDrainEffects } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { checkWrittenChanges } from '../../src/cluster/ha/failover/check-change.ts'
@@ -25,9 +26,11 @@ import { describeGroupResult } from '../../src/cluster/ha/group-result.ts'
 import { listStagedChanges, type StagedChange, stageChanges } from '../../src/cluster/ha/stage-changes.ts'
 import { areAllWritten, isWritten, writeChange } from '../../src/cluster/ha/write-changes.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
+import { isHaMoving } from '../../src/core/evidence/ha-protection.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
 import { known, type Observed, observe } from '../../src/core/observed.ts'
+import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker, type Outcome, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
@@ -81,6 +84,7 @@ const text = defineTexts({
       migrated: 'Migrated by HA',
       move: '{name} from {from} to {node}',
       notMoved: 'HA is to migrate {name}, which is still on {node}. See: why {guest}',
+      moveFails: '{failure} See: why {guest}',
       notYet: 'HA has not applied it yet (state: {state}). See: why {guest}',
       left: '{what} {id} is changed',
       leftStaged:
@@ -115,6 +119,7 @@ const text = defineTexts({
       migrated: 'HA migró',
       move: '{name} de {from} a {node}',
       notMoved: 'HA debe migrar {name}, que sigue en {node}. Mira: why {guest}',
+      moveFails: '{failure} Mira: why {guest}',
       notYet: 'HA todavía no lo aplicó (estado: {state}). Mira: why {guest}',
       left: '{what} {id} cambió',
       leftStaged:
@@ -131,7 +136,7 @@ type Context = RunContext<HaConfigPayload, typeof text.en>
 /**
  * A guest's entry in the HA status, where Proxmox calls it a service. `state` is `gone` if HA doesn't list the guest.
  */
-type Service = { name: string; vmid: number; state: string; node: string | undefined }
+type Service = { sid: string; name: string; vmid: number; state: string; node: string | undefined }
 /** The job's outcome. `what` and `now` fill the placeholders in the `done` text. */
 type Result = OutcomeWith<'what' | 'now'>
 type Progress = 'applied' | 'failed' | 'pending'
@@ -171,7 +176,7 @@ export default defineWorker({
     const pendingMoves = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), dueMovesIteration)
     const moves = await waitForMoves(context, pendingMoves.isKnown ? pendingMoves.value : [])
     if (!moves.isKnown) return { verified: moves, values }
-    const { fields, warnings } = describeMoves(context, moves.value)
+    const { fields, warnings } = await describeMoves(context, moves.value)
 
     // Don't wait for the requested state if a migration is still pending. HA retries a failed migration forever, and
     // the guest can't reach that state in the meantime.
@@ -297,12 +302,21 @@ async function waitForMoves(
   return context.runStep('moved', () => observe(followMoves(context, context.payload.changes, pendingMoves)))
 }
 
-function describeMoves({ translate }: Context, moves: FollowedMove[]) {
+async function describeMoves(context: Context, moves: FollowedMove[]) {
+  const { translate } = context
   const moved = moves.filter(({ from, node }) => from !== node)
   const lines = moved.map(({ name, from, node }) => translate('move', { name, from, node }))
   const stuck = moves.filter(({ isDue }) => isDue)
-  const warnings = stuck.map(({ sid, name, node }) => translate('notMoved', { name, node, guest: vmidOfSid(sid) }))
+  const warnings = await requestEach(stuck, async (move) => {
+    const { sid, name, node, isFailing } = move
+    return isFailing ? warnOfFailingMove(context, move) : translate('notMoved', { name, node, guest: vmidOfSid(sid) })
+  })
   return { fields: optionalField(translate('migrated'), lines.join('\n')), warnings }
+}
+
+async function warnOfFailingMove({ proxmox, job, translate }: Context, guest: NamedGuest & { node: string }) {
+  const failure = await describeFailingMove(proxmox, guest, job.language)
+  return translate('moveFails', { failure, guest: vmidOfSid(guest.sid) })
 }
 
 /**
@@ -321,9 +335,17 @@ async function waitForState(context: Context, awaits: AwaitedGuest, savedOutcome
       ({ state }, index) => classifyProgress(awaits.state, initial.value[index]!.state, state) === progress,
     )
 
+  // HA moves a guest to a preferred node before it starts it. Don't wait for one whose move keeps failing.
+  const retries = new MoveRetries()
+  const failingSids = new Set<string>()
   async function readIfSettled(): Promise<Service[] | undefined> {
     const services = await readServices(context, guests)
-    return filterByProgress(services, 'pending').length === 0 ? services : undefined
+    const pending = filterByProgress(services, 'pending')
+    if (awaits.state === 'started' && pending.some(({ state }) => isHaMoving(state))) {
+      const manager = await proxmox.managerStatus()
+      for (const { sid } of pending) if (retries.isRetrying(sid, manager)) failingSids.add(sid)
+    }
+    return pending.every(({ sid }) => failingSids.has(sid)) ? services : undefined
   }
   const settled = await observe(pollUntil(readIfSettled, { intervalMs: 1000, timeoutMs: applyTimeoutMs }))
   if (!settled.isKnown) return { verified: settled }
@@ -343,8 +365,10 @@ async function waitForState(context: Context, awaits: AwaitedGuest, savedOutcome
   const applied = filterByProgress(services, 'applied')
   const started = applied.filter(({ state }) => state === 'started')
   const warnings = await warnUnlessWorking(context, started)
-  for (const { state, vmid } of filterByProgress(services, 'pending'))
-    warnings.push(translate('notYet', { state: state === 'gone' ? '?' : state, guest: vmid }))
+  for (const { sid, name, state, vmid, node } of filterByProgress(services, 'pending')) {
+    if (node && failingSids.has(sid)) warnings.push(await warnOfFailingMove(context, { sid, name, node }))
+    else warnings.push(translate('notYet', { state: state === 'gone' ? '?' : state, guest: vmid }))
+  }
 
   // Build the outcome. If there are warnings, the title only says that the change was saved.
   const titles = guests.map(({ sid, name }) => titleOfSid(sid, name)).join(', ')
@@ -372,7 +396,7 @@ async function readServices({ proxmox }: Context, guests: readonly NamedGuest[])
   const entries = await proxmox.haStatus()
   return guests.map(({ sid, name }) => {
     const service = entries.find((entry) => entry.type === 'service' && entry.sid === sid)
-    return { name, vmid: vmidOfSid(sid), state: service?.state ?? 'gone', node: service?.node }
+    return { sid, name, vmid: vmidOfSid(sid), state: service?.state ?? 'gone', node: service?.node }
   })
 }
 

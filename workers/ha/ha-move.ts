@@ -14,6 +14,7 @@
 import { z } from 'zod'
 import { kindOfSid, readHa, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
+import { describeFailingMove, MoveRetries } from '../../src/cluster/guests/stranded/move-retries.ts'
 import { explainMoveBack, predictMoveBack } from '../../src/cluster/ha/move-back.ts'
 import { readHaPlace } from '../../src/cluster/ha/place.ts'
 import { hasFailed } from '../../src/core/evidence/task-exit.ts'
@@ -74,6 +75,7 @@ export default defineWorker({
           says: 'The migration of {name} to {target} failed. {name} is on {node}.',
           hint: 'why {guest}',
         },
+        'ha-move-fails': { says: '{failure}', hint: 'why {guest}' },
         'in-error': { says: 'HA has {name} in state error.', hint: 'why {guest}' },
         'still-moving': { says: '{name} is still migrating to {target}.', hint: 'why {guest}' },
       },
@@ -92,6 +94,7 @@ export default defineWorker({
         'not-taken':
           'HA no empezó a migrar {name} a {target}. Descarta las solicitudes que no puede cumplir y solo lo dice en su registro.',
         'move-failed': 'La migración de {name} a {target} falló. {name} está en {node}.',
+        'ha-move-fails': '{failure}',
         'in-error': 'HA tiene {name} en estado de error.',
         'still-moving': '{name} todavía está migrando a {target}.',
       },
@@ -114,7 +117,8 @@ export default defineWorker({
     const { sid, name, how, from, target, along, failsBack } = payload
     const guest = vmidOfSid(sid)
     const values = { name, target, guest }
-    const readLocation = () => readHaPlace(proxmox, sid)
+    const retries = new MoveRetries()
+    const readLocation = () => readHaPlace(proxmox, sid, retries)
 
     await expectChanges(expectMoves([sid, ...along]), { forMs: endTimeoutMs })
     await applyOnce('ask', {
@@ -143,7 +147,7 @@ export default defineWorker({
     return runStep('moved', async () => {
       const findSettledLocation = async () => {
         const location = await readLocation()
-        return location?.settled || location?.state === 'error' ? location : undefined
+        return location?.settled || location?.isFailing || location?.state === 'error' ? location : undefined
       }
       const waitUntilSettled = () => pollUntil(findSettledLocation, { intervalMs: 1000, timeoutMs: endTimeoutMs })
 
@@ -159,9 +163,13 @@ export default defineWorker({
       // The guest has settled. If it isn't on the target or is in HA's `error` state, look at its tasks to find out
       // why.
       const { node } = finalLocation
-      const hasArrived = node === target && finalLocation.state !== 'error'
+      const hasArrived = node === target && finalLocation.state !== 'error' && !finalLocation.isFailing
       const migrations = hasArrived ? [] : await readMigrations(proxmox, guest, job.ordered.at)
       const raw = findTaskError(migrations.at(-1))
+      if (finalLocation.isFailing) {
+        const failure = await describeFailingMove(proxmox, { sid, name, node }, job.language)
+        throw userError('ha-move-fails', { ...values, failure }, { raw }).withCode('move-failed')
+      }
       if (finalLocation.state === 'error') {
         const startError = await readStartError(proxmox, { node, vmid: guest }, job.ordered.at)
         throw userError('in-error', values, { raw: startError ?? raw })

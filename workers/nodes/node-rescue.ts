@@ -13,13 +13,9 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { findStartBlockers } from '../../src/cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
+import { moveConfigLine } from '../../src/cluster/guests/stranded/stranded.ts'
 import { askToPaste } from '../../src/cluster/hosts/paste.ts'
-import {
-  moveConfigLine,
-  pastePolling,
-  refuseIfPowered,
-  warnOfUnreadBmcs,
-} from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import { pastePolling, refuseIfPowered, warnOfUnreadBmcs } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'

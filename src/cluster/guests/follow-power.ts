@@ -7,9 +7,10 @@ import { bestEffort } from '../../core/observed.ts'
 import type { RunContext } from '../../core/worker.ts'
 import type { Guest, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { readStartError } from '../../proxmox/tasks/task-error.ts'
-import { disarmedState } from './ha-state.ts'
+import { disarmedState, sidOf } from './ha-state.ts'
 import { type PowerAction, stateAfter } from './power-actions.ts'
 import { type ConditionReading, isInTransition, judgeState, readCondition } from './read-condition.ts'
+import { MoveRetries } from './stranded/move-retries.ts'
 
 /** How long to wait for HA to act. The HA manager and the node's HA service each work in 10-second rounds. */
 const haTimeoutMs = 180_000
@@ -28,11 +29,13 @@ interface HaRequest {
 /**
  * How the wait for HA ended. A `reading` is the guest's last known state. `late` means that our wait timed out, but HA
  * may still act. `dropped` means that HA will not act on a stop, because it began to move the guest first.
- * `disarmed` means that HA has stored a start, and won't carry it out until it is armed.
+ * `disarmed` means that HA has stored a start, and won't carry it out until it is armed. `move-fails` means that
+ * HA wants to start the guest on another node, and keeps failing to move it there.
  */
 type HaRequestEnd =
   | { kind: 'settled'; reading: ConditionReading; node: string }
   | { kind: 'dropped' }
+  | { kind: 'move-fails'; node: string }
   | { kind: 'disarmed'; reading: ConditionReading }
   | { kind: 'given-up'; startError: string }
   | { kind: 'late'; reading: ConditionReading | undefined; startError: string | undefined }
@@ -46,14 +49,20 @@ type RebootEnd =
 
 /**
  * Waits until HA is no longer moving the guest, or until the timeout. The HA manager accepts a stop during a move, but
- * forgets it when the move ends, and leaves the guest running on its new node.
+ * forgets it when the move ends, and leaves the guest running on its new node. Returns `fails` if HA keeps repeating
+ * the move, which then never ends.
  */
-export async function waitForHaMove({ proxmox, pollUntil }: Context, vmid: number): Promise<void> {
-  const checkEnded = async () => {
-    const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
-    return isHaMoving(location?.haState) ? undefined : true
+export async function waitForHaMove(
+  { proxmox, pollUntil }: Context,
+  vmid: number,
+): Promise<'ended' | 'fails' | 'late'> {
+  const retries = new MoveRetries()
+  const findEnd = async () => {
+    const guest = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
+    if (!guest || !isHaMoving(guest.haState)) return 'ended'
+    return retries.isRetrying(sidOf(guest), await proxmox.managerStatus()) ? 'fails' : undefined
   }
-  await pollUntil(checkEnded, { intervalMs: 2000, timeoutMs: haTimeoutMs })
+  return (await pollUntil(findEnd, { intervalMs: 2000, timeoutMs: haTimeoutMs })) ?? 'late'
 }
 
 /**
@@ -77,6 +86,7 @@ class HaRequestWatch {
   readonly #proxmox: Proxmox
   readonly #request: HaRequest
   readonly #sinceSeconds: number
+  readonly #retries = new MoveRetries()
   latestReading: ConditionReading | undefined
   /** The latest error of a failed start. It is kept if HA moves the guest to a node where no start has failed. */
   startError: string | undefined
@@ -110,6 +120,9 @@ class HaRequestWatch {
     // possibly on another node.
     if (this.startError !== undefined && guest.haState === 'error')
       return { kind: 'given-up', startError: this.startError }
+
+    if (isHaMoving(guest.haState) && this.#retries.isRetrying(sidOf(guest), await this.#proxmox.managerStatus()))
+      return { kind: 'move-fails', node: guest.node }
 
     // Stop waiting if HA is disarmed, because it only starts the guest after `ha arm`. That command is queued behind
     // this job, so waiting would just delay it. A guest is also in `freeze` while its node reboots, but that

@@ -4,7 +4,7 @@
  */
 import { UserError } from '../../core/errors.ts'
 import type { GuestCondition } from '../../core/evidence/guest-condition.ts'
-import { mayHaStart } from '../../core/evidence/ha-protection.ts'
+import { isHaMoving, mayHaStart } from '../../core/evidence/ha-protection.ts'
 import { type GuestFacts, refuseLocked } from './guest.ts'
 import { powerError } from './power-texts.ts'
 
@@ -38,15 +38,16 @@ export function refuseImpossible(action: PowerAction, facts: GuestFacts, conditi
 
   if (guest.kind === 'lxc' && vmOnlyActions.includes(action)) throw powerError('is-container', { name, vmid })
   if (guest.template) throw powerError('is-template', { name, called })
-  // Reject every action except `start` if the guest is stopped.
+  // Reject every action except `start` if the guest is stopped. A stop is still needed if HA is about to start it.
+  const isStop = stateAfter[action] === 'stopped'
   if (status === 'stopped' && action !== 'start') {
     if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
 
-    // Mark a stop or shutdown as already done, so that a batch of commands continues. Don't do that if HA may start
-    // the guest again, because the next command would then wrongly assume that the guest is off.
-    const staysOff = stateAfter[action] === 'stopped' && !mayHaStart(guest.haState)
     const refusal = new UserError('not-running', { vmid })
-    throw staysOff ? refusal.withMetGoal() : refusal
+    if (!isStop) throw refusal
+    // Mark a stop or shutdown as already done, so that a batch of commands continues.
+    if (!mayHaStart(guest.haState)) throw refusal.withMetGoal()
+    if (!state.haManaged) throw refusal
   }
   // Reject every action except `stop`, `reset` and `resume` if the guest is paused, or frozen by an I/O error.
   // Pausing a guest that is already paused counts as done.
@@ -55,11 +56,12 @@ export function refuseImpossible(action: PowerAction, facts: GuestFacts, conditi
   if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
   if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
 
-  // Allow two locks: a VM suspended to disk stays locked until it is started, and Proxmox can resume a VM during its
-  // backup.
+  // Allow three locks: a VM suspended to disk stays locked until it is started, Proxmox can resume a VM during its
+  // backup, and the job of a stop waits for HA's migration.
   const startsFromDisk = action === 'start' && config.lock === 'suspended'
   const resumesInBackup = action === 'resume' && config.lock === 'backup' && (isPaused || isFrozen)
-  if (!startsFromDisk && !resumesInBackup) refuseLocked(facts)
+  const awaitsHaMove = isStop && config.lock === 'migrate' && isHaMoving(guest.haState)
+  if (!startsFromDisk && !resumesInBackup && !awaitsHaMove) refuseLocked(facts)
   if (action === 'start' && guest.haState === 'error') throw new UserError('ha-error-first', { name, guest: vmid })
 }
 

@@ -14,9 +14,10 @@ import { findStartBlockers, replicasOf } from '../guests/start-blockers.ts'
 import type { StartFacts } from '../guests/start-facts.ts'
 import { isOwnGuest } from '../hosts/own-place.ts'
 import { survivesOneFailure } from '../hosts/quorum.ts'
-import { allowedNodes } from './affinity.ts'
+import { allowedNodes, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { moveWarnings } from './config-plan.ts'
+import { chooseOwnGroupName, formatRestriction, listFitNodes } from './failover/restricted-group.ts'
 import { describeRisk, readGuestStorageRisks } from './storage-risks.ts'
 
 const texts = defineTexts({
@@ -46,6 +47,8 @@ interface CheckOptions {
   failback: boolean
   /** If true, problems that prevent a start on other nodes produce warnings instead of errors. */
   anyway?: boolean | undefined
+  /** Whether a refusal may suggest a new group. That is no answer to a command that is itself about a group. */
+  maySuggestGroup?: boolean
 }
 
 export function warnOfTooFewNodes(
@@ -64,7 +67,7 @@ export function warnOfTooFewNodes(
 export async function checkNewGuest(
   { proxmox, cluster, strings, services, caller, signal }: Context,
   facts: GuestFacts,
-  { snapshot, changes, startFacts, failback, anyway }: CheckOptions,
+  { snapshot, changes, startFacts, failback, anyway, maySuggestGroup }: CheckOptions,
 ): Promise<string[]> {
   const { guest, sid, config } = facts
   const { name, vmid, node } = guest
@@ -81,13 +84,20 @@ export async function checkNewGuest(
   // A template can't start anywhere, so reject it even with `anyway`.
   refuseFirst(blockers.filter(({ code }) => code === 'ha-template'))
   // Report all problems together, so that the user doesn't fix one only to be rejected for the next.
+  const problems = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
+  const fitNodes = listFitNodes(findStartBlockers(guest, config, startFacts, nodeNames), nodeNames)
+  if (blockers[0] && !anyway && maySuggestGroup && fitNodes.length > 1) {
+    const group = chooseOwnGroupName(toAffinities(snapshot), vmid)
+    const values = { problems: problems.join(' '), group, restriction: formatRestriction(fitNodes) }
+    throw UserError.unchecked(blockers[0].code, { ...blockers[0].values, ...values, textCode: 'ha-some-nodes' })
+  }
   if (!anyway) refuseAll(blockers.map(({ code, values }) => UserError.unchecked(code, values)))
 
   // Everything else is only a warning, as are the blockers if the user passed `anyway`.
   const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
   const risks = await readGuestStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
 
-  const warnings = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
+  const warnings = [...problems]
   if (isOwnGuest(services.power.findOwnPlace(cluster), vmid)) warnings.push(strings.ha.impact.ownGuest)
   if (replicaNodes.length > 0)
     warnings.push(interpolate(texts[caller.language].replica, { nodes: replicaNodes.join(', ') }))

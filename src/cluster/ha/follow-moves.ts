@@ -5,13 +5,15 @@
  * on a node that the rules no longer prefer, and migrates it. So we predict which guests are due to move, and poll the
  * HA status to see where they end up.
  *
- * HA retries a failed migration forever, so we stop waiting for a guest after its first failure.
+ * HA retries a failed migration forever, so we stop waiting for a guest after its first failure. That shows as a failed
+ * task, or only as a retry if Proxmox refused to start one.
  */
 
 import { hasFailed } from '../../core/evidence/task-exit.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
-import { readHa, sidOf, vmidOfSid } from '../guests/ha-state.ts'
+import { type HaSnapshot, readHa, sidOf, vmidOfSid } from '../guests/ha-state.ts'
+import { MoveRetries } from '../guests/stranded/move-retries.ts'
 import type { HaChange } from './changes.ts'
 import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
 
@@ -31,13 +33,14 @@ interface GuestLocation {
   state: string
 }
 
-export type FollowedMove = GuestLocation & { from: string }
+export type FollowedMove = GuestLocation & { from: string; isFailing?: boolean }
 
 const isMoving = (state: string): boolean => state === 'migrate' || state === 'relocate'
 
-/** Fetches the current node and HA state of each guest that these changes affect. */
-async function readLocations(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<GuestLocation[]> {
-  const snapshot = await readHa(proxmox, proxmox.pace.signal('plan'))
+const readSnapshot = (proxmox: ProxmoxPort): Promise<HaSnapshot> => readHa(proxmox, proxmox.pace.signal('plan'))
+
+/** Returns the current node and HA state of each guest that these changes affect. */
+function listLocations(snapshot: HaSnapshot, changes: readonly HaChange[]): GuestLocation[] {
   const names = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
   const entries = new Map(snapshot.entries.map((entry) => [entry.sid, entry]))
 
@@ -55,7 +58,13 @@ async function readLocations(proxmox: ProxmoxPort, changes: readonly HaChange[])
 /** Returns the guests that HA is moving or will move, after the changes were made. Pure deletions cause no moves. */
 export async function readDueMoves(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<GuestLocation[]> {
   if (changes.every(({ to }) => !to)) return []
-  return (await readLocations(proxmox, changes)).filter(({ isDue }) => isDue)
+
+  // A guest that is to stay off isn't waited for. HA gives up a failing move for it, and the job waits for that state.
+  const staysOff = (sid: string): boolean =>
+    changes.some(
+      ({ what, id, to }) => what === 'resource' && id === sid && ['stopped', 'disabled'].includes(to?.state ?? ''),
+    )
+  return listLocations(await readSnapshot(proxmox), changes).filter(({ sid, isDue }) => isDue && !staysOff(sid))
 }
 
 /** Waits until these guests have settled, and returns where they are. Any that is still `isDue` didn't get there. */
@@ -70,22 +79,26 @@ export async function followMoves(
   due: readonly GuestLocation[],
 ): Promise<FollowedMove[]> {
   const sources = new Map(due.map(({ sid, node }) => [sid, node]))
+  const retries = new MoveRetries()
   let moves: FollowedMove[] = []
 
   /** Updates `moves`. Returns `undefined` if we are still waiting for some guest, but none is migrating right now. */
   async function readProgress(): Promise<'ended' | 'moving' | undefined> {
-    const [locations, tasks] = await Promise.all([readLocations(proxmox, changes), proxmox.clusterTasks()])
-    moves = locations
-      .filter(({ sid }) => sources.has(sid))
-      .map((location) => ({ ...location, from: sources.get(location.sid)! }))
+    const [snapshot, tasks] = await Promise.all([readSnapshot(proxmox), proxmox.clusterTasks()])
 
     // Stop waiting for guests whose migration has failed since this job was ordered.
     const failedVmids = tasks
       .filter((task) => /^(?:q|vz)migrate$/.test(task.type) && task.starttime >= job.ordered.at && hasFailed(task))
       .map(({ id }) => Number(id))
-    const unfinished = moves.filter(
-      ({ sid, isDue, state }) => (isDue || state === 'starting') && !failedVmids.includes(vmidOfSid(sid)),
-    )
+    moves = listLocations(snapshot, changes)
+      .filter(({ sid }) => sources.has(sid))
+      .map((location) => {
+        const { sid } = location
+        const isFailing = retries.isRetrying(sid, snapshot.manager) || failedVmids.includes(vmidOfSid(sid))
+        return { ...location, from: sources.get(sid)!, isFailing }
+      })
+
+    const unfinished = moves.filter(({ isDue, state, isFailing }) => (isDue || state === 'starting') && !isFailing)
     if (unfinished.length === 0 || (await readStopRequest())) return 'ended'
     return unfinished.some(({ state }) => isMoving(state)) ? 'moving' : undefined
   }

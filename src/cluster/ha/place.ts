@@ -3,6 +3,7 @@
  * because the HA status only has the current node, while the target of a move is in the manager's status.
  */
 import type { ProxmoxPort } from '../../core/ports.ts'
+import type { MoveRetries } from '../guests/stranded/move-retries.ts'
 
 interface HaPlace {
   node: string
@@ -11,10 +12,16 @@ interface HaPlace {
   state: string
   /** Whether HA has nothing left to do for the guest. */
   settled: boolean
+  /** Whether HA has had to repeat the guest's move. Only known to a caller that passes `retries`. */
+  isFailing: boolean
 }
 
 /** Returns where the guest with this HA ID (such as `vm:100`) is, or `undefined` if the HA status doesn't list it. */
-export async function readHaPlace(proxmox: ProxmoxPort, sid: string): Promise<HaPlace | undefined> {
+export async function readHaPlace(
+  proxmox: ProxmoxPort,
+  sid: string,
+  retries?: MoveRetries,
+): Promise<HaPlace | undefined> {
   const [entries, manager] = await Promise.all([proxmox.haStatus(), proxmox.managerStatus()])
   const entry = entries.find((candidate) => candidate.type === 'service' && candidate.sid === sid)
   if (!entry) return undefined
@@ -26,5 +33,6 @@ export async function readHaPlace(proxmox: ProxmoxPort, sid: string): Promise<Ha
 
   // `starting` doesn't count as settled: after a move, it means that the new node hasn't confirmed the guest yet.
   const settled = ['started', 'stopped', 'disabled'].includes(entry.state ?? '')
-  return { node: entry.node, heading: target ?? entry.node, state, settled }
+  const isFailing = retries?.isRetrying(sid, manager) ?? false
+  return { node: entry.node, heading: target ?? entry.node, state, settled, isFailing }
 }

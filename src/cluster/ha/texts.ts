@@ -469,6 +469,10 @@ export const haErrorsEn = {
     says: '{key} of {name} is on {storage}, which {nodes} cannot reach: it cannot start there.',
     hint: 'storage update {storage} nodes:NODES   # or add it anyway: ha add {guest} anyway:true',
   },
+  'ha-some-nodes': {
+    says: '{problems}',
+    hint: 'Keep it on the nodes that can run it: `ha group create {group} {restriction}`, then `ha add {guest} group:{group}`. Or add it anyway: `ha add {guest} anyway:true`',
+  },
   'ha-snippet': {
     says: '{name} needs the snippet {storage}, which is not shared: it starts only on a node with its own copy.',
     hint: 'ha add {guest} anyway:true   # if every node has it',
@@ -610,6 +614,10 @@ export const haErrorsEs = defineTranslation(haErrorsEn, {
   'ha-storage': {
     says: '{key} de {name} está en {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
     hint: 'storage update {storage} nodes:NODES   # o agregar igual: ha add {guest} anyway:true',
+  },
+  'ha-some-nodes': {
+    says: '{problems}',
+    hint: 'Limita el guest a los nodos que pueden ejecutarlo: `ha group create {group} {restriction}`, y luego `ha add {guest} group:{group}`. O agregar igual: `ha add {guest} anyway:true`',
   },
   'ha-snippet': {
     says: '{name} necesita el snippet {storage}, que no es compartido: solo se inicia en un nodo con su propia copia.',

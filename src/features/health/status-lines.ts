@@ -87,8 +87,8 @@ function buildListLine(name: string, entries: readonly string[], emptyText: stri
   return { name, value: entries.join('\n'), state: 'info' }
 }
 
-/** HA states in which a guest should have a process. */
-const runningHaStates = ['started', 'fence', 'recovery']
+/** HA states in which a guest should have a process. A move counts, because HA repeats a failing one forever. */
+const runningHaStates = ['started', 'fence', 'recovery', 'migrate', 'relocate']
 
 /** The problems that a guest can have. Each key is also the text key of its line, and `inTitle` that for the title. */
 const troubles = {

@@ -74,7 +74,7 @@ test('a pasted stop is not "already done" for a guest that is only off for its r
   await advanceUntil({ status: 'stopped' })
 
   const inBlock = { target: 'web:general', laterLines: [] }
-  expect(await harness.say('vm stop web', 'operator', 'en', inBlock)).toMatchObject({ error: { code: 'not-running' } })
+  expect(await harness.say('vm stop web', 'operator', 'en', inBlock)).toMatchObject({ state: 'waiting' })
 })
 
 test('nothing is sent if the move does not end in time', async () => {

@@ -10,7 +10,7 @@
  * the HA manager picks another node, whose local HA service (the LRM) starts the guest.
  */
 import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
-import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
+import { hasGap, isHaMoving, type Protection } from '../../../core/evidence/ha-protection.ts'
 import type { Reason } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { isBlockedByHardware } from './codes.ts'
@@ -53,6 +53,8 @@ export interface OutlookGuest {
   condition?: GuestCondition | undefined
   /** Set if the guest's node, although offline in the cluster, has reported the guest as stopped. */
   isSeenStopped?: true | undefined
+  /** Set if HA has recovered the guest to this node, which lacks one of its disks. */
+  isStranded?: boolean | undefined
   protection?: Protection | undefined
   /** The node on which HA is predicted to restart the guest, if there is such a prediction. */
   target?: string
@@ -169,6 +171,7 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): GuestForecast |
   const { haState } = guest
   const isOnline = node.state === 'online'
 
+  if (guest.isStranded && isOnline && isDown(guest, node)) return 'stranded'
   if (haState === 'error') return 'error'
 
   const guestFault = isOnline && guest.condition ? forecastByCondition[guest.condition] : undefined
@@ -186,6 +189,8 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): GuestForecast |
 
   if (isOnline) {
     if (deadLrmNodes.includes(node.name)) return 'deadLrm'
+    // HA repeats a failing move forever, so don't promise a start.
+    if (isHaMoving(haState) && haState !== 'request_start_balance') return 'moving'
     // A requested start gets its own forecast, because HA picks the node again if `ha-rebalance-on-start` is set.
     if (haState.startsWith('request_start')) return 'startsOnRequest'
     return node.isBack ? 'startsAfterFailure' : 'starts'

@@ -55,6 +55,8 @@ export const outlookEn = {
     startsAfterBoot: 'HA starts {guests} after the boot of {node}.',
     startsAfterFailure: 'HA starts {guests} within 3 minutes.',
     needsNode: '{guests} is not managed by HA, so no other node takes it over.',
+    moving: 'HA is trying to move {guests} from {node} to another node, for a start there.',
+    stranded: 'HA cannot start {guests} on {node}, where a disk is missing, and no migration can leave that node.',
     needsStart: 'Nothing starts {guests} automatically.',
     error: '{guests} is in the HA state "error": HA does nothing for it, not even if its node fails.',
     disarmed: 'HA is disarmed and does not restart {guests}.',
@@ -108,6 +110,8 @@ export const outlookEn = {
   },
   actions: {
     overdue: 'Look at what keeps HA from restarting {guests}.',
+    moving: 'If that takes more than a minute, look at what keeps {guests} on {node}.',
+    stranded: 'Look at the steps that get {guests} running again.',
     needsStart: 'Start {guests}.',
     error: 'Correct the cause, then disable {guests} in HA and enable it again.',
     disarmed: 'Arm HA.',
@@ -183,6 +187,9 @@ export const outlookEs = defineTranslation(outlookEn, {
     startsAfterBoot: 'HA inicia {guests} tras el arranque de {node}.',
     startsAfterFailure: 'HA inicia {guests} en menos de 3 minutos.',
     needsNode: '{guests} no tiene HA, así que ningún otro nodo toma su lugar.',
+    moving: 'HA intenta mover {guests} de {node} a otro nodo, para hacer ahí el inicio.',
+    stranded:
+      'HA no puede iniciar {guests} en {node}, donde falta un disco, y ninguna migración puede salir de ese nodo.',
     needsStart: 'Nada inicia {guests} automáticamente.',
     error: '{guests} está en el estado «error» de HA: HA no hace nada, ni siquiera si falla su nodo.',
     disarmed: 'HA está desarmada y no reinicia {guests}.',
@@ -237,6 +244,8 @@ export const outlookEs = defineTranslation(outlookEn, {
   },
   actions: {
     overdue: 'Mira qué le impide a HA reiniciar {guests}.',
+    moving: 'Si tarda más de un minuto, mira qué retiene a {guests} en {node}.',
+    stranded: 'Mira los pasos para volver a ejecutar {guests}.',
     needsStart: 'Inicia {guests}.',
     error: 'Corrige la causa; luego desactiva {guests} en HA y vuelve a activar.',
     disarmed: 'Arma HA.',

@@ -170,6 +170,8 @@ const commandsByForecast = {
   paused: ['{type} resume {vmid}'],
   hangs: ['{type} stop {vmid}', '{type} start {vmid}'],
   ioError: ['why {vmid}'],
+  stranded: ['why {vmid}'],
+  moving: ['why {vmid}'],
   noManager: ['ha status'],
   deadLrm: ['ha status'],
   deadTarget: ['ha status'],

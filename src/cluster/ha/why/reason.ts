@@ -20,8 +20,8 @@ export interface WhyReason {
   prediction?: Prediction
   /** Proxmox's original error message. */
   raw?: string
-  /** The command that fixes this problem. */
-  repair?: string
+  /** The command that fixes this problem, or several in the order in which to run them. */
+  repair?: string | readonly string[]
 }
 
 /** The placeholders that the caller must fill. `{vmid}` is excluded because it's added during formatting. */

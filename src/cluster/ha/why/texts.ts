@@ -7,7 +7,7 @@ import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 export const reasonsEn = {
   // The cluster or HA as a whole.
-  'no-guest': '{sid} does not exist in this cluster.',
+  'no-guest': '{sid} does not exist in this cluster, but HA still lists it. To remove it from HA: ha remove {vmid}',
   'no-quorum':
     'Node {node}, which answered, has no quorum. Nothing is started, moved or changed until the cluster has quorum again. See: quorum',
   'let-go': 'It is being removed from HA.',
@@ -49,6 +49,10 @@ export const reasonsEn = {
     'Its node {node} failed, and rule {rule} keeps it apart from {sids}, which run on all other nodes.',
   'no-target': 'Its node {node} failed, and HA finds no other node for it.',
   moving: 'It is migrating from {node} to {target} ({how}). To see the task: status',
+  'move-fails': 'HA tries to migrate it from {node} to {target} again and again, and fails each time.',
+  'stranded-storage': 'It cannot start on {node} or migrate away: {key} is on storage {storage}, which {node} lacks.',
+  'stranded-disk':
+    'It cannot start on {node} or migrate away: the disk {key} is not on the storage {storage} of {node}.',
   'failed-starts': 'Its start failed on {nodes}. HA tries {node} now.',
   'waits-for-lock':
     'Node {node} waits for its HA lock, up to 2 minutes after it came back. A guest that was migrated there live keeps running.',
@@ -64,6 +68,7 @@ export const reasonsEn = {
   'stopped-by': '{user} stopped it (task {type} on {node}).',
   'stopped-without-task':
     'No task stopped it: its node failed or restarted, it crashed, or it was shut down from inside.',
+  'went-down-with-node': 'It went down with node {node}, and has not run since.',
   'never-started': 'It has not been started since it was created.',
   // Why an HA guest is on its node.
   'away-for-maintenance':
@@ -127,7 +132,7 @@ export const reasonsEn = {
 } as const
 
 export const reasonsEs = defineTranslation(reasonsEn, {
-  'no-guest': '{sid} no existe en este clúster.',
+  'no-guest': '{sid} no existe en este clúster, pero sigue en HA. Para quitarla de HA: ha remove {vmid}',
   'no-quorum':
     'El nodo {node}, que respondió, no tiene quórum. Nada se inicia, se migra ni se cambia hasta que el clúster vuelva a tener quórum. Mira: quorum',
   'let-go': 'Se está quitando de HA.',
@@ -168,6 +173,12 @@ export const reasonsEs = defineTranslation(reasonsEn, {
     'Su nodo {node} falló, y la regla {rule} la mantiene separada de {sids}, que están en todos los demás nodos.',
   'no-target': 'Su nodo {node} falló, y HA no encuentra otro nodo para ella.',
   moving: 'Está migrando de {node} a {target} ({how}). Para ver la tarea: status',
+  'move-fails': 'HA intenta migrarla de {node} a {target} una y otra vez, y siempre falla.',
+  'stranded-storage':
+    'No puede iniciar en {node} ni migrar: {key} está en el almacenamiento {storage}, que {node} no tiene.',
+  'stranded-disk':
+    'No puede iniciar en {node} ni migrar: el disco {key} no está en el almacenamiento {storage} de {node}.',
+  'went-down-with-node': 'Cayó con el nodo {node}, y no se ha ejecutado desde entonces.',
   'failed-starts': 'No se pudo iniciar en {nodes}. HA prueba ahora en {node}.',
   'waits-for-lock':
     'El nodo {node} espera su bloqueo de HA, hasta 2 minutos después de volver. Un guest que se migró en caliente sigue en ejecución.',

@@ -8,7 +8,7 @@
  */
 
 import { findFailedStarts } from '../../../core/evidence/failed-start.ts'
-import { isPauseTask, markBackups } from '../../../core/evidence/guest-condition.ts'
+import { isPauseTask, isWorking, markBackups } from '../../../core/evidence/guest-condition.ts'
 import { hasLeftCluster, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { hasFailed } from '../../../core/evidence/task-exit.ts'
 import { findGuest, readResources } from '../../../core/guests/find.ts'
@@ -35,12 +35,14 @@ import { type BackupProgress, findLockTask, readBackupProgress } from '../../gue
 import { readNicsWithoutBridge } from '../../guests/missing-bridges.ts'
 import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts, readStartFactsAhead } from '../../guests/start-facts.ts'
+import { readStranding, type Stranding } from '../../guests/stranded/stranded.ts'
 import { findStorageFaults, judgeStorage } from '../../storage/lost-storages.ts'
 import { probeStorages } from '../../storage/storage-probes.ts'
 import { isCephType } from '../../storage/storage-types.ts'
 import type { Affinities } from '../affinity.ts'
 import { modelHa } from '../cluster-model.ts'
 import { listDrainHolds } from '../drain/drain-holds.ts'
+import { findDiskMoveTarget } from '../failover/repairs.ts'
 import type { Prediction } from '../prediction/impact.ts'
 import { predictGuests } from '../prediction/predict-guests.ts'
 
@@ -66,8 +68,14 @@ export interface WhyFacts {
   /** The rules that Proxmox ignores because of a conflict. */
   ignored: readonly IgnoredRule[]
   nodes: readonly { name: string; online: boolean }[]
+  /** The failed node with which the guest went down, according to an open incident. */
+  lostNode?: string | undefined
   /** What prevents the guest from starting on other nodes. */
   startBlockers?: readonly StartBlocker[]
+  /** A shared storage with room for each local disk that has one, by the disk's key. */
+  diskTargets?: ReadonlyMap<string, string>
+  /** Set if the guest is off, and its node lacks one of its disks. */
+  stranding?: Stranding | undefined
   /** The disks whose storage is currently unreachable from the guest's node. */
   lost?: readonly Disk[]
   /** The keys of the guest's network devices, such as `net0`. Only set if it has some and all are disconnected. */
@@ -141,6 +149,8 @@ interface FailedTask {
 
 interface ReadOptions {
   signal: AbortSignal
+  /** A client whose token may list the guests' volumes. */
+  volumeReader: Parameters<typeof readStranding>[2]['volumeReader']
   /** Returns the meaning of a task's error message, if it is a known one. */
   explainError(error: string): string | undefined
 }
@@ -152,13 +162,13 @@ export async function readWhyFacts(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
   { sid, vmid, guest }: { sid: string; vmid: number; guest?: Guest | undefined },
-  { signal, explainError }: ReadOptions,
+  { signal, volumeReader, explainError }: ReadOptions,
 ): Promise<WhyFacts> {
   const nodes = snapshot.nodes.map(({ name, status }) => ({ name, online: !hasLeftCluster({ status }) }))
   const isNodeOnline = nodes.some(({ name, online }) => name === guest?.node && online)
 
   const [nodeFacts, tasks] = await Promise.all([
-    guest && isNodeOnline ? readFromGuestNode(proxmox, snapshot, guest, signal) : undefined,
+    guest && isNodeOnline ? readFromGuestNode(proxmox, snapshot, guest, { signal, volumeReader }) : undefined,
     observe(proxmox.clusterTasks({ signal })),
   ])
 
@@ -189,7 +199,10 @@ export async function readWhyFacts(
   const lastTask = facts.hasFailedStart ? failedStart : findLastTask(tasks.value, vmid, facts.guest?.status)
   if (lastTask) {
     facts.lastTask = lastTask
-    if (hasFailed(lastTask)) {
+    // A start that ended with an error needs no attention if the guest works all the same.
+    const hasBootedAnyway =
+      /^(?:qm|vz)start$/.test(lastTask.type) && facts.guest !== undefined && isWorking(facts.guest)
+    if (hasFailed(lastTask) && !hasBootedAnyway) {
       const raw = await readListedError(proxmox, lastTask, { signal })
       facts.lastFailed = { ...lastTask, raw, cause: explainError(raw) }
     }
@@ -236,7 +249,7 @@ async function readFromGuestNode(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
   guest: Guest,
-  signal: AbortSignal,
+  { signal, volumeReader }: Omit<ReadOptions, 'explainError'>,
 ): Promise<Partial<WhyFacts>> {
   const options = { signal, wait: 'urgent' } as const
   // `observe` turns a failed request into `{ isKnown: false, reason }`. The last two reads need the configuration.
@@ -271,6 +284,18 @@ async function readFromGuestNode(
   else if (state.reason.kind !== 'no-answer' && state.reason.kind !== 'offline') facts.unread = state.reason
   else if (config.isKnown) facts.guest.isSilent = true
   else facts.guest = { ...facts.guest, status: 'no-answer', isLate: state.reason.isTimeout === true }
+
+  if (config.isKnown && facts.guest.status === 'stopped' && !guest.template) {
+    const stranding = await observe(
+      proxmox
+        .storageConfig({ signal })
+        .then((sections) =>
+          readStranding(guest, config.value, { volumeReader, resources: snapshot, sections, signal }),
+        ),
+    )
+    if (stranding.isKnown) facts.stranding = stranding.value
+    else facts.unread ??= stranding.reason
+  }
   return facts
 }
 
@@ -341,7 +366,16 @@ async function readDependencies(
     { ...startFacts.value, storageFaults: findStorageFaults(snapshot) },
     nodeNames,
   )
-  return ceph ? { ...diskFacts, startBlockers, ceph } : { ...diskFacts, startBlockers }
+  // Look for a target as if the guest were off, because the advice for a container begins with its shutdown.
+  const asStopped = { guest: guest.kind === 'lxc' ? { ...guest, status: 'stopped' as const } : guest, config }
+  const diskTargets = new Map<string, string>()
+  for (const { code, values } of startBlockers) {
+    const target = code === 'ha-local-disk' && findDiskMoveTarget(asStopped, values.key, snapshot)
+    if (target) diskTargets.set(values.key, target.storage)
+  }
+
+  const facts = { ...diskFacts, startBlockers, diskTargets }
+  return ceph ? { ...facts, ceph } : facts
 }
 
 /**

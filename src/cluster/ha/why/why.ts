@@ -21,9 +21,12 @@ import {
   silentAfterSeconds,
 } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
+import { vmidOfSid } from '../../guests/ha-state.ts'
 import { findHaObstacle } from '../../guests/site-advice.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
+import type { Stranding } from '../../guests/stranded/stranded.ts'
 import { allowedNodes } from '../affinity.ts'
+import { listFitNodes, restrictToNodesLine } from '../failover/restricted-group.ts'
 import { hasNoTarget } from '../prediction/codes.ts'
 import { reason, type WhyReason } from './reason.ts'
 import { findHaEntry, type HaStatusEntry, type WhyFacts, type WhyGuest } from './why-facts.ts'
@@ -37,8 +40,13 @@ import { explainLeavingMaintenance, explainNoTarget, explainPlacement } from './
  * 3. The first explanation found in the cluster's state (no quorum, HA disarmed), the guest's HA state, or its rules.
  * 4. A backup or Quorum job that is working on it, which may replace some of the above.
  * 5. Other problems, such as a lock or a failed task.
+ *
+ * A stranded guest only gets that reason and its lock, because the rest follows from it or assumes that the guest's
+ * disks are on its node.
  */
 export function findReasons(facts: WhyFacts): WhyReason[] {
+  if (facts.stranding && hasQuorum(facts)) return [...explainStranding(facts, facts.stranding), ...explainLock(facts)]
+
   const conditionReasons = explainCondition(facts)
   const haReasons =
     explainCluster(facts) ?? explainHaState(facts) ?? (conditionReasons.length > 0 ? [] : explainPlacement(facts))
@@ -46,11 +54,21 @@ export function findReasons(facts: WhyFacts): WhyReason[] {
   return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
 }
 
+const hasQuorum = ({ entries }: WhyFacts): boolean => entries.every(({ type, quorate }) => type !== 'quorum' || quorate)
+
+function explainStranding(facts: WhyFacts, { lacks, key, storage }: Stranding): WhyReason[] {
+  const { node } = facts.guest!
+  const stranded = reason(lacks === 'storage' ? 'stranded-storage' : 'stranded-disk', { node, key, storage })
+  const target = facts.manager?.services[facts.sid]?.target
+  return target === undefined ? [stranded] : [stranded, reason('move-fails', { node, target })]
+}
+
 /** Reasons that would be misleading while a backup is what keeps the guest from running. */
 const reasonsReplacedByBackup: readonly WhyReason['code'][] = [
   'off-unmanaged',
   'stopped-by',
   'stopped-without-task',
+  'went-down-with-node',
   'never-started',
   'off-as-wanted',
   'runs-unmanaged',
@@ -78,6 +96,7 @@ const reasonsReplacedByJob: readonly WhyReason['code'][] = [
   'off-unmanaged',
   'stopped-by',
   'stopped-without-task',
+  'went-down-with-node',
   'never-started',
 ]
 
@@ -126,7 +145,7 @@ function explainLostDisks({ guest, lost = [] }: WhyFacts): WhyReason[] {
 function explainCluster(facts: WhyFacts): WhyReason[] | undefined {
   const { sid, guest, entries } = facts
   const entry = findHaEntry(facts)
-  if (!guest && !entry) return [reason('no-guest', { sid })]
+  if (!guest && entry?.state !== 'deleting') return [reason('no-guest', { sid })]
 
   const quorum = entries.find(({ type }) => type === 'quorum')
   if (quorum && !quorum.quorate) return [reason('no-quorum', { node: quorum.node })]
@@ -165,9 +184,11 @@ function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): 
   return reason(obstacle ? reasonByObstacle[obstacle] : 'runs-unmanaged', { node })
 }
 
-/** Explains from its last task why a guest that HA doesn't manage is stopped. */
-function explainStopped({ lastTask, lastFailed, hasFailedStart }: WhyFacts, node: string): WhyReason {
+/** Explains from its last task, or from an incident, why a guest that HA doesn't manage is stopped. */
+function explainStopped({ lastTask, lastFailed, hasFailedStart, lostNode }: WhyFacts, node: string): WhyReason {
   if (hasFailedStart && lastFailed && lastFailed.stoppedBy === undefined) return explainFailure(lastFailed)
+  // The incident goes before the tasks, because the last of those may be a shutdown of the node's own, or a migration.
+  if (lostNode !== undefined) return reason('went-down-with-node', { node: lostNode })
   if (!lastTask) return reason('off-unmanaged', { node })
 
   // Task types start with `qm` for VMs and `vz` for containers, so `qmstop` and `vzstop` both give `stop`.
@@ -178,6 +199,7 @@ function explainStopped({ lastTask, lastFailed, hasFailedStart }: WhyFacts, node
       return reason('stopped-by', { type: lastTask.type, node: lastTask.node, user: lastTask.user })
     // These tasks don't stop a guest, so unless a user cancelled the task, something else must have stopped it.
     case 'start':
+    case 'resume':
     case 'reboot':
     case 'reset':
       return lastFailed?.stoppedBy === undefined ? reason('stopped-without-task') : reason('off-unmanaged', { node })
@@ -237,12 +259,27 @@ function explainHaState(facts: WhyFacts): WhyReason[] | undefined {
   const guestNode = facts.guest?.node ?? node
   if (isOffline(facts, guestNode) && crmState !== 'stopped') return [reason('node-offline', { node: guestNode })]
 
-  if (isHaMoving(crmState)) {
-    const target = facts.manager?.services[facts.sid]?.target ?? '?'
-    return [...explainLeavingMaintenance(facts, node), reason('moving', { node, target, how: crmState })]
-  }
+  if (isHaMoving(crmState)) return [...explainLeavingMaintenance(facts, node), explainMove(facts, node, crmState)]
 
   return explainPowerState(facts, entry, crmState)
+}
+
+/**
+ * Explains a move by HA. Proxmox refuses to migrate a locked guest, or to a node without its storage, before it starts
+ * a task. HA then stays in the same state and tries again, forever.
+ */
+function explainMove(facts: WhyFacts, node: string, how: string): WhyReason {
+  const { sid, guest, affinities, nodes, startBlockers = [] } = facts
+  const target = facts.manager?.services[sid]?.target ?? '?'
+  const lacksStorage = (name: string): boolean =>
+    startBlockers.some((blocker) => blocker.code === 'ha-storage' && !blocker.isOutage && findBlocker([blocker], name))
+  if (!lacksStorage(target)) return reason(guest?.isLockStale ? 'move-fails' : 'moving', { node, target, how })
+
+  const fitNodes = nodes.map(({ name }) => name).filter((name) => !findBlocker(startBlockers, name))
+  return {
+    ...reason('move-fails', { node, target }),
+    repair: restrictToNodesLine(affinities, vmidOfSid(sid), fitNodes),
+  }
 }
 
 function explainPowerState(facts: WhyFacts, entry: HaStatusEntry, crmState: string): WhyReason[] | undefined {
@@ -369,10 +406,13 @@ function explainFailover(facts: WhyFacts): WhyReason[] {
   const nodeNames = nodes.map(({ name }) => name)
   const allowed = allowedNodes(affinities, sid, nodeNames)
 
-  const reasons = startBlockers.map((blocker): WhyReason => {
+  // A blocker is no fault if the rules keep HA away from its nodes, unless they leave it no other node either.
+  const affectsAllowedNode = (blocker: StartBlocker): boolean => allowed.some((node) => findBlocker([blocker], node))
+  const relevantBlockers = allowed.length > 1 ? startBlockers.filter(affectsAllowedNode) : startBlockers
+  const reasons = relevantBlockers.map((blocker): WhyReason => {
     const blocked = { code: reasonByBlocker[blocker.code], values: blocker.values }
     // Only suggest a fix if the blocker affects a node that the HA rules allow.
-    const repair = allowed.some((node) => findBlocker([blocker], node)) ? findRepair(facts, blocker) : undefined
+    const repair = affectsAllowedNode(blocker) ? findRepair(facts, blocker) : undefined
     return repair === undefined ? blocked : { ...blocked, repair }
   })
 
@@ -389,10 +429,36 @@ function explainFailover(facts: WhyFacts): WhyReason[] {
   return [...reasons, reasons.length > 0 ? pinned : { ...pinned, repair: `ha group set ${rule} restricted:false` }]
 }
 
-/** Returns a command that removes the blocker, if there is one. A disk that could be replicated needn't be moved. */
-function findRepair(facts: WhyFacts, { code, isReplicable, values: { key } }: StartBlocker): string | undefined {
-  if (code === 'ha-cdrom') return `${commandFor(facts, 'cdrom')} eject drive:${key}`
-  return code === 'ha-local-disk' && !isReplicable ? `${commandFor(facts, 'disk move')} ${key}` : undefined
+/**
+ * Returns the commands that remove the blocker, or that keep HA away from the nodes that it blocks. A disk that could
+ * be replicated needn't be moved.
+ */
+function findRepair(facts: WhyFacts, { code, isReplicable, isOutage, values }: StartBlocker): WhyReason['repair'] {
+  const { sid, affinities, nodes, startBlockers = [] } = facts
+  if (code === 'ha-cdrom') return `${commandFor(facts, 'cdrom')} eject drive:${values.key}`
+  if (code === 'ha-local-disk') return isReplicable ? undefined : listDiskMoves(facts)
+  if (isOutage) return undefined
+
+  // Keep to the nodes that its present group allows. A group of one node would end its failover.
+  const fitNodes = listFitNodes(
+    startBlockers,
+    allowedNodes(
+      affinities,
+      sid,
+      nodes.map(({ name }) => name),
+    ),
+  )
+  return fitNodes.length > 1 ? restrictToNodesLine(affinities, vmidOfSid(sid), fitNodes) : undefined
+}
+
+/** Lists the commands that move all local disks to shared storage. A container has to be off for that. */
+function listDiskMoves(facts: WhyFacts): string[] | undefined {
+  const { sid, guest, diskTargets = new Map<string, string>() } = facts
+  const moves = [...diskTargets].map(([key, storage]) => `${commandFor(facts, 'disk move')} ${key} storage:${storage}`)
+  if (moves.length === 0) return undefined
+
+  const mustStopFirst = sid.startsWith('ct:') && guest?.status === 'running'
+  return mustStopFirst ? [commandFor(facts, 'shutdown'), ...moves, commandFor(facts, 'start')] : moves
 }
 
 function isOffline({ nodes }: WhyFacts, nodeName: string): boolean {

@@ -79,12 +79,3 @@ export function findStrandedGuests({ guests, managed }: HaSnapshot, node: string
   const managedSids = managed.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
   return guests.filter((guest) => guest.node === node && !managedSids.includes(sidOf(guest)))
 }
-
-/**
- * Returns the shell command that reassigns a guest to another node by moving its configuration file, as described in
- * "Recovering/Moving Guests from Failed Nodes" in the Proxmox manual.
- */
-export function moveConfigLine({ kind, vmid }: Pick<Guest, 'kind' | 'vmid'>, from: string, to: string): string {
-  const folder = kind === 'qemu' ? 'qemu-server' : 'lxc'
-  return `mv /etc/pve/nodes/${from}/${folder}/${vmid}.conf /etc/pve/nodes/${to}/${folder}/`
-}

@@ -30,10 +30,13 @@ import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { describeAnswers } from '../../watch/signals/describe.ts'
 import { findVerdict } from '../../watch/signals/signals.ts'
+import { guestsStillDown } from '../affected.ts'
 import { createRenderContext, type RenderContext } from '../cards/incident-lines.ts'
 import { listScreenCommands } from '../cards/screen-buttons.ts'
 import { explainFault, explainSilence } from '../faults/explain-fault.ts'
+import type { Incident } from '../incidents.ts'
 import { readMuteFields } from '../mutes.ts'
+import { isOutage } from '../outage.ts'
 import { describeAct, isUnderWay, readOwnActs } from '../own-acts.ts'
 import { type ClusterSituation, describeGuest, type ExplainedGuest } from './guest-card.ts'
 import { severeReasons } from './guest-headline.ts'
@@ -94,13 +97,15 @@ async function explainSubject(
 
   // Turns the error line of a failed Proxmox task into our own explanation of it, if we have one.
   const explainError = (error: string) => findErrorText(renderContext.strings.errors, services.explainLine(error)?.code)
-  const facts = await readWhyFacts(proxmox, clusterFacts, subject, { signal, explainError })
+  const volumeReader = services.volumes(context.cluster)
+  const facts = await readWhyFacts(proxmox, clusterFacts, subject, { signal, volumeReader, explainError })
+  facts.lostNode = findLostNode(incidents, facts)
   const { status, isInBackup } = getReportedStatus(facts)
 
   const guestFacts = { guest: subject.guest, status, isInBackup, storages, incidents }
   const fault = await explainFault(proxmox, guestFacts, renderContext, { signal })
   // Prefer a failed start to the fault. It may be newer than the incident, and its explanation includes the fix.
-  if (fault && !facts.hasFailedStart) return fault
+  if (fault && !facts.hasFailedStart && !facts.stranding) return fault
 
   // Build the general reply. For a guest that is gone, unknown or stopped, there is little to add to it.
   const fullFacts = await withQuorumFacts(context, facts, subject.vmid)
@@ -120,6 +125,13 @@ async function explainSubject(
 
   const fullCard = appendFields(card, [...describeAnswers(signals, guest, caller), ...stateFields])
   return appendScreenButtons(fullCard, subject.sid, context)
+}
+
+/** Returns the guest's node if an open incident about that node lists the guest as down. */
+function findLostNode(incidents: readonly Incident[], { sid, guest }: WhyFacts): string | undefined {
+  const isAboutNode = (incident: Incident): boolean => incident.node === guest?.node || isOutage(incident)
+  const downGuests = incidents.filter(isAboutNode).flatMap(guestsStillDown)
+  return downGuests.some((affected) => affected.guest === sid) ? guest?.node : undefined
 }
 
 /** Returns the status that the guest's node reports, which is `unknown` if the guest is gone or the node is silent. */

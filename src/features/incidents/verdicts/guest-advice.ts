@@ -125,7 +125,7 @@ export function respectLock(outlook: Outlook, { sid, guest }: WhyFacts, { string
  */
 export function listAdviceFields(
   outlook: Outlook,
-  reasons: readonly { code: ReasonCode; repair: string | undefined }[],
+  reasons: readonly { code: ReasonCode; repair: WhyReason['repair'] }[],
   { strings, language }: RenderContext,
 ): Field[] {
   const hasAdvice = outlook.action !== strings.ha.outlook.nothingToDo
@@ -133,7 +133,7 @@ export function listAdviceFields(
 
   if (repairs.length > 0) {
     const action = hasAdvice ? outlook.action : texts[language].repair
-    return outlookFields({ ...outlook, action, commands: [...repairs, ...outlook.commands] }, strings)
+    return outlookFields({ ...outlook, action, commands: [...new Set([...repairs, ...outlook.commands])] }, strings)
   }
 
   if (hasAdvice && reasons[0]?.code === 'last-failure') {

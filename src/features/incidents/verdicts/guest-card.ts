@@ -9,6 +9,7 @@
  * 2. Its node is booting.
  * 3. Its node timed out or doesn't respond.
  * 4. The Ceph cluster that holds its disks has failed.
+ * 5. The guest is stranded on a node that lacks one of its disks.
  */
 
 import { describeOutage, findCephOutage, type StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
@@ -17,7 +18,8 @@ import { type findManaged, type HaSnapshot, judgeHaSnapshot } from '../../../clu
 import { describePrediction, describeUnread } from '../../../cluster/guests/prediction.ts'
 import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
-import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
+import type { ReasonCode, WhyReason } from '../../../cluster/ha/why/reason.ts'
+import { describeStrandedSteps } from '../../../cluster/ha/why/stranded-steps.ts'
 import { groupReasonTexts } from '../../../cluster/ha/why/texts.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import type { WhyFacts, WhyGuest } from '../../../cluster/ha/why/why-facts.ts'
@@ -100,8 +102,7 @@ export type ExplainedGuest = Omit<ReturnType<typeof findManaged>, 'resource'>
 
 interface FormattedReason {
   code: ReasonCode
-  /** The command that fixes this problem. */
-  repair: string | undefined
+  repair: WhyReason['repair']
   text: string
 }
 
@@ -149,7 +150,7 @@ export function describeGuest(
 
   const outage = facts.ceph && !guest.template ? findCephOutage(facts.ceph, context.language) : undefined
   if (outage?.state === 'failed') return describeCephFailure(report, outage, context)
-  return describeByReasons(report, outage, context)
+  return describeStranded(report, context) ?? describeByReasons(report, outage, context)
 }
 
 function formatReasons(
@@ -265,6 +266,23 @@ function describeCephFailure({ reasons, values }: GuestReport, outage: StorageOu
   }
 }
 
+/** Builds the card for a stranded guest, which the usual advice wouldn't help. Returns `undefined` for any other. */
+function describeStranded({ reasons, values, facts }: GuestReport, context: RenderContext): Answer | undefined {
+  const [mainReason, ...otherReasons] = reasons
+  if (!facts.stranding || !mainReason?.code.startsWith('stranded')) return undefined
+
+  const { steps, alternative } = describeStrandedSteps(facts, facts.stranding, context.language)
+  const repairs = otherReasons.flatMap(({ repair }) => repair ?? []).map((line) => `\`/pve ${line}\``)
+  const fields: Field[] = [{ name: context.strings.ha.outlook.labels.action, value: [...repairs, steps].join('\n') }]
+  if (alternative) fields.push(alternative)
+  return {
+    title: interpolate(texts[context.language].notRunning, values),
+    state: 'failed',
+    text: mainReason.text,
+    fields: [...fields, ...listAlsoFields(otherReasons, context)],
+  }
+}
+
 /** Builds the normal card, whose text is the main reason. `cephWarning` is set if the state of Ceph is unknown. */
 function describeByReasons(
   report: GuestReport,
@@ -329,6 +347,6 @@ function isOffBecauseOfDrill({ status, reasons, facts, clusterFacts }: GuestRepo
   if (status !== 'stopped') return false
 
   const [mainReason] = reasons
-  const looksIntended = mainReason === undefined || normalReasons.includes(mainReason.code)
+  const looksIntended = mainReason === undefined || [...normalReasons, 'went-down-with-node'].includes(mainReason.code)
   return looksIntended && clusterFacts.incidents.some((incident) => isLeftOffByDrill(incident, facts.sid))
 }

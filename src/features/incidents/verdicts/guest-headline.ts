@@ -13,7 +13,15 @@ import { normalReasons } from './guest-advice.ts'
  * Reasons that count as a failure even if Proxmox lists the guest as running. The last three come from HA: the guest is
  * in its `error` state, HA gave up starting it, or it was moved behind HA's back.
  */
-export const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
+export const severeReasons: readonly ReasonCode[] = [
+  'disk-lost',
+  'stranded-storage',
+  'stranded-disk',
+  'no-quorum',
+  'error',
+  'gave-up',
+  'wrong-node',
+]
 
 type TitleKey =
   'running' | 'notRunning' | 'notWorking' | 'diskLost' | 'paused' | 'busy' | 'inBackup' | 'isTemplate' | 'unclear'

@@ -195,7 +195,7 @@ describe('while the job waits for HA', () => {
 
     const { outcome, waitedSeconds } = await runTimed(site, 'ha group set shop pve2')
     expect(outcome.title).toBe('web is in HA group shop and is still on pve1')
-    expect(outcome.warnings?.[0]).toBe('HA is to migrate web, which is still on pve1. See: why 100')
+    expect(outcome.warnings?.[0]).toBe('HA keeps failing to migrate web, which is still on pve1. See: why 100')
     expect(outcome.fields).toEqual([])
     expect(waitedSeconds).toBeLessThan(60)
 
