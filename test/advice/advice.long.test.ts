@@ -1,0 +1,22 @@
+/** Follows the advice of every diagnosis to its end. `advice.test.ts` has the part that runs in `npm test`. */
+import { test } from 'vitest'
+import type { ReasonCode } from '../../src/cluster/ha/why/reason.ts'
+import { reasonsEn } from '../../src/cluster/ha/why/texts.ts'
+import { verdictTexts } from '../../src/cluster/nodes/logs/texts.ts'
+import { casesByReason } from './cases.ts'
+import { followAdvice, toPattern } from './follow.ts'
+import { nodeStateCases, outageCases } from './node-cases.ts'
+import { refusalCases } from './refusal-cases.ts'
+
+for (const [code, text] of Object.entries(reasonsEn)) {
+  for (const advice of [casesByReason[code as ReasonCode]].flat())
+    test(`why a guest: ${code} ${advice.name ?? ''}`, () => followAdvice(toPattern(text), advice))
+}
+
+for (const [cause, advice] of Object.entries(outageCases)) {
+  const text = verdictTexts.en.causes[cause as keyof typeof outageCases]
+  test(`why a node: ${cause}`, () => followAdvice(toPattern(text), advice))
+}
+
+for (const [says, advice] of [...nodeStateCases, ...refusalCases])
+  test(`${advice.ask}: ${says.source} ${advice.name ?? ''}`, () => followAdvice(says, advice))
