@@ -28,8 +28,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { outlookGuestsOfNode } from '../../src/features/incidents/outlook-facts.ts'
 
-const maxIncidents = 50
-
 export default defineCommand({
   aliases: { es: ['recuperar'] },
   role: 'viewer',
@@ -117,11 +115,7 @@ export default defineCommand({
       readHa(proxmox, signal),
       proxmox.clusterStatus({ signal }),
       // Proxmox no longer lists the names of a dead node's guests, but the open incidents do. We can do without them.
-      bestEffort(
-        services.incidents.list({ cluster, live: true, limit: maxIncidents }),
-        'restarts are then unknown',
-        [],
-      ),
+      bestEffort(services.incidents.list({ cluster, live: true }), 'restarts are then unknown', []),
     ])
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
     if (online) return answer({ title: translate('online', { node }) })

@@ -22,12 +22,11 @@ const keptKeys = {
 }
 
 const openStates: readonly Message['state'][] = ['waiting', 'queued', 'running']
-const maxIncidents = 500
 
 /** Resolves the open incidents, deletes the cluster's records, closes open chat messages and resets the known nodes. */
 export async function forgetLab({ runtime, services, clusters }: ProcessContext): Promise<void> {
   const text = strings[runtime.labLanguage?.read() ?? 'en'].common.labReset
-  for (const { id } of await services.incidents.list({ live: true, limit: maxIncidents })) {
+  for (const { id } of await services.incidents.list({ live: true })) {
     await services.incidents.act(id, { kind: 'resolve', by: 'web:lab', text }, {})
   }
 

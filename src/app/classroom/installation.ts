@@ -239,7 +239,7 @@ async function endCards(
   { identity }: StudentRecord,
   text: string,
 ): Promise<void> {
-  for (const { id } of await incidents.list({ live: true, limit: maxCardsToEnd })) {
+  for (const { id } of await incidents.list({ live: true })) {
     await incidents.act(id, { kind: 'resolve', by: identity, text }, {})
   }
 

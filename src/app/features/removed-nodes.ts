@@ -28,8 +28,6 @@ interface NodeReference {
   forget(members: readonly string[]): Promise<unknown>
 }
 
-const maxIncidents = 500
-
 async function forgetRemovedNodes({ runtime, services, clusters }: ProcessContext, cluster: string): Promise<void> {
   const references = await listNodeReferences(services, cluster)
   // Skip the request to Proxmox if every referenced node is in our cached list of members.
@@ -73,7 +71,7 @@ async function listNodeReferences(services: DispatchServices, cluster: string): 
     // Keep the window while an incident still has an active problem for the node. Ending it before the incident has
     // noticed the removal would page someone.
     const forget = async (): Promise<void> => {
-      const openIncidents = await incidents.list({ cluster, live: true, limit: maxIncidents })
+      const openIncidents = await incidents.list({ cluster, live: true })
       const problems = openIncidents.flatMap((incident) => incident.problems).filter(isActive)
       if (!problems.some(({ key }) => key === `node ${node}`)) await oncall.endWindow(id, watcherIdentity)
     }

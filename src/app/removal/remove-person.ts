@@ -164,7 +164,7 @@ export class PersonRemoval {
   async #revokeHandovers(): Promise<number> {
     const { incidents, pages } = this.#services
     let count = 0
-    for (const incident of await incidents.list({ live: true, limit: maxListedCount })) {
+    for (const incident of await incidents.list({ live: true })) {
       const handover = findPendingHandover(incident)
       if (!handover || ![handover.from, ...handover.accounts].some(this.#isPerson)) continue
 

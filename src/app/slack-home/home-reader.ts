@@ -40,7 +40,6 @@ import type { Runtime } from '../runtime.ts'
 
 /** How long a cluster's status is cached for each language and role, so that more viewers don't mean more requests. */
 const statusFreshMs = 15_000
-const maxIncidents = 100
 
 interface Viewer extends Locale {
   identity: Identity
@@ -185,7 +184,7 @@ export class HomeReader {
       const channel = await findAsync(channels.posts(cluster).filter(isInSlack), (channel) =>
         access.may(person.identity, 'viewer', { cluster, channel }),
       )
-      for (const incident of await incidents.list({ cluster, live: true, limit: maxIncidents })) {
+      for (const incident of await incidents.list({ cluster, live: true })) {
         const card = channel === undefined ? undefined : await this.#runtime.cards.get(cardKey(incident.id, channel))
         const text = [cluster, describeState(incident, context), timestampMarkup(Date.parse(incident.openedAt), person)]
         const state = card?.message.state ?? (isOffOnPurpose(incident) ? 'info' : 'warning')

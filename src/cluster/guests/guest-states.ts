@@ -11,9 +11,6 @@ import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, Proxmox, Task } from '../../proxmox/port.ts'
 
-/** A limit high enough to get every task, since a node's task index holds fewer. */
-const maxTaskCount = 10_000
-
 export const isStartTask = ({ type }: Task): boolean => /^(?:qm|vz)start$/.test(type)
 export const isStopTask = ({ type }: Task): boolean => /^(?:qm|vz)(?:shutdown|stop)$/.test(type)
 
@@ -64,7 +61,7 @@ export async function readConditions(proxmox: Proxmox, vmids: readonly number[])
 
 /** Returns a node's tasks since `sinceSeconds` (by the node's own clock), oldest first. */
 export async function readTasksSince(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<Task[]> {
-  const newestFirst = await proxmox.tasks(node, { source: 'all', since: Math.floor(sinceSeconds), limit: maxTaskCount })
+  const newestFirst = await proxmox.tasks(node, { source: 'all', since: Math.floor(sinceSeconds) })
   // Reverse before sorting, so that tasks that started in the same second also end up oldest first.
   return newestFirst.toReversed().sort((a, b) => a.starttime - b.starttime)
 }

@@ -17,8 +17,6 @@ type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 export type VmidEvent =
   { kind: 'deleted' | 'created'; atSeconds: number } | { kind: 'restored'; atSeconds: number; backupAtSeconds: number }
 
-/** A limit high enough to fetch a node's entire task index. */
-const taskLimit = 10_000
 const restoreLogLineCount = 100
 
 /** Fetches the events of each VMID, oldest first. Makes one task list request per online node. */
@@ -48,7 +46,7 @@ async function readSucceededTasks(
   { nodes, guests }: Pick<Resources, 'nodes' | 'guests'>,
   vmids: readonly number[],
 ): Promise<Task[]> {
-  const filter: Parameters<ProxmoxPort['tasks']>[1] = { source: 'all', limit: taskLimit }
+  const filter: Parameters<ProxmoxPort['tasks']>[1] = { source: 'all' }
   if (vmids.length === 1) filter.vmid = vmids[0]!
 
   const nodeOfGuest = guests.find(({ vmid }) => vmid === filter.vmid)?.node

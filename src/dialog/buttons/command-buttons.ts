@@ -125,7 +125,7 @@ async function findLastTaskEnd(proxmox: ProxmoxPort, upids: readonly string[]): 
   if (node === undefined) return undefined
 
   const newestFirst = await bestEffort(
-    proxmox.tasks(node, { source: 'all', limit: 1000 }),
+    proxmox.tasks(node, { source: 'all' }),
     'the caller then takes an earlier time',
     [],
   )

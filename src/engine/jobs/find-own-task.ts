@@ -14,8 +14,6 @@ import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { TaskEffect } from '../../core/worker.ts'
 import type { RunOptions } from './run-options.ts'
 
-const maxListedTasks = 500
-
 /** Allowance for the error in comparing two nodes' clocks, which we can't read at exactly the same moment. */
 const clockSlackSeconds = 2
 /** Allowance for the clock difference between two hosts that run Quorum. Nothing keeps their clocks in sync. */
@@ -82,7 +80,7 @@ async function listTasks(client: Pick<ProxmoxWriterPort, 'tasks'>, effect: TaskE
   const isVmid = /^\d+$/.test(effect.id ?? '')
 
   const lists = effect.types.map((type) => {
-    const filter = { source: 'all', since: Math.floor(sinceSeconds), typefilter: type, limit: maxListedTasks } as const
+    const filter = { source: 'all', since: Math.floor(sinceSeconds), typefilter: type } as const
     return client.tasks(effect.node, isVmid ? { ...filter, vmid: Number(effect.id) } : filter)
   })
   return (await Promise.all(lists)).flat()

@@ -169,7 +169,7 @@ async function isReportedByIncident({ kind, lacks }: TokenFault, { services, clu
   const preventsWatching = kind === 'read' && (!lacks || lacks.privileges.includes('Sys.Audit'))
   if (!preventsWatching) return false
 
-  const incidents = await services.incidents.list({ cluster, live: true, limit: 50 })
+  const incidents = await services.incidents.list({ cluster, live: true })
   // `unseen` means that the watcher can't read the cluster. The event has no `cause` if the nodes just don't respond.
   const outage = incidents.find((incident) => hasProblem(incident, 'unseen'))
   return !outage || newestEvent(outage, 'cluster.unseen')?.cause !== undefined

@@ -162,7 +162,7 @@ export async function readDrillFacts(
   const [facts, jobs, incidents] = await Promise.all([
     readPlanFacts(proxmox, order, signal),
     services.work.listUnfinished(cluster),
-    services.incidents.list({ cluster, live: true, limit: 50 }),
+    services.incidents.list({ cluster, live: true }),
   ])
 
   // Throw if the `quorum.yaml` entry for the node's power device or a guest's probe may belong to another cluster.

@@ -84,7 +84,7 @@ async function countCluster(services: DispatchServices, proxmox: ProxmoxPort, cl
     proxmox.resources(),
     readSpareNodes({ proxmox, services, cluster }),
   ])
-  const incidents = await services.incidents.list({ cluster, live: true, limit: 1000 })
+  const incidents = await services.incidents.list({ cluster, live: true })
 
   // Proxmox keeps listing the guests of a failed node as running for a while, so only count those on online nodes.
   const onlineNodes = listUpNodes(nodes)

@@ -68,8 +68,6 @@ export interface CephActs {
   incidents: readonly Incident[]
 }
 
-const maxIncidents = 200
-
 export function readCephActs(context: Context, facts: CephFacts): Promise<CephActs> {
   const none: CephActs = { byNode: new Map(), byOsdId: new Map(), byFlag: new Map(), incidents: [] }
   return bestEffort(findActs(context, facts), 'nothing is put down to a job', none)
@@ -79,7 +77,7 @@ async function findActs(context: Context, { reading, offlineNodes }: CephFacts):
   const { services, cluster } = context
   const [jobs, incidents] = await Promise.all([
     services.work.listRunning(cluster),
-    services.incidents.list({ cluster, live: true, limit: maxIncidents }),
+    services.incidents.list({ cluster, live: true }),
   ])
 
   // Leave out drills that only cut a node off from a storage, since they don't stop any Ceph daemon.

@@ -43,7 +43,7 @@ export async function readDataBytes(proxmox: Proxmox, backup: NamedBackup, diskB
 
 /** Fetches the logs of the node's backup tasks that could have made this backup. An empty `id` is a multi-guest job. */
 async function readLogs(proxmox: Proxmox, node: string, { vmid, backupAtSeconds }: NamedBackup): Promise<string[][]> {
-  const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: backupAtSeconds - maxJobSeconds, limit: 1000 })
+  const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: backupAtSeconds - maxJobSeconds })
   const candidates = tasks.filter(
     ({ id, starttime, endtime = 0 }) =>
       (id === '' || id === String(vmid)) && starttime <= backupAtSeconds && backupAtSeconds <= endtime,

@@ -18,8 +18,6 @@ export interface Downtime extends GuestLabel {
   downtimeMs: number | 'unknown'
 }
 
-const maxTaskCount = 5000
-
 export async function measureDowntimes(
   proxmox: Proxmox,
   guests: readonly GuestLabel[],
@@ -27,7 +25,7 @@ export async function measureDowntimes(
   sinceSeconds: number,
 ): Promise<Downtime[]> {
   const tasksByNode = await requestEach([...new Set(nodes)], (node) =>
-    proxmox.tasks(node, { source: 'all', since: sinceSeconds, limit: maxTaskCount }),
+    proxmox.tasks(node, { source: 'all', since: sinceSeconds }),
   )
   const tasks = tasksByNode.flat().sort((a, b) => a.starttime - b.starttime)
 

@@ -49,8 +49,6 @@ export interface RolePage {
   incident: string
 }
 
-const maxIncidents = 50
-
 /** Returns whom the request pages and about which incident, or `undefined` if it pages nobody. */
 export async function findRolePage(
   wish: Wish,
@@ -80,7 +78,7 @@ export async function findRolePage(
  */
 async function findOpenIncident(cluster: string | undefined, asker: Conversation, services: DispatchServices) {
   const { alerts, incidents, oncall } = services
-  const filter = { live: true, limit: maxIncidents }
+  const filter = { live: true }
   const open = await incidents.list(cluster === undefined ? filter : { ...filter, cluster })
   const unplanned = open.filter(({ announced }) => !announced || Date.parse(announced.until) <= oncall.now())
   if (unplanned.length === 0) return undefined

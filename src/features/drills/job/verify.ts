@@ -60,8 +60,6 @@ export const concludeDrill = ({ missing, unread }: Verification): Conclusion<str
 
 const timeoutMs = 15 * 60_000
 const finalCheckTimeoutMs = 60_000
-/** The limit for the node's task list. A node runs fewer tasks than this during a drill, even with a hundred guests. */
-const maxTasks = 1000
 /**
  * The iteration numbers of the `verify` step. Iteration 1 is the wait for the guests. Don't change them, because
  * running jobs have stored results under them.
@@ -261,7 +259,7 @@ async function correctMeasurements(
 ): Promise<Measurements> {
   const since = Math.floor(baseline.at) - 1
   const tasks = await bestEffort(
-    proxmox.tasks(payload.node, { source: 'all', since, limit: maxTasks }),
+    proxmox.tasks(payload.node, { source: 'all', since }),
     'the times keep their uncertainty',
   )
   if (!tasks) return measurements

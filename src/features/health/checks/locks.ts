@@ -37,7 +37,7 @@ export const locks: Check = {
     const locked = guestsOn(node).filter(({ lock }) => lock && lock !== 'suspended')
     if (locked.length === 0) return []
 
-    const nodeTasks = await proxmox.tasks(node, { source: 'active', limit: 1000 })
+    const nodeTasks = await proxmox.tasks(node, { source: 'active' })
     const clusterTasks = await proxmox.clusterTasks()
     const tasks = [...nodeTasks, ...clusterTasks]
     // Find the task that holds each lock. `readLockTask` may also fetch a backup's log to see whether it is working on

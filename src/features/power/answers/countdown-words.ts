@@ -103,7 +103,7 @@ export const suggestAbortShortcut: Shortcut = {
 export const ackShortcut: Shortcut = {
   matches: createMatcher(ackPhrases),
   async findLine({ cluster, incidentOfThread, services }) {
-    const incidents = await services.incidents.list({ cluster, live: true, limit: 100 })
+    const incidents = await services.incidents.list({ cluster, live: true })
     const countdownIncident = incidents.find((incident) => isPowerCut(incident) && incident.powerCut?.countdownEndsAt)
     return countdownIncident && `incident ack ${incidentOfThread ?? countdownIncident.id}`
   },
