@@ -38,10 +38,6 @@ export const jobsQueue = 'jobs'
 
 /** How long (in seconds) BullMQ keeps the entries of finished jobs, and how many it keeps. */
 const queueRetention = { age: 24 * 3600, count: 5000 }
-/**
- * How many jobs `list` reads for each one that it may return. It needs extra ones because it filters them afterwards.
- */
-const scannedPerListedJob = 4
 
 interface Options {
   redis: Redis
@@ -161,20 +157,18 @@ export class JobService implements Jobs {
   }
 
   /** Lists up to `limit` jobs that match the filter. */
-  async list({ cluster, limit, live, scheduled }: JobFilter): Promise<JobView[]> {
+  async list({ cluster, limit, live, scheduled, isVisible }: JobFilter): Promise<JobView[]> {
     const { runs } = this.#options
-    const isInCluster = (job: { cluster: string }): boolean => cluster === undefined || job.cluster === cluster
-    if (scheduled) {
-      // No worker process has picked these jobs up yet, so their records contain everything we need.
-      const records = (await runs.scheduled()).filter(isInCluster).slice(0, limit)
-      return records.map((record) => this.#describe(record, { state: 'queued' }))
-    }
+    const records = scheduled ? await runs.scheduled() : runs.records(await (live ? this.#listLiveIds() : runs.ids()))
 
-    const ids = live ? await this.#listLiveIds() : await runs.ids(limit * scannedPerListedJob)
     const views: JobView[] = []
-    for (const id of ids) {
-      const view = await this.get(id)
-      if (!view || !isInCluster(view)) continue
+    for await (const record of records) {
+      if (cluster !== undefined && record.cluster !== cluster) continue
+      if (isVisible && !(await isVisible(record))) continue
+
+      // No worker process has picked up a scheduled job yet, so its record contains everything we need.
+      const view = scheduled ? this.#describe(record, { state: 'queued' }) : await this.get(record.id)
+      if (!view) continue
       // Skip a job that has just finished but is still in the queue.
       if (live && view.endedAt !== undefined) continue
 

@@ -346,14 +346,14 @@ export function incidentsLine(reading: Observed<Incident[]>, context: RenderCont
   if (!reading.isKnown) return buildUnknownLine(name, translate('incidentsUnknown'), reading, texts)
 
   const incidents = reading.value
-  const entries = incidents.slice(0, maxTasks).map((incident) => `${titleWithAck(incident, context)} (${incident.id})`)
+  const list = (describe: (incident: Incident) => string): string[] =>
+    shortenList(incidents.map(describe), getLanguage(strings), maxTasks)
+
+  const entries = list((incident) => `${titleWithAck(incident, context)} (${incident.id})`)
   const line = buildListLine(name, entries, strings.common.none)
   if (incidents.length === 0) return line
 
-  const short = incidents
-    .slice(0, maxTasks)
-    .map((incident) => titleWithAck(incident, context))
-    .join('\n')
+  const short = list((incident) => titleWithAck(incident, context)).join('\n')
   return { ...line, short, state: 'warning', problem: translate('openIncidents', { count: incidents.length }) }
 }
 

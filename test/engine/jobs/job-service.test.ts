@@ -124,6 +124,17 @@ test('a list has the newest jobs of its cluster first, up to its limit', async (
   expect((await jobs.get('j-b'))?.locks).toEqual([])
 })
 
+test('a list finds the jobs of a cluster or pool behind any number of others', async () => {
+  const { queue, jobs } = openSite()
+  await queue({ id: 'j-south', cluster: 'south' }, 'failed')
+  await queue({ id: 'j-lab', within: { guests: [], pools: ['lab'] } }, 'failed')
+  for (let i = 0; i < 60; i++) await queue({ id: `j-${i}` }, 'ok')
+
+  expect(await jobs.list({ limit: 2, cluster: 'south' })).toMatchObject([{ id: 'j-south' }])
+  const isVisible = async ({ within }: Pick<JobRecord, 'within'>) => within?.pools.includes('lab') === true
+  expect(await jobs.list({ limit: 2, isVisible })).toMatchObject([{ id: 'j-lab' }])
+})
+
 test('the log has the last lines of a task without secrets, from a saved copy if Proxmox cannot tell', async () => {
   const { queue, jobs, leaveBehind, taskLog } = openSite()
   await queue()

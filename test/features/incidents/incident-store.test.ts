@@ -1,10 +1,12 @@
 /** Which incidents are listed when there are many. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { Access, noGroups } from '../../../src/core/roles.ts'
+import { autocomplete } from '../../../src/dialog/autocomplete.ts'
 import { findIncidentClusters } from '../../../src/engine/store/format-4/incident-clusters.ts'
 import { applyConversions } from '../../../src/engine/store/migration.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { Installation } from './installation.ts'
 
@@ -50,6 +52,24 @@ test('an open incident is listed however many newer ones there are', async () =>
   expect(await listIds({ live: true, limit: 1 })).toEqual(['i-other', 'i-main'])
   expect(await listIds({ cluster: 'main', live: true, limit: 1 })).toEqual(['i-main'])
   expect(await listIds({ cluster: 'main', limit: 2 })).toEqual(['i-599', 'i-598', 'i-main'])
+})
+
+test('the commands and completion find an open incident behind 600 resolved ones', async () => {
+  const { add, incidents } = openInstallation()
+  await add('main', ['i-old'])
+  await add('main', makeIds(600), resolved)
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+  harness.services.incidents = incidents
+
+  for (const line of ['incident list', 'incident list all:true', 'status', 'down', 'recap']) {
+    expect(JSON.stringify(await harness.say(line)), line).toContain('i-old')
+  }
+  const typed = { identity: 'web:admin', channel: 'web:general', text: 'incident ack ', locales: ['en'] }
+  expect(JSON.stringify(await autocomplete(typed, harness.services))).toContain('i-old')
+
+  await harness.say('incident ack')
+  expect((await incidents.get('i-old'))?.state).toBe('acknowledged')
 })
 
 test("a cluster's past incidents are listed however many newer ones another cluster has", async () => {
