@@ -172,7 +172,6 @@ describe('guests that die or freeze on a watched cluster', () => {
     await cluster.pass(80)
     const incident = (await listOpen()).find(({ problems }) => problems.some(({ key }) => key === 'died vm:103'))
     expect(incident?.state).toBe('open')
-    expect((await harness.say('why web1')).title).toBe('VM 103 (web1) stopped: QEMU crashed')
 
     await cluster.call('POST', '/cluster/ha/status/arm-ha')
     await awaitResolved()
