@@ -6,7 +6,7 @@
  * only stores its own changes, so it is quick to create but depends on the template. Any other guest always gets a full
  * clone, which copies the disks.
  *
- * Proxmox can only put a clone on another node if the source's disks are on shared storage.
+ * Proxmox can only put a clone on another node if its disks are on shared storage.
  */
 
 import { z } from 'zod'
@@ -20,11 +20,12 @@ import {
   planClone,
   warnOfInheritedAddresses,
 } from '../../src/cluster/guests/create/clone-plan.ts'
+import { detourTexts } from '../../src/cluster/guests/create/clone-refusals.ts'
 import { type ClosedNodes, listMostOpen, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { describeExistingGuest } from '../../src/cluster/guests/create/existing-guest.ts'
 import { createNetworkTest, warnOfUnfitCards } from '../../src/cluster/guests/create/node-networks.ts'
 import { type CurrentWork, placeGuest, readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
-import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
+import { type GuestFacts, readGuest } from '../../src/cluster/guests/guest.ts'
 import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
@@ -83,8 +84,12 @@ export default defineCommand({
       },
       errors: {
         'source-is-local': {
-          says: '{source} has disks on {storage}, which exists only on {from}, so the clone must be on {from} too.',
-          hint: 'vm clone {source} name:{new}',
+          says: detourTexts.en.migrate,
+          hint: 'vm clone {source} name:{new} node:{from} storage:{first} full:true',
+        },
+        'clone-to-local-storage': {
+          says: detourTexts.en.moveDisk,
+          hint: 'vm clone {source} name:{new} node:{node} storage:{first} full:true',
         },
       },
     },
@@ -115,8 +120,8 @@ export default defineCommand({
         clickClone: 'Clic en «Clone»',
       },
       errors: {
-        'source-is-local':
-          '{source} tiene discos en {storage}, que solo existe en {from}; el clon también tiene que estar en {from}.',
+        'source-is-local': detourTexts.es.migrate,
+        'clone-to-local-storage': detourTexts.es.moveDisk,
       },
     },
   },
@@ -139,8 +144,6 @@ export default defineCommand({
     const { args, proxmox, cluster, translate, strings, signal } = context
     const source = await readGuest(proxmox, args.source, cluster, signal, args.node)
     const { guest } = source
-    // Proxmox can't copy a container or a TPM's state while the guest is running.
-    if (guest.kind === 'lxc' || source.config.tpmstate0 !== undefined) refuseRunning(source)
 
     // "Closed" nodes are drained, in maintenance mode or not ready for HA. `work` says what other jobs are doing.
     const [closedNodes, work] = await Promise.all([readClosedNodes(context, source.nodes), readCurrentWork(context)])

@@ -13,6 +13,7 @@
  */
 
 import { z } from 'zod'
+import { detourTexts } from '../../src/cluster/guests/create/clone-refusals.ts'
 import { cloudImageNames } from '../../src/cluster/guests/create/cloud-init.ts'
 import { describeExistingGuest } from '../../src/cluster/guests/create/existing-guest.ts'
 import { planFromTemplate, templateErrors } from '../../src/cluster/guests/create/from-template.ts'
@@ -124,8 +125,12 @@ const text = defineTexts({
       },
       ...templateErrors.en,
       'source-is-local': {
-        says: '{source} uses {storage}, which exists only on {from}. Create the VM there, and migrate it afterwards.',
-        hint: 'vm create {new} template:{source} node:{from}',
+        says: detourTexts.en.migrate,
+        hint: 'vm create {new} template:{source} node:{from} storage:{first}{disk}',
+      },
+      'clone-to-local-storage': {
+        says: detourTexts.en.moveDisk,
+        hint: 'vm create {new} template:{source} node:{node} storage:{first}{disk}',
       },
       'image-and-iso': {
         says: 'A cloud image is an installed Linux: it takes neither iso: nor preset:.',
@@ -193,7 +198,8 @@ const text = defineTexts({
       'needs-image': '{arg} solo funciona con una imagen cloud o una plantilla.',
       'template-and-system': 'Una plantilla es un sistema ya instalado: no lleva image:, iso: ni preset:.',
       ...templateErrors.es,
-      'source-is-local': '{source} usa {storage}, que solo existe en {from}. Crea la VM ahí y mígrala después.',
+      'source-is-local': detourTexts.es.migrate,
+      'clone-to-local-storage': detourTexts.es.moveDisk,
       'image-and-iso': 'Una imagen cloud es un Linux ya instalado: no lleva iso: ni preset:.',
       ...imageErrors.es,
     },

@@ -55,7 +55,6 @@ export const hintRules: Readonly<Record<string, HintRule>> = {
   'no-shared-snapshot-storage': { replacement: 'backup run' },
   'not-a-vm-template': { replacement: 'vm clone' },
   'snapshots-unsupported': { replacement: 'backup run' },
-  'vm clone:source-is-local': { removes: ['node'] },
 
   // High availability.
   'ha-already': { replacement: 'ha set' },

@@ -82,9 +82,9 @@ const rooms: Record<string, string[]> = {
   'commands/node/update': [...updateFiles, ...nodeGuardFiles],
   'workers/nodes/node-update': [...updateFiles, 'commands/node/update'],
   'commands/task/log': ['src/proxmox/tasks/task-history'],
-  'commands/vm/clone': ['src/cluster/guests/create/clone-plan'],
+  'commands/vm/clone': ['src/cluster/guests/create/clone-refusals'],
   'commands/vm/create': [
-    'src/cluster/guests/create/clone-plan',
+    'src/cluster/guests/create/clone-refusals',
     'src/cluster/guests/create/from-template',
     'src/cluster/guests/create/new-guest',
     'src/cluster/guests/create/provision',

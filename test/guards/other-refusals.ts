@@ -35,13 +35,13 @@ export const guardsByQuickTest: Record<string, string[]> = {
     'join-guests',
     'join-hosts-file',
     'join-in-cluster',
-    'join-link',
     'join-name-taken',
     'join-other-host',
     'join-range',
     'join-version',
     'join-would-lose',
   ],
+  'test/cluster/nodes/join-plan.test.ts': ['join-link'],
   'test/cluster/nodes/cluster-address.test.ts': ['join-already-member'],
 }
 
@@ -51,7 +51,7 @@ const results = codes(`
   cluster-fell-silent create-failed create-no-quorum device-failed frozen-again frozen-in-ha guests-still-run ha-not-saved in-error
   boot-stalled join-no-api
   join-half-done join-no-vote join-without-certificate move-failed network-not-so network-still-pending never-back
-  ha-moving ha-start-failed
+  ha-move-fails ha-moving ha-start-failed
   no-quorum-yet node-not-saved node-without-api none-returned not-back not-rescued not-there-after not-woken
   packages-not-installed policy-not-saved power-device realm-not-there realm-still-there replication-failed
   replication-slow shutdown-interrupted still-cut still-listed still-moving still-no-quorum still-scheduled still-set
@@ -84,9 +84,10 @@ const impossible = codes(`
   ambiguous-person answer-misfit backup-elsewhere bad-id bad-name bad-path balloon-too-large blueprint-cannot
   cannot-disarm ceph-bad-name ceph-bad-network ceph-disk-other-class ceph-no-address ceph-no-network
   ceph-other-release ceph-release-behind ceph-several-addresses ceph-unknown-osd clone-of-node-path
+  clone-lacks-disc-storage clone-needs-stop clone-of-device clone-to-older-node missing-pool storage-inactive
   clone-to-local-storage container-lock disk-unused disk-without-snapshots drill-decided fixed-size
   gateway-without-address guest-and-filter guest-names-unknown guest-names-unknown-near ha-bad-group-nodes ha-bad-name
-  ha-name-taken ha-since-nine has-name in-other-state incident-elsewhere installer-too-old is-a-group is-container
+  guest-on-former-node ha-name-taken ha-since-nine has-name in-other-state incident-elsewhere installer-too-old is-a-group is-container
   ambiguous-image image-elsewhere image-unread is-packed no-such-image-near not-a-disk-image
   is-disarmed is-halted is-html is-paused is-starting iso-elsewhere join-bad-name join-no-answer join-offline-member
   join-unknown-name key-lost key-paused migrate-unknown

@@ -2,6 +2,7 @@
  * The Proxmox API calls under `/access`: users, groups, roles, realms (account sources such as LDAP) and the access
  * control list. The writes are part of a separate client, whose token is only allowed to manage access.
  */
+import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
 import {
@@ -30,6 +31,16 @@ export const accessReads = ({ api, read }: Client) => ({
   users: (options?: CallOptions) => read(UsersReply, api(options).access.users.$get({ full: true })),
   /** Returns whether an account needs a second factor to log in. */
   hasSecondFactor: (user: string, options?: CallOptions) => read(FactorsReply, api(options).access.tfa.$(user).$get()),
+  /** Returns whether the pool exists. Throws without `Pool.Audit` on it, and before Proxmox VE 8.1. */
+  async hasPool(poolid: string, options?: CallOptions): Promise<boolean> {
+    try {
+      await api(options).pools.$get({ poolid })
+      return true
+    } catch (error) {
+      if (error instanceof PveError && error.text.includes(`pool '${poolid}' does not exist`)) return false
+      throw error
+    }
+  },
 })
 
 export const accessWrites = ({ api }: Client) => ({

@@ -27,10 +27,14 @@ export const findStorageOnNode = (
 /** Returns the content type that a storage must accept to hold the disks of this kind of guest. */
 export const diskContent = (kind: GuestRef['kind'] = 'qemu') => (kind === 'qemu' ? 'images' : 'rootdir')
 
+/** An iSCSI storage offers its LUNs as `images`, but Proxmox can't create a disk on it. */
+const offersOnlyLuns = ({ type }: StorageOnNode): boolean => type === 'iscsi' || type === 'iscsidirect'
+
 /** Returns the node's available storages that accept this content type, with the shared ones first. */
 export const storagesFor = (storages: readonly StorageOnNode[], node: string, content: string): StorageOnNode[] =>
   storages
     .filter((entry) => entry.node === node && entry.status === 'available' && entry.content.includes(content))
+    .filter((entry) => !offersOnlyLuns(entry))
     .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
 
 /**
@@ -39,7 +43,8 @@ export const storagesFor = (storages: readonly StorageOnNode[], node: string, co
  */
 export function refuseUnfitStorage(entry: StorageOnNode, needBytes: number, kind?: GuestRef['kind']): void {
   const { storage, node, content } = entry
-  if (!content.includes(diskContent(kind))) throw new UserError('not-for-images', { storage, node })
+  if (!content.includes(diskContent(kind)) || offersOnlyLuns(entry))
+    throw new UserError('not-for-images', { storage, node })
   const freeBytes = freeBytesOn(entry)
   if (freeBytes < needBytes) throw new UserError('too-little-space', { storage, freeBytes, needBytes })
 }
@@ -68,10 +73,20 @@ export function suggestStorage(
 }
 
 /**
- * Returns the storage for a new disk: the one that the user specified, or else the pick of `suggestStorage`.
- * @throws UserError `two-storages`, `no-images-storage`, `unknown-storage`, or any error of `refuseUnfitStorage`
+ * Returns the storage that `pickStorage` finds for a new disk, if the disk fits on it.
+ * @throws UserError any error of `pickStorage` or `refuseUnfitStorage`
  */
-export function chooseStorage(
+export function chooseStorage(storages: readonly StorageOnNode[], node: string, newDisk: NewDisk): StorageOnNode {
+  const chosen = pickStorage(storages, node, newDisk)
+  refuseUnfitStorage(chosen, newDisk.disk.bytes, newDisk.kind)
+  return chosen
+}
+
+/**
+ * Returns the storage for a new disk: the one that the user specified, or else the pick of `suggestStorage`.
+ * @throws UserError `two-storages`, `no-images-storage`, `unknown-storage`
+ */
+export function pickStorage(
   storages: readonly StorageOnNode[],
   node: string,
   { kind, storage, disk }: NewDisk,
@@ -91,7 +106,5 @@ export function chooseStorage(
     const names = storages.filter((entry) => entry.node === node).map((entry) => entry.storage)
     throw new UserError('unknown-storage', { given: typedName, node, storages: names.join(', ') })
   }
-
-  refuseUnfitStorage(chosen, disk.bytes, kind)
   return chosen
 }

@@ -6,13 +6,12 @@
  * clone by default where possible. Proxmox can only clone to another node if the source is on shared storage.
  */
 
-import type { CommonPlanContext, RunPlan } from '../../../core/command.ts'
+import type { RunPlan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
 import type { GuestPlacement } from '../../../core/order.ts'
-import type { ValuesOf } from '../../../core/placeholders.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { formatSize } from '../../../core/values/args.ts'
@@ -21,29 +20,24 @@ import { lacksLinkedClones, snapshotSupport } from '../../storage/storage-featur
 import type { Disk } from '../config/drives.ts'
 import type { FixedAddress } from '../config/nics.ts'
 import { parseConfig } from '../config/parse.ts'
-import { type GuestFacts, refuseLocked } from '../guest.ts'
+import type { GuestFacts } from '../guest.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
-import { findStorageOnNode, refuseUnfitStorage } from './choose-storage.ts'
-import { refuseTakenVmid, shellNextVmid } from './choose-vmid.ts'
+import { findStorageOnNode } from './choose-storage.ts'
+import { shellNextVmid } from './choose-vmid.ts'
 import { type ClonePayload, cloneOptions } from './clone-guest.ts'
+import {
+  type CloneContext,
+  listStoragesToShare,
+  refuseOlderTarget,
+  refuseUnfitRoute,
+  refuseUnfitSource,
+  refuseUnsafeMirror,
+  type WantedClone,
+} from './clone-refusals.ts'
 import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
+import { checkRoom, refuseInactiveStorages, refuseUnacceptedGuest, withRoomWarnings } from './creation-checks.ts'
 import { warnOfNamesakes } from './namesakes.ts'
 import { toStorageLock } from './placement.ts'
-
-/** The calling command supplies its own text for `source-is-local`, because each one suggests a different fix. */
-export type CloneContext = CommonPlanContext & {
-  userError: (code: 'source-is-local', values: ValuesOf<'source' | 'from' | 'new' | 'storage'>) => UserError
-}
-
-/** The clone that the user asked for. If they didn't specify a node, `node` is the one that the command chose. */
-interface WantedClone {
-  name: string
-  node: string
-  full?: boolean | undefined
-  storage?: string | undefined
-  vmid?: number | undefined
-  pool?: string | undefined
-}
 
 interface PlannedClone {
   /** The payload for the job that makes the clone. */
@@ -59,28 +53,40 @@ interface PlannedClone {
  * @throws UserError if Proxmox wouldn't be able to create the clone
  */
 export async function planClone(
-  { proxmox, cluster, strings, signal, userError }: CloneContext,
+  context: CloneContext,
   source: GuestFacts,
   wanted: WantedClone,
   { closed, placement }: { closed: ClosedNodes; placement: Omit<GuestPlacement, 'name'> },
 ): Promise<PlannedClone> {
+  const { cluster, strings } = context
   const { guest } = source
   const { name, vmid, pool } = wanted
 
   // Reject what Proxmox can't do, and find the storages that the disks go to.
-  refuseLocked(source)
-  refuseNodePaths(source)
+  await refuseUnfitSource(context, source)
   const full = isFullClone(source, wanted)
   const node = findNode(source.nodes, wanted.node, cluster).name
-  if (node !== guest.node) requireSharedStorages(source, { ...wanted, node }, userError)
+  await refuseUnfitRoute(context, source, { ...wanted, node })
 
   const targets = findTargetStorages(source, node, wanted.storage)
-  if (full) {
-    for (const { storage, disks } of targets) refuseUnfitStorage(storage, sumBytes(disks), guest.kind)
-  }
-  await refuseTakenVmid(proxmox, vmid, signal)
-
   const storages = targets.map(({ storage }) => storage)
+  // The source's node reads and writes all the disks, even if the clone is for another node.
+  const usedNames = [...parseConfig(source.config).disks, ...storages].map(({ storage }) => storage)
+  await refuseInactiveStorages(
+    context,
+    usedNames.flatMap((used) => findStorageOnNode(source.storages, guest.node, used) ?? []),
+  )
+
+  const roomWarnings: string[] = []
+  for (const { storage, disks } of full ? targets : []) {
+    roomWarnings.push(...(await checkRoom(context, storage, { bytes: sumBytes(disks), kind: guest.kind })))
+  }
+  await refuseUnsafeMirror(context, source, wanted.storage && storages[0]?.storage)
+  await Promise.all([
+    refuseUnacceptedGuest(context, source.nodes, wanted),
+    refuseOlderTarget(context, guest.node, node),
+  ])
+
   // Build the job's payload.
   const order: ClonePayload = { source: guest.vmid, kind: guest.kind, name, node, full, vmid, pool }
   if (wanted.storage !== undefined) order.storage = storages[0]?.storage
@@ -116,7 +122,7 @@ export async function planClone(
   const options = shellOptions(cloneOptions(order, guest.node))
   return {
     order,
-    plan: warnOfNamesakes(plan, { name, guests: source.guests }, strings),
+    plan: warnOfNamesakes(withRoomWarnings(plan, roomWarnings), { name, guests: source.guests }, strings),
     shellLine: `${source.tool} clone ${guest.vmid} ${vmid ?? shellNextVmid} ${options}   # ${guest.node}`,
   }
 }
@@ -137,7 +143,9 @@ export const describeClearedOnboot = ({ config }: GuestFacts, { newGuest }: Stri
  */
 export function nodesForClone(source: GuestFacts, typedStorage: string | undefined): GuestFacts['nodes'] {
   const snippetStorages = parseConfig(source.config).snippets.map(({ storage }) => storage)
-  const names = [...listStoragesOfDrives(source), ...snippetStorages, typedStorage].filter((name) => name !== undefined)
+  const names = [...listStoragesToShare(source, typedStorage), ...snippetStorages, typedStorage].filter(
+    (name) => name !== undefined,
+  )
   const canUse = (node: string, name: string): boolean => {
     const storage = findStorageOnNode(source.storages, node, name)
     return storage?.shared === true && storage.status === 'available'
@@ -145,21 +153,6 @@ export function nodesForClone(source: GuestFacts, typedStorage: string | undefin
   return source.nodes.filter(
     (node) => node.name === source.guest.node || names.every((name) => canUse(node.name, name)),
   )
-}
-
-/**
- * Returns the storages of the source's drives, including inserted discs. Unused disks are skipped, as they aren't
- * cloned.
- */
-const listStoragesOfDrives = ({ config }: GuestFacts): string[] =>
-  parseConfig(config).drives.flatMap((drive) =>
-    'storage' in drive && drive.kind !== 'unused' ? (drive.storage ?? []) : [],
-  )
-
-/** Throws if the source uses a physical disk or bind mount of its node, which can't be cloned. */
-function refuseNodePaths({ config, called }: GuestFacts): void {
-  const [first] = parseConfig(config).hostPaths
-  if (first) throw new UserError('clone-of-node-path', { source: called, key: first.key, path: first.path })
 }
 
 /**
@@ -200,23 +193,6 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
 function lacksBaseVolume({ kind, volid }: Disk, storageType = ''): boolean {
   const needsBase = kind !== 'tpm' && storageType !== 'btrfs' && snapshotSupport(storageType) !== 'never'
   return needsBase && !/[:/]base(?:vol)?-[^/]+$/.test(volid)
-}
-
-/** Throws if the source's drives or the requested storage are local, which rules out cloning to another node. */
-function requireSharedStorages(
-  source: GuestFacts,
-  { name, node, storage }: WantedClone,
-  userError: CloneContext['userError'],
-): void {
-  const from = source.guest.node
-  const localStorageName = listStoragesOfDrives(source).find(
-    (used) => findStorageOnNode(source.storages, from, used)?.shared === false,
-  )
-  if (localStorageName)
-    throw userError('source-is-local', { source: source.called, from, new: name, storage: localStorageName })
-  if (storage !== undefined && findStorageOnNode(source.storages, node, storage)?.shared === false) {
-    throw new UserError('clone-to-local-storage', { storage, node })
-  }
 }
 
 /** Groups the source's disks by the storage that they are cloned to: `typedStorage`, or else their current storage. */

@@ -98,7 +98,7 @@ export async function retryTakenVmid(
 
 /**
  * Returns whether creating a guest failed because of its VMID:
- * - `vmid-taken`: another guest has the VMID.
+ * - `vmid-taken`: another guest has the VMID, or has left a volume with the name of a new one.
  * - `vmid-contested`: Proxmox's message suggests that another client is using the VMID (see `isLostRace`).
  * - `unrelated`: any other failure, for which a different VMID wouldn't help.
  */
@@ -106,7 +106,7 @@ export function classifyCreateError(error: unknown, vmid: number): 'vmid-taken' 
   if (!(error instanceof UserError)) return 'unrelated'
   // A restore task only starts after Proxmox has assigned it the VMID, so it can't have lost a race for it.
   if (String(error.values.type).endsWith('restore')) return 'unrelated'
-  if (error.code === 'vmid-taken') return 'vmid-taken'
+  if (error.code === 'vmid-taken' || error.code === 'volume-left-over') return 'vmid-taken'
   return isLostRace(error.raw ?? '', vmid) ? 'vmid-contested' : 'unrelated'
 }
 

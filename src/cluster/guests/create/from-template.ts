@@ -28,18 +28,14 @@ import type { WithStrings } from '../guest-command.ts'
 import { addressOptions, chooseConnection, describeNic, printNewNic, refuseUnfitBridge } from '../network.ts'
 import { formatTags } from '../tags.ts'
 import { chooseNode, warnOfLowMemory } from './choose-node.ts'
-import { chooseStorage } from './choose-storage.ts'
+import { pickStorage } from './choose-storage.ts'
 import { shellNextVmid } from './choose-vmid.ts'
 import { ClonePayload } from './clone-guest.ts'
-import {
-  type CloneContext,
-  describeClearedOnboot,
-  nodesForClone,
-  planClone,
-  warnOfInheritedAddresses,
-} from './clone-plan.ts'
+import { describeClearedOnboot, nodesForClone, planClone, warnOfInheritedAddresses } from './clone-plan.ts'
+import type { CloneContext } from './clone-refusals.ts'
 import { readClosedNodes } from './closed-nodes.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
+import { checkRoom, withRoomWarnings } from './creation-checks.ts'
 import type { NewGuestArgs } from './new-guest.ts'
 import { createNetworkTest, warnOfUnfitCards } from './node-networks.ts'
 import { readCurrentWork } from './placement.ts'
@@ -135,12 +131,14 @@ export async function planFromTemplate(
   const config = { ...template.config, ...settings }
   // A custom cloud-init file for `user` overrides `ciuser` and `sshkeys`, so we then don't know who can log in.
   const hasUserSnippet = parseConfig(config).snippets.some(({ part }) => part === 'user')
+  const nic = await planNic(context, template, node)
+  const { resize, roomWarnings = [] } = await planResize(context, template, node)
   const order: TemplatePayload = {
     ...clone.order,
     lifetime: args.for,
     settings,
-    nic: await planNic(context, template, node),
-    resize: planResize(args, template, node),
+    nic,
+    resize,
     start: args.start ?? true,
     hasAgent: parseConfig(config).isAgentEnabled,
     address: args.ip === 'dhcp' ? undefined : args.ip?.split('/')[0],
@@ -169,7 +167,7 @@ export async function planFromTemplate(
   const values = { name: args.name, node, source: template.guest.name }
   return planJob(worker.job(order), {
     // `checkAddresses` adds a warning to the plan if a static IP address is already in use.
-    ...(await checkAddresses(context, { ...clone.plan, fields }, change)),
+    ...(await checkAddresses(context, { ...withRoomWarnings(clone.plan, roomWarnings), fields }, change)),
     title: translate('title', values),
     running: translate('running', values),
     explain: {
@@ -261,21 +259,22 @@ async function planNic(
   return keepsTemplateNic ? undefined : firstNic
 }
 
-function planResize(
-  { disk, storage }: TemplateArgs,
+async function planResize(
+  context: Context,
   { config, called, storages }: GuestFacts,
   node: string,
-): TemplatePayload['resize'] {
-  if (disk === undefined) return undefined
+): Promise<{ resize?: TemplatePayload['resize']; roomWarnings?: string[] }> {
+  const { disk, storage } = context.args
+  if (disk === undefined) return {}
 
   const { systemDisk } = parseConfig(config)
   if (!systemDisk) throw templateError('template-without-disk', { source: called })
   const { key, bytes = 0 } = systemDisk
   if (disk.bytes < bytes) throw templateError('smaller-than-template', { source: called, size: formatSize(bytes) })
 
-  // Called only for its validation: it throws if the storage has no room for the larger disk.
-  chooseStorage(storages, node, { storage: storage ?? disk.storage ?? systemDisk.storage, disk })
-  return { disk: key, bytes: disk.bytes }
+  const entry = pickStorage(storages, node, { storage: storage ?? disk.storage ?? systemDisk.storage, disk })
+  const roomWarnings = await checkRoom(context, entry, { bytes: disk.bytes, kind: 'qemu' })
+  return { resize: { disk: key, bytes: disk.bytes }, roomWarnings }
 }
 
 function describeOrder(

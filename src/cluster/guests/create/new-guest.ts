@@ -25,10 +25,10 @@ import { chooseConnection, describeNic, nicArgs, refuseUnfitBridge } from '../ne
 import { warnOfLocalStorage } from '../site-advice.ts'
 import { formatTags } from '../tags.ts'
 import { chooseNode, warnOfLowMemory } from './choose-node.ts'
-import { chooseStorage } from './choose-storage.ts'
-import { refuseTakenVmid } from './choose-vmid.ts'
+import { pickStorage } from './choose-storage.ts'
 import { readClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import { parseSshKeys } from './cloud-init.ts'
+import { checkRoom, refuseInactiveStorages, refuseUnacceptedGuest, withRoomWarnings } from './creation-checks.ts'
 import { warnOfNamesakes } from './namesakes.ts'
 import { createNetworkTest } from './node-networks.ts'
 import { readCurrentWork, toStorageLock } from './placement.ts'
@@ -104,10 +104,12 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
   const hardware = { ...wanted, memory: memoryMiB * MiB }
   const { chosen, storage, resources, warnings } = await chooseLocation(context, kind, hardware)
   const node = chosen.node.name
+  await refuseInactiveStorages(context, [storage])
+  const roomWarnings = await checkRoom(context, storage, { bytes: wanted.disk.bytes, kind })
 
   const [networks] = await Promise.all([
     proxmox.guestNetworks(node, { signal }),
-    refuseTakenVmid(proxmox, args.vmid, signal),
+    refuseUnacceptedGuest(context, resources.nodes, args),
   ])
   // `networks` is empty if the API token isn't allowed to see the bridges. In that case we use the default bridge
   // without validating it, and add a warning.
@@ -145,7 +147,7 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
   // confirmation. For a duplicate address, that only applies if both guests will be running on the same network.
   const addresses = parseFixedAddresses({ net0: printNic(layout, args) })
   plan = await checkAddresses(context, plan, { addresses, isRunningAfter: args.start ?? true })
-  plan = warnOfNamesakes(plan, { name, guests: resources.guests }, strings)
+  plan = warnOfNamesakes(withRoomWarnings(plan, roomWarnings), { name, guests: resources.guests }, strings)
   return { ...layout, storages: resources.storages, plan }
 }
 
@@ -163,11 +165,18 @@ async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores,
   // A bridge or VLAN that the user specified may only exist on some nodes, which narrows the choice.
   const hasTypedNetwork = args.bridge !== undefined || args.vlan !== undefined
   const hasNetworks = hasTypedNetwork ? createNetworkTest(context, (all) => [chooseConnection(all, args)]) : undefined
-  const required = { cores, memoryBytes: memory, storage: disk.storage ?? args.storage, iso, hasNetworks }
+  // A container's `cores` is only a limit, so it also starts on a node that has fewer.
+  const required = {
+    cores: kind === 'lxc' ? 1 : cores,
+    memoryBytes: memory,
+    storage: disk.storage ?? args.storage,
+    iso,
+    hasNetworks,
+  }
   const eligible = resources.nodes.filter(({ name }) => nodes === undefined || nodes.includes(name))
   const chosen = await chooseNode(proxmox, resources, required, { given: args.node, eligible, cluster, closed, work })
   const node = chosen.node.name
-  const storage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
+  const storage = pickStorage(resources.storages, node, { kind, storage: args.storage, disk })
 
   const warnings = [...warnOfClosedNode(node, closed, strings), ...warnOfLocalStorage(storage, resources, strings)]
   warnings.push(...warnOfLowMemory(chosen.node, memory, strings))

@@ -4,6 +4,7 @@ import { defineTranslation } from '../../../core/language.ts'
 export const newGuestEn = {
   bridgesUnknown: 'Node {node} shows no bridge to Quorum. If it has no {bridge}, the guest cannot start.',
   lacksMemory: 'Node {node} has less free memory than this guest may use.',
+  overcommits: '{storage} has less free space than the new disks can grow to. If it fills up, all guests on it stop.',
   sameName: 'Same name as',
   source: 'Source',
   clone: 'Clone',
@@ -29,6 +30,8 @@ export const newGuestEs = defineTranslation(newGuestEn, {
   bridgesUnknown:
     'El nodo {node} no le muestra ningún bridge a Quorum. Si no tiene {bridge}, el guest no podrá iniciar.',
   lacksMemory: 'El nodo {node} tiene menos memoria libre de la que puede usar este guest.',
+  overcommits:
+    '{storage} tiene menos espacio libre del que pueden ocupar los discos nuevos. Si se llena, todos sus guests se detienen.',
   sameName: 'Mismo nombre que',
   source: 'Origen',
   clone: 'Clon',
@@ -81,9 +84,47 @@ export const newGuestErrorsEn = {
     says: 'Proxmox cannot clone {source}: {key} is a folder or device of its node ({path}).',
     hint: 'vm show {source}',
   },
-  'clone-to-local-storage': {
-    says: 'Proxmox clones to another node only onto shared storage, and {storage} is not shared.',
-    hint: 'storage list node:{node}',
+  'clone-of-device': {
+    says: 'Proxmox lets only root@pam clone {source}, because {key} is a device of its node. Quorum uses a token.',
+    hint: 'Clone it as root in the web interface of Proxmox, or remove {key} from it there.',
+  },
+  'clone-lacks-disc-storage': {
+    says: 'Proxmox cannot clone {source}: its drive {key} holds an image from {storage}, which no longer exists.',
+    hint: 'vm cdrom {source} eject drive:{key}',
+  },
+  'clone-to-older-node': {
+    says: 'Proxmox clones from {from} only to nodes with version {version} or newer, and {node} has an older one.',
+    hint: 'node update {node}',
+  },
+  'clone-needs-stop': {
+    says: 'Proxmox does not copy the disks of {source} to {storage} while it runs, because they use io_uring, which can hang there.',
+    hint: 'vm shutdown {vmid}',
+    button: 'Shut down',
+  },
+  'clone-source-changed': {
+    says: 'The source was started or stopped while Proxmox began to clone it.',
+    hint: 'Type the command again.',
+  },
+  'storage-inactive': { says: 'Node {node} cannot use storage {storage} now.', hint: 'storage list node:{node}' },
+  'volume-left-over': {
+    says: 'The storage still has the volume {volume}, from an earlier guest with this VMID.',
+    hint: 'Choose another VMID with vmid:. To find such volumes: `health`',
+  },
+  'image-needs-other-files': {
+    says: 'The disk image refers to other files, so Proxmox does not import it.',
+    hint: 'Convert it to one file with qemu-img, on the machine that it comes from, and upload that file.',
+  },
+  'image-damaged': {
+    says: 'Proxmox cannot read the disk image. It is damaged, or not in the format that its name says.',
+    hint: 'Download it again, with a checksum: `help storage download`',
+  },
+  'system-not-supported': {
+    says: "This version of Proxmox cannot set up the template's operating system.",
+    hint: 'Choose another template, or update the node. To see the templates: `storage templates`',
+  },
+  'template-not-unpacked': {
+    says: 'Proxmox could not unpack the template. The disk is too small for it, or the file is damaged.',
+    hint: 'Give a larger disk:, or download the template again. To see the templates: `storage templates`',
   },
   'not-a-template': {
     says: '{source} is not a template, and only templates have linked clones.',
@@ -124,7 +165,44 @@ export const newGuestErrorsEs = defineTranslation(newGuestErrorsEn, {
   },
   'stopped-after-start': 'El guest se inició y volvió a detenerse.',
   'clone-of-node-path': 'Proxmox no puede clonar {source}: {key} es una carpeta o un dispositivo de su nodo ({path}).',
-  'clone-to-local-storage': 'Proxmox solo clona hacia otro nodo en un almacenamiento compartido, y {storage} no lo es.',
+  'clone-of-device': {
+    says: 'Proxmox solo deja clonar {source} a root@pam, porque {key} es un dispositivo de su nodo. Quorum usa un token.',
+    hint: 'Clónalo como root en la interfaz web de Proxmox, o quítale ahí {key}.',
+  },
+  'clone-lacks-disc-storage':
+    'Proxmox no puede clonar {source}: su unidad {key} tiene una imagen de {storage}, que ya no existe.',
+  'clone-to-older-node':
+    'Proxmox solo clona de {from} a nodos con la versión {version} o posterior, y {node} tiene una anterior.',
+  'clone-needs-stop': {
+    says: 'Proxmox no copia los discos de {source} a {storage} mientras está en ejecución, porque usan io_uring, que ahí puede bloquearse.',
+    hint: 'vm shutdown {vmid}',
+    button: 'Apagar',
+  },
+  'clone-source-changed': {
+    says: 'El origen se inició o se detuvo mientras Proxmox empezaba a clonarlo.',
+    hint: 'Escribe el comando otra vez.',
+  },
+  'storage-inactive': 'El nodo {node} no puede usar el almacenamiento {storage} ahora.',
+  'volume-left-over': {
+    says: 'El almacenamiento todavía tiene el volumen {volume}, de un guest anterior con este VMID.',
+    hint: 'Elige otro VMID con vmid:. Para encontrar esos volúmenes: `health`',
+  },
+  'image-needs-other-files': {
+    says: 'La imagen de disco hace referencia a otros archivos, así que Proxmox no la importa.',
+    hint: 'Conviértela en un solo archivo con qemu-img, en la máquina de la que viene, y sube ese archivo.',
+  },
+  'image-damaged': {
+    says: 'Proxmox no puede leer la imagen de disco. Está dañada, o no tiene el formato que indica su nombre.',
+    hint: 'Descárgala otra vez, con una suma de verificación: `help storage download`',
+  },
+  'system-not-supported': {
+    says: 'Esta versión de Proxmox no puede configurar el sistema operativo de la plantilla.',
+    hint: 'Elige otra plantilla o actualiza el nodo. Para ver las plantillas: `storage templates`',
+  },
+  'template-not-unpacked': {
+    says: 'Proxmox no pudo descomprimir la plantilla. El disco es demasiado pequeño, o el archivo está dañado.',
+    hint: 'Indica un disk: mayor, o descarga la plantilla otra vez. Para ver las plantillas: `storage templates`',
+  },
   'not-a-template': '{source} no es una plantilla, y solo las plantillas tienen clones enlazados.',
   'no-links': 'El almacenamiento {storage} ({type}) no admite clones enlazados de {source}.',
   'no-base-volume': 'El disco {volid} de {source} no es un volumen base, que un clon enlazado necesita.',

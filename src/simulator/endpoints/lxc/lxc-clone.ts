@@ -2,8 +2,9 @@
  * Simulates `POST /nodes/{node}/lxc/{vmid}/clone`, which makes a full copy or a linked clone of a container.
  *
  * A linked clone shares the volumes of a template, and is the default when the source is a template. The new container
- * has the lock `create` until its volumes exist, and is removed again if an error occurs. A container with a bind mount
- * (a directory on the node) can't be cloned.
+ * has the lock `create` until its volumes exist, and is removed again if an error occurs. The source has the lock
+ * `disk` meanwhile, so it only has one clone at a time. A container with a bind mount (a directory on the node) can't
+ * be cloned.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -11,14 +12,21 @@ import { type DriveEntry, driveValue, isMountKey, listDisks, parseDrive } from '
 import { type ConfigKeys, type GuestConfig, guestName } from '../../model/guests.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
+import { checkCloneTarget } from '../guests/clone-target.ts'
 import { addGuest, checkLock, deleteGuestConfig, editGuest, findGuest, findSnapshot } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { withNewMacs } from '../guests/guest-values.ts'
 import { supportedFormat } from '../qemu/qemu-copy.ts'
-import { checkPool } from '../qemu/qemu-rights.ts'
-import { requireEnabledStorage, requireVolume, withStorageLock } from '../storage/storage-access.ts'
+import { checkBridges, checkPool } from '../qemu/qemu-rights.ts'
+import {
+  findStorage,
+  requireEnabledStorage,
+  requireVolume,
+  splitVolid,
+  withStorageLock,
+} from '../storage/storage-access.ts'
 import { copySeconds } from '../storage/storage-copy.ts'
-import { getLayout, hasFeature } from '../storage/storage-types.ts'
+import { getLayout, hasFeature, isShared } from '../storage/storage-types.ts'
 import { createVolume, discardVolumes, linkVolume } from '../storage/storage-volumes.ts'
 import { checkContainerStorage } from './lxc-volumes.ts'
 
@@ -29,7 +37,9 @@ function startClone(ctx: Context): Json {
   const newid = Number(ctx.params.newid)
   const pool = ctx.optStr('pool')
   const storage = ctx.optStr('storage')
+  const target = ctx.optStr('target') === ctx.node.name ? undefined : ctx.optStr('target')
   checkPool(ctx, pool)
+  checkCloneTarget(ctx, target)
   if (storage !== undefined) checkContainerStorage(ctx, storage)
   checkQuorum(ctx)
 
@@ -41,12 +51,26 @@ function startClone(ctx: Context): Json {
   const snapname = ctx.optStr('snapname')
   const keys = snapname === undefined ? guest.keys : findSnapshot(guest, snapname).keys
   const isFull = ctx.params.full === undefined ? !guest.template : ctx.flag('full')
+  if (!isFull && storage !== undefined) throw fail(`parameter 'storage' not allowed for linked clones`)
   checkNoBindMounts(keys)
   if (!isFull) checkLinkable(ctx, keys)
+  if (isFull && snapname === undefined && ctx.node.processes.has(vmid))
+    throw fail('Full clone of a running container is only possible from a snapshot')
+  checkBridges(ctx, keys)
+
+  // Unlike for a VM, only the storages that the clone's volumes go to must be shared.
+  const storages = listDisks(keys).map(({ drive }) => findStorage(ctx.config, storage ?? splitVolid(drive.file)[0]))
+  if (target !== undefined && !storages.every(isShared))
+    throw fail(`can't clone CT to node '${target}' (CT uses local storage)`)
 
   const cloneVolume = isFull ? copyMount : linkMount
+  guest.lock = 'disk'
   return ctx.task('vzclone', vmid, async (task) => {
-    await withGuestLock(ctx, vmid, task, () => runClone(ctx, task, guest, keys, newid, cloneVolume), { shared: true })
+    try {
+      await withGuestLock(ctx, vmid, task, () => runClone(ctx, task, guest, keys, newid, cloneVolume), { shared: true })
+    } finally {
+      if (canCleanUp(task)) delete guest.lock
+    }
     if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(newid)
   })
 }

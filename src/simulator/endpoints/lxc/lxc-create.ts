@@ -21,7 +21,7 @@ import { addGuest, deleteGuestConfig, editGuest, findGuestOnNode } from '../gues
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { readConfigKeys, withNewMacs } from '../guests/guest-values.ts'
 import { startInTask } from '../qemu/qemu-power.ts'
-import { checkPool } from '../qemu/qemu-rights.ts'
+import { checkBridges, checkPool } from '../qemu/qemu-rights.ts'
 import type { CreatedDrives } from '../qemu/qemu-volumes.ts'
 import { requireVolume } from '../storage/storage-access.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
@@ -49,6 +49,7 @@ function startCreation(ctx: Context): Json {
   // The default storage only matters if `rootfs` doesn't name its own.
   if (ctx.params.storage !== undefined || ctx.params.rootfs === undefined) checkContainerStorage(ctx, storage)
   const requestedKeys = readConfigKeys(ctx, 'lxc')
+  checkBridges(ctx, requestedKeys)
   const hasMounts = Object.keys(requestedKeys).some(isMountKey)
   if (hasMounts && requestedKeys.rootfs === undefined) {
     throw fail(`mount points configured, but 'rootfs' not set - aborting`)

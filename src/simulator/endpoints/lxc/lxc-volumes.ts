@@ -13,14 +13,14 @@ import type { Context } from '../../requests/router.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { newDisk } from '../guests/guest-values.ts'
 import type { CreatedDrives } from '../qemu/qemu-volumes.ts'
-import { findStorage, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
+import { requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { getLayout, volumePath } from '../storage/storage-types.ts'
 import { createVolume } from '../storage/storage-volumes.ts'
 
 /** Throws if the caller may not allocate space on the storage, or if the storage can't hold container volumes. */
 export function checkContainerStorage(ctx: Context, storage: string) {
   ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
-  if (findStorage(ctx.config, storage).content.includes('rootdir')) return
+  if (requireEnabledStorage(ctx, storage).content.includes('rootdir')) return
   throw badParams({ storage: `storage '${storage}' does not support container directories` })
 }
 

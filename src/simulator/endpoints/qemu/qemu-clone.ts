@@ -24,9 +24,11 @@ import {
   printDrive,
 } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
-import { isStorageOnNode } from '../../model/storages.ts'
+import { runsPve9 } from '../../model/model.ts'
+import type { StorageEntry } from '../../model/storages.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, isInterrupted, type TaskHandle } from '../../system/tasks.ts'
+import { checkCloneTarget } from '../guests/clone-target.ts'
 import {
   addGuest,
   checkLock,
@@ -43,7 +45,7 @@ import { findStorage, requireVolume, splitVolid, storageOn } from '../storage/st
 import { hasFeature, isShared } from '../storage/storage-types.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
 import { cloneDisk } from './qemu-copy.ts'
-import { checkPool } from './qemu-rights.ts'
+import { checkBridges, checkDeviceAccess, checkPool } from './qemu-rights.ts'
 
 export const routes: Routes = { 'POST /nodes/{node}/qemu/{vmid}/clone': startClone }
 
@@ -62,7 +64,8 @@ function startClone(ctx: Context): Json {
   const pool = ctx.optStr('pool')
   checkPool(ctx, pool)
   const request = readRequest(ctx)
-  checkTarget(ctx, request)
+  checkCloneTarget(ctx, request.target)
+  checkStorage(ctx)
   checkQuorum(ctx)
 
   const guest = requireGuest(ctx, ctx.vmid)
@@ -88,27 +91,23 @@ function readRequest(ctx: Context): CloneRequest {
   }
 }
 
-function checkTarget(ctx: Context, { target }: CloneRequest) {
-  const members = ctx.config.corosync?.nodes.map(({ name }) => name) ?? [ctx.node.name]
-  if (target !== undefined && !members.includes(target)) throw fail(`no such cluster node '${target}'`)
-
+function checkStorage(ctx: Context) {
   const storage = ctx.optStr('storage')
   if (storage === undefined) return
   ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
   const entry = storageOn(ctx.config, storage, ctx.node.name)
   if (!entry.content.includes('images')) throw badParams({ storage: `storage '${storage}' does not support vm images` })
-
-  if (target === undefined) return
-  // Throws unless the storage is enabled on the target too.
-  storageOn(ctx.config, storage, target)
-  if (!isShared(entry)) throw fail(`can't clone to non-shared storage '${storage}'`)
 }
 
 function checkSource(ctx: Context, guest: GuestConfig, { full, snapname, target, newid }: CloneRequest) {
   const keys = sourceKeys(guest, snapname)
   const fullCloneParam = ['storage', 'format'].find((name) => ctx.params[name] !== undefined)
   if (!full && fullCloneParam) throw fail(`parameter '${fullCloneParam}' not allowed for linked clones`)
-  if (target !== undefined && !isSharedWith(ctx, keys, target)) {
+
+  const storages = listStorages(ctx, keys)
+  checkDeviceAccess(ctx, keys)
+  checkBridges(ctx, keys)
+  if (target !== undefined && !storages.every(isShared)) {
     throw fail(`can't clone VM to node '${target}' (VM uses local storage)`)
   }
 
@@ -128,15 +127,11 @@ function checkSource(ctx: Context, guest: GuestConfig, { full, snapname, target,
 const sourceKeys = (guest: GuestConfig, snapname: string | undefined): ConfigKeys =>
   snapname === undefined ? guest.keys : findSnapshot(guest, snapname).keys
 
-/** Returns whether all volumes, including CD-ROM images, are on shared storages that the target node also has. */
-const isSharedWith = (ctx: Context, keys: ConfigKeys, target: string) =>
-  listDrives(keys).every(({ drive }) => {
-    const isVolume = drive.file.includes(':')
-    if (!isVolume) return true
-
-    const entry = findStorage(ctx.config, splitVolid(drive.file)[0])
-    return isShared(entry) && isStorageOnNode(entry, target)
-  })
+/** Returns the storages of all drives, including CD-ROM images. Throws for a path on the node or an unknown storage. */
+const listStorages = (ctx: Context, keys: ConfigKeys) =>
+  listDrives(keys)
+    .filter(({ drive }) => drive.file !== 'none' && drive.file !== 'cdrom')
+    .map(({ drive }) => findStorage(ctx.config, splitVolid(drive.file)[0]))
 
 /** Throws only if a VM on this node has the VMID. `runClone` detects any other guest that has it. */
 function checkVmidFree(ctx: Context, newid: number) {
@@ -200,7 +195,27 @@ function cloneDrive(
 ) {
   const running = ctx.node.processes.has(ctx.vmid) && snapname === undefined
   const destination = { vmid: newid, storage: ctx.optStr('storage'), format: ctx.optStr('format') }
+  if (running && full) checkIoUring(ctx, disk)
   return cloneDisk(ctx, task, { disk, full, running, ...destination }, createdVolids)
+}
+
+/**
+ * Throws if the running VM uses `io_uring` for this disk, and the target storage can hang with it. From machine version
+ * 10, QEMU changes a mode that the drive doesn't set.
+ */
+function checkIoUring(ctx: Context, { key, drive }: DriveEntry): void {
+  const source = findStorage(ctx.config, splitVolid(drive.file)[0])
+  const target = findStorage(ctx.config, ctx.optStr('storage') ?? source.storage)
+  if (source === target || isCloudinit(drive) || key === 'efidisk0') return
+
+  const { aio, cache = 'none' } = drive.options
+  const isDirect = ['off', 'none', 'directsync'].includes(cache)
+  const canHang = ({ type, options }: StorageEntry): boolean =>
+    type === 'lvm' || type === 'cifs' || (type === 'rbd' && Number(options.krbd) === 1 && !isDirect)
+  const hasOldMachine = !runsPve9(ctx) || /pc-\w+-\d\./.test(String(findGuest(ctx, ctx.vmid).keys.machine))
+  const usesIoUring = aio === undefined ? hasOldMachine && !canHang(source) : aio === 'io_uring'
+  if (usesIoUring && canHang(target))
+    throw fail('target storage is known to cause issues with aio=io_uring (used by current drive)')
 }
 
 /**

@@ -16,7 +16,6 @@ import {
   isUnusedKey,
   listDrives,
   parseDrive,
-  parseNet,
 } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
 import type { Context } from '../../requests/router.ts'
@@ -146,9 +145,28 @@ function checkVolume(ctx: Context, vmid: number, volid: string) {
 export function checkBridges(ctx: Context, keys: ConfigKeys) {
   if (ctx.sim.pve.version === '7.2' || ctx.isRoot) return
   for (const [key, value] of Object.entries(keys)) {
-    const bridge = isNetKey(key) ? parseNet(String(value)).options.bridge : undefined
+    const bridge = isNetKey(key) ? /(?:^|,)bridge=([^,]+)/.exec(String(value))?.[1] : undefined
     const zone = ctx.node.vnets?.find(({ name }) => name === bridge)?.zone ?? 'localnetwork'
     if (bridge !== undefined) ctx.check(`/sdn/zones/${zone}/${bridge}`, 'SDN.Use')
+  }
+}
+
+/**
+ * Throws unless the caller may give a clone the devices of its source, as required since Proxmox VE 8.0. A device of
+ * the node needs `root@pam`, and a mapped one needs `Mapping.Use`.
+ */
+export function checkDeviceAccess(ctx: Context, keys: ConfigKeys) {
+  if (ctx.sim.pve.version === '7.2' || ctx.isRoot) return
+  for (const [key, value] of Object.entries(keys)) {
+    const text = String(value)
+    if (/^virtiofs\d/.test(key))
+      ctx.check(`/mapping/dir/${/(?:^|,)(?:dirid=)?([^,=]+)(?:,|$)/.exec(text)?.[1]}`, 'Mapping.Use')
+    if (key === 'rng0' && text.includes('/dev/hwrng')) ctx.check('/mapping/hwrng', 'Mapping.Use')
+    if (!/^(?:usb|hostpci)\d/.test(key)) continue
+
+    if (privilegesFor(key, text) === 'root-only') throw fail(rootOnlyText(key))
+    const mapping = /mapping=([^,]+)/.exec(text)?.[1]
+    if (mapping) ctx.check(`/mapping/${key.startsWith('usb') ? 'usb' : 'pci'}/${mapping}`, 'Mapping.Use')
   }
 }
 

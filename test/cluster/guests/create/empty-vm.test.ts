@@ -124,6 +124,7 @@ test.each([
 })
 
 test('the plan shows the VM, and how to create it by hand', async () => {
+  site.config.access.pools.set('web', { poolid: 'web', vmids: new Set(), storages: new Set() })
   const place = 'vmid:105 node:pve3 pool:web tags:b,a for:2d'
   const card = await site.explain(`${place} preset:windows-11 iso:Win11.iso cores:3 memory:5G disk:Storage:70G vlan:9`)
 

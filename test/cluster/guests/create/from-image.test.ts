@@ -44,6 +44,7 @@ test('an official image is downloaded, and its VM runs with every setting that w
 
 test('an image that the node has is not downloaded again', async () => {
   addImage('pve2', 'debian-13-generic-amd64.qcow2', GiB)
+  site.config.access.pools.set('web', { poolid: 'web', vmids: new Set(), storages: new Set() })
   const { order } = await site.queue('image:debian-13 user:ana pool:web start:false')
   expect(order.payload).toMatchObject({ download: undefined, start: false, params: { ciuser: 'ana', pool: 'web' } })
 })

@@ -41,7 +41,8 @@ test('only a full clone needs room for all of the disks', async () => {
   site.setRow('storage/pve2/Storage', { maxdisk: 10 * GiB, disk: 3 * GiB })
   expect(await refusalOf('template:cloud')).toBeUndefined()
   expect(await refusalOf('template:cloud storage:Storage')).toBeUndefined()
-  expect(await refusalOf('template:cloud storage:NASAccess')).toBe('too-little-space')
+  site.setRow('storage/pve2/Storage', { disk: 4 * GiB })
+  expect(await refusalOf('template:cloud storage:Storage')).toBe('too-little-space')
 })
 
 test.each([
