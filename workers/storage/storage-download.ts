@@ -10,6 +10,7 @@
  */
 
 import { z } from 'zod'
+import { isDriversIso, suggestPreset } from '../../src/cluster/storage/iso.ts'
 import { compressions, findAnnouncedPacking } from '../../src/cluster/storage/packed-files.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -170,12 +171,15 @@ export default defineWorker({
       const isVerified = checksum !== undefined || 'template' in from
       outcome.warnings = isVerified ? [] : [translate('unverified')]
 
-      if (isDiskImage(name)) {
+      if (isDiskImage(name) || (content === 'iso' && name.endsWith('.iso') && !isDriversIso(volid))) {
         // For a local storage, include the node in the command, since other nodes may have a different file with this
         // ID.
         const isShared = (await proxmox.resources()).storages.some((entry) => entry.storage === storage && entry.shared)
-        const createCommand = isShared ? `vm create image:${volid}` : `vm create image:${volid} node:${node}`
-        outcome.actions = [formButton(createCommand, translate('createVm'))]
+        const parts = ['vm create', `${content === 'iso' ? 'iso' : 'image'}:${volid}`]
+        const preset = content === 'iso' ? suggestPreset(name) : undefined
+        if (preset) parts.push(`preset:${preset}`)
+        if (!isShared) parts.push(`node:${node}`)
+        outcome.actions = [formButton(parts.join(' '), translate('createVm'))]
       }
       return outcome
     })

@@ -6,6 +6,7 @@ import type { DrillReport } from '../../../src/features/drills/report/report.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { NAS, type Scenario } from '../../../src/simulator/scenarios.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
+import { done } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { wrapClient } from '../../commands/fixtures/read-each-once.ts'
 
@@ -150,6 +151,22 @@ describe('the next step', () => {
     harness.power.ownPlace = { kind: 'node', node: 'pve1' }
     expect(await stepAfter('help')).toBe('drill run pve2 accept:chatops')
   })
+})
+
+test.each([
+  ['new.iso', 'iso:NASAccess:iso/new.iso'],
+  ['Win11_25H2.iso', 'preset:windows-11'],
+  ['web.qcow2', 'image:local:import/web.qcow2'],
+])('after the download of %s, the only button for a new VM has %s', async (file, argument) => {
+  const { harness } = await openSite('cluster')
+  const { outcome } = await done(harness, `storage download https://example.com/${file}`)
+  const order = { card: 'c-1', path: 'storage download', values: {}, cluster: 'main', language: 'en' } as Order
+  Object.assign(order, { requester: 'web:admin', target: 'web:general' })
+
+  const result: Message = { title: 'Downloaded', state: 'ok', actions: outcome!.actions! }
+  const { actions } = await nextSteps.addToResult(result, order, harness.services)
+
+  expect(actions).toMatchObject([{ label: 'Create a VM', line: expect.stringContaining(argument) }])
 })
 
 describe('no step is offered', () => {

@@ -36,6 +36,8 @@ type Context = Pick<CommonPlanContext, 'proxmox' | 'cluster' | 'services' | 'sig
 export interface Focus {
   guest?: string | undefined
   node?: string | undefined
+  /** The arguments of `vm create` for the file that the user has just downloaded, such as `iso`. */
+  system?: Record<string, string> | undefined
 }
 
 /**
@@ -92,7 +94,8 @@ export async function findNextStep(context: Context, focus: Focus): Promise<Next
   // A ZFS pool that several nodes have will do too, because disks can be replicated between them.
   const storage = findSharedStorage(site, 'qemu') ?? findReplicationPool(site)
   if (storage === undefined) return chooseStorageStep(site, context)
-  return guests.length === 0 ? findVmStep(site, storage, context) : findGuestStep(site, focus, context)
+  if (guests.length > 0) return findGuestStep(site, focus, context)
+  return focus.system ? steps.createVm({ ...focus.system, storage }) : findVmStep(site, storage, context)
 }
 
 async function readSite({ proxmox, cluster, services, signal }: Context): Promise<Site> {
