@@ -11,8 +11,8 @@
  */
 
 import { z } from 'zod'
-import { refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks, describeLinks, linkOptions, listLinks } from '../../src/cluster/nodes/membership/links.ts'
+import { refuseForeignAddresses } from '../../src/cluster/nodes/membership/own-addresses.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
@@ -131,9 +131,8 @@ export default defineCommand({
     // The job logs in as root, so reject a host whose entry in quorum.yaml might belong to another cluster.
     services.refuseAmbiguousHost?.(first, 'member')
 
-    const addresses = await proxmox.addresses(first, { signal })
     // Check that the links are addresses of this host. If only `link1` was given, link 0 gets the host's own address.
-    refuseForeignLinks({ name: first, addresses }, { link0, link1 })
+    await refuseForeignAddresses(proxmox, { host: first, links: { link0, link1 } }, { signal })
 
     const links = completeLinks(args, { name: first, ip: localNode?.ip })
     const warnings = [translate('restarts', { first }), translate('forever')]

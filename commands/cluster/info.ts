@@ -4,9 +4,11 @@
  *
  * A QDevice, which is an external service that adds a vote without being a node, gets its own row in the table.
  */
+
 import { z } from 'zod'
 import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import { readQdevice } from '../../src/cluster/hosts/voters.ts'
+import { readJoinInfo } from '../../src/cluster/nodes/membership/join-info.ts'
 import { rowButtons } from '../../src/core/cards/row-buttons.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
@@ -83,7 +85,7 @@ export default defineCommand({
     const statusRequest = proxmox.clusterStatus({ signal })
     const [{ cluster, members }, join, qdeviceReading] = await Promise.all([
       statusRequest,
-      proxmox.joinInfo(undefined, { signal }),
+      readJoinInfo(proxmox, undefined, { signal }),
       // `observe` captures a failure, so that the rest is still shown if the QDevice can't be read.
       observe(statusRequest.then((status) => readQdevice(status, proxmox, { signal }))),
     ])

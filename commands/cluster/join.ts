@@ -13,6 +13,7 @@
  * - The user typed an address. The `cluster-join-address` worker joins it. That could be anyone's machine, and it will
  *   receive root's password, so the plan shows its certificate fingerprint and requires an approval.
  */
+
 import { z } from 'zod'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { inspectNewHost } from '../../src/cluster/nodes/membership/inspect-new-host.ts'
@@ -23,13 +24,14 @@ import {
   readMembership,
   readTargetCluster,
 } from '../../src/cluster/nodes/membership/join-facts.ts'
+import { readJoinInfo } from '../../src/cluster/nodes/membership/join-info.ts'
 import {
   chooseLinks,
+  listRoutedLinks,
   nameLinks,
-  refuseUnfitCluster,
   refuseUnfitLinks,
-  type TargetCluster,
-} from '../../src/cluster/nodes/membership/join-rules.ts'
+} from '../../src/cluster/nodes/membership/join-links.ts'
+import { refuseUnfitCluster, type TargetCluster } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/cluster/nodes/membership/links.ts'
 import type { NodeFacts } from '../../src/cluster/nodes/node-check.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
@@ -92,6 +94,8 @@ const text = defineTexts({
         "The job checks {host} first: guests, version, clock, addresses and names. If it cannot join, nothing is changed and the cluster's root password is not used.",
       qdevice:
         'Proxmox requires that you remove the QDevice before a node joins. On a node: `pvecm qdevice remove`. Set it up again only for an even number of nodes.',
+      routed:
+        '{link}: {address} is not in the network {range}. Without a route between them, {host} stays half joined and must be repaired in a shell.',
       readOnly: 'The cluster is read-only for some seconds while {host} joins.',
       clickInfo: 'On {member}: Datacenter → Cluster → "Join Information" → "Copy Information"',
       clickJoin: 'On {host}: Datacenter → Cluster → "Join Cluster", paste it, type the password, then "Join"',
@@ -139,6 +143,8 @@ const text = defineTexts({
         'El trabajo revisa {host} primero: guests, versión, reloj, direcciones y nombres. Si no puede unirse, no se cambia nada y no se usa la contraseña de root del clúster.',
       qdevice:
         'Proxmox exige que quites el QDevice antes de unir un nodo. En un nodo: `pvecm qdevice remove`. Configúralo de nuevo solo con un número par de nodos.',
+      routed:
+        '{link}: {address} no está en la red {range}. Sin una ruta entre ambas, {host} queda unido a medias y hay que repararlo en una shell.',
       readOnly: 'El clúster queda en solo lectura unos segundos mientras {host} se une.',
       clickInfo: 'En {member}: Datacenter → Cluster → «Join Information» → «Copy Information»',
       clickJoin: 'En {host}: Datacenter → Cluster → «Join Cluster», pégala, escribe la contraseña y luego «Join»',
@@ -243,7 +249,7 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
 
   const [target, info, qdeviceWarnings] = await Promise.all([
     readTargetCluster(proxmox, viaOtherNodes),
-    proxmox.joinInfo(undefined, viaOtherNodes),
+    readJoinInfo(proxmox, undefined, viaOtherNodes),
     warnOfQdevice(context, viaOtherNodes),
   ])
   const typedLinks = linkNames.map((name) => args[name])
@@ -353,6 +359,8 @@ function describeJoin({ args, translate }: Context, { host, target, info, addres
   // No warning names `member`. It is whichever node responds, so the job may use another, and a changed warning would
   // make the job ask again.
   const warnings: string[] = []
+  const typedLinks = linkNames.map((name) => args[name])
+  for (const routed of listRoutedLinks(target, typedLinks)) warnings.push(translate('routed', { ...routed, host }))
   if (!args.lose) warnings.push(translate('loses', { host }))
   // A single-node cluster has no quorum between the moment corosync starts expecting a second vote and its arrival.
   if (members.length === 1) warnings.push(translate('readOnly', { host }))
@@ -387,7 +395,7 @@ function describeJoin({ args, translate }: Context, { host, target, info, addres
  *
  * `measurements` only includes the host's network interfaces if a worker process has its root password. Without them,
  * we return just the addresses that the user typed, and the job chooses the rest.
- * @throws UserError if the host's certificate isn't the trusted one, or if the host has no suitable address for a link
+ * @throws UserError if the host's certificate isn't the trusted one, or if the user has to name a link's address
  */
 function planAddresses(
   host: string,
@@ -399,13 +407,11 @@ function planAddresses(
   const facts = measuredHosts?.find(({ name }) => name === host)
   if (facts?.standalone === 'other-certificate') throw new UserError('root-untrusted', { node: host })
 
-  // The measurements only contain IPv4 addresses, so `chooseLinks` would reject a valid IPv6 address or host name.
-  // Leave those for the job to check.
-  const isIpv4 = (address: string | undefined): boolean => address === undefined || /^[\d.]+$/.test(address)
-  const isComparable = typedLinks.every(isIpv4) && target.links.every(({ address }) => isIpv4(address))
+  // The measurements only contain IPv4 addresses, so leave the choice for any other link to the job.
+  const isComparable = target.links.every(({ address }) => /^[\d.]+$/.test(address))
   // `typedLinks` is indexed by link number, which can differ from a link's position if the cluster skips a number.
   if (!facts?.interfaces || !isComparable) return target.links.map(({ number }, index) => typedLinks[number ?? index])
 
   const addresses = facts.interfaces.flatMap(({ cidr }) => (cidr ? [{ address: cidr.replace(/\/.*/, ''), cidr }] : []))
-  return chooseLinks({ name: host, addresses }, target, typedLinks)
+  return chooseLinks({ name: host, addresses, nameAddress: facts.address }, target, typedLinks)
 }

@@ -18,8 +18,8 @@ import {
   readFailure,
   readRootPassword,
 } from '../../src/cluster/hosts/root-login.ts'
-import { findWrongHostsEntry, refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks } from '../../src/cluster/nodes/membership/links.ts'
+import { findHostsEntry, refuseForeignAddresses } from '../../src/cluster/nodes/membership/own-addresses.ts'
 import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
@@ -212,11 +212,8 @@ async function checkHost(
   if (localName !== first) throw new UserError('join-other-host', { host: first, now: localName })
   if (cluster && cluster.name !== name) throw new UserError('own-cluster', { node: first, cluster: cluster.name })
 
-  const [addresses, hosts] = await Promise.all([proxmox.addresses(first), proxmox.hostsFile(first)])
-  refuseForeignLinks({ name: first, addresses }, { link0, link1 })
-
-  const wrongAddress = findWrongHostsEntry({ name: first, hosts, addresses })
-  if (wrongAddress !== undefined) throw new UserError('join-hosts-file', { host: first, address: wrongAddress })
+  const nameAddress = findHostsEntry(await proxmox.hostsFile(first), first)
+  await refuseForeignAddresses(proxmox, { host: first, links: { link0, link1 }, nameAddress })
 
   // Check for two-factor authentication now, so that the user isn't asked for a password that we can't log in with.
   const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')

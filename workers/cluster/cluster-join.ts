@@ -58,6 +58,9 @@ export default defineWorker({
       strings: {
         fingerprint: 'Fingerprint of {node}',
         links: 'Links',
+        otherVersion:
+          '{host} has Proxmox VE {its}, and the cluster has {theirs}. Update the older nodes: `help node update`',
+        otherClock: "The clock of {host} was {seconds} s off the cluster's. To set it: `node sync-time {host}`",
         wasThere: 'It was already a member. Nothing was changed.',
         wasRepaired:
           '{host} had a vote but no valid certificate, so the other nodes could not use its API. Restarting pveproxy on {host} created it.',
@@ -86,6 +89,10 @@ export default defineWorker({
       strings: {
         fingerprint: 'Huella digital de {node}',
         links: 'Enlaces',
+        otherVersion:
+          '{host} tiene Proxmox VE {its} y el clúster {theirs}. Actualiza los nodos más antiguos: `help node update`',
+        otherClock:
+          'El reloj de {host} difería {seconds} s del reloj del clúster. Para ajustarlo: `node sync-time {host}`',
         wasThere: 'Ya era miembro. No se cambió nada.',
         wasRepaired:
           '{host} tenía voto pero no un certificado válido, así que los otros nodos no podían usar su API. Al reiniciar pveproxy en {host} se creó.',
@@ -108,7 +115,11 @@ export default defineWorker({
     const { name: cluster, member, look: clusterToJoin } = await runStep('cluster', () => readCluster(context))
     const wasMember = clusterToJoin === undefined
     const names = { host, cluster, member, job: job.id }
-    const { task, lostStorages = [] } = wasMember ? {} : await startJoin(context, clusterToJoin, names)
+    const {
+      task,
+      lostStorages = [],
+      warnings: hostWarnings = [],
+    } = wasMember ? {} : await startJoin(context, clusterToJoin, names)
 
     try {
       // If the vote never arrives, `waitForVote` throws and the job fails. An unresponsive API doesn't throw:
@@ -131,6 +142,7 @@ export default defineWorker({
       const warnings = wasMember
         ? []
         : await warnOfLackingStorages(proxmox, { host, members: clusterToJoin.members, lostStorages }, job.language)
+      warnings.push(...hostWarnings)
       if (membership.nodes === 2 && !payload.more) warnings.push(translate('two'))
       if (needsRepair) warnings.push(translate('wasRepaired', { host }))
       if (!needsRepair && failure) warnings.push(translate('taskFailed', { host, failure }))

@@ -12,6 +12,7 @@
  * A node gets a new certificate when it joins a cluster, so we also trust the fingerprint that the cluster lists for
  * it.
  */
+import { readJoinInfo } from '../../cluster/nodes/membership/join-info.ts'
 import { findEntry, listOwnHosts, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import type { Config } from '../../config.ts'
 import { UserError } from '../../core/errors.ts'
@@ -75,7 +76,7 @@ export function openRoot(
    * have finished the join a moment ago.
    */
   async function readMemberFingerprints({ host }: RootPlace): Promise<string[]> {
-    const request = clients.get(ownCluster).joinInfo(undefined, { avoid: [host], wait: 'probe' })
+    const request = readJoinInfo(clients.get(ownCluster), undefined, { avoid: [host], wait: 'probe' })
     const info = await bestEffort(request, 'without it, only the configured certificate is trusted')
     const fingerprint = info?.members.find(({ name }) => name === host)?.fingerprint
     return fingerprint ? [fingerprint] : []

@@ -6,9 +6,11 @@
  * A blueprint often refers to things that don't exist yet, such as an ISO on a storage that an earlier step adds. These
  * are simply missing from the result, and the code that plans each section checks whether an earlier step creates them.
  */
+
 import { type HaSnapshot, readHa } from '../../cluster/guests/ha-state.ts'
 import { readStartFacts, type StartFacts } from '../../cluster/guests/start-facts.ts'
 import { readConfigs, withoutOfflineNodes } from '../../cluster/guests/storage-users.ts'
+import { readJoinInfo } from '../../cluster/nodes/membership/join-info.ts'
 import { inspectLun, type Lun, type LunReaders } from '../../cluster/storage/lun.ts'
 import { UserError } from '../../core/errors.ts'
 import { isUp, pickOnlineNode } from '../../core/evidence/node-liveness.ts'
@@ -169,7 +171,7 @@ async function readLinks(proxmox: Proxmox, basics: Basics, signal: AbortSignal):
 
   const local = findLocalNode(basics)
   const [info, addresses] = await Promise.all([
-    proxmox.joinInfo(local, { signal }),
+    readJoinInfo(proxmox, local, { signal }),
     proxmox.addresses(local, { signal }),
   ])
   // `links` has the node's address on each link, and `linkNumbers` the matching link numbers, such as `[0, 1]`.

@@ -49,7 +49,8 @@ export const clusterReads = ({ api, read }: Client) => ({
   tagStyle: (options?: CallOptions) => read(TagStyleReply, api(options).cluster.options.$get()),
   /**
    * Returns what a new host needs to join the cluster, or `undefined` if the responding host isn't in one. `node` is
-   * the member that the new host should log in to.
+   * the member that the new host should log in to. One absent member can make this fail, which `readJoinInfo`
+   * works around.
    */
   async joinInfo(node?: string, options?: CallOptions): Promise<JoinInfo | undefined> {
     try {

@@ -5,6 +5,7 @@
 import type { CallOptions } from '../http/call-options.ts'
 import {
   AgentFileSystemsReply,
+  ApiFingerprintReply,
   AptSourcesReply,
   AuthorityFingerprintReply,
   CertificatesReply,
@@ -32,6 +33,8 @@ export const healthReads = ({ api, read }: Client) => ({
   /** Returns the fingerprint of the CA that all nodes of a cluster share. Requires no privileges. */
   authorityFingerprint: (node: string, options?: CallOptions) =>
     read(AuthorityFingerprintReply, api(options).nodes.$(node).certificates.info.$get()),
+  apiFingerprint: (node: string, options?: CallOptions) =>
+    read(ApiFingerprintReply, api(options).nodes.$(node).certificates.info.$get()),
   /** Returns whether the node is set up to get its certificate from an ACME service, such as Let's Encrypt. */
   usesAcme: (node: string, options?: CallOptions) => read(UsesAcmeReply, api(options).nodes.$(node).config.$get()),
   aptSources: (node: string, options?: CallOptions) =>

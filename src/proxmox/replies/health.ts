@@ -68,10 +68,20 @@ export const CertificatesReply = z.array(
     .transform(({ filename, notafter }) => ({ filename, expiresAtSeconds: notafter })),
 )
 
+/** Returns a schema for the fingerprint of the first of these certificate files that a node has, if any. */
+const fingerprintOf = (...filenames: string[]): z.ZodType<string | undefined> =>
+  z
+    .array(z.object({ filename: z.string().optional(), fingerprint: z.string().optional() }))
+    .transform(
+      (certificates) =>
+        filenames.flatMap((name) => certificates.filter(({ filename }) => filename === name))[0]?.fingerprint,
+    )
+
 /** The fingerprint of the cluster's root CA certificate, or `undefined` if it isn't listed. */
-export const AuthorityFingerprintReply: z.ZodType<string | undefined> = z
-  .array(z.object({ filename: z.string().optional(), fingerprint: z.string().optional() }))
-  .transform((certificates) => certificates.find(({ filename }) => filename === 'pve-root-ca.pem')?.fingerprint)
+export const AuthorityFingerprintReply = fingerprintOf('pve-root-ca.pem')
+
+/** The fingerprint of the certificate that a node's API presents: a custom one, or else the one from its cluster. */
+export const ApiFingerprintReply = fingerprintOf('pveproxy-ssl.pem', 'pve-ssl.pem')
 
 /** Whether a node's configuration has any ACME domains. The `acme` key alone may only specify an account. */
 export const UsesAcmeReply: z.ZodType<boolean> = z

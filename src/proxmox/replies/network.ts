@@ -16,6 +16,8 @@ const HostInterface = z
     cidr: z.string().optional(),
     cidr6: z.string().optional(),
     gateway: z.string().optional(),
+    method: z.string().optional(),
+    method6: z.string().optional(),
     bridge_ports: ListText,
     bridge_vlan_aware: Flag,
     /** For a bond, its member interfaces. */
@@ -26,10 +28,11 @@ const HostInterface = z
     mtu: Num.optional(),
     comments: z.string().optional(),
   })
-  .transform(({ bridge_ports, bridge_vlan_aware, bond_mode, comments, ...row }) => {
+  .transform(({ bridge_ports, bridge_vlan_aware, bond_mode, comments, method, method6, ...row }) => {
     const { 'vlan-id': vlanId, 'vlan-raw-device': rawDevice, ...others } = row
     return omitUndefined({
       ...others,
+      usesDhcp: [method, method6].some((name) => name === 'dhcp' || name === 'auto') || undefined,
       ports: bridge_ports,
       vlanAware: bridge_vlan_aware,
       bondMode: bond_mode,

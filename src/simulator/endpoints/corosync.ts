@@ -23,11 +23,13 @@ import type { Context, Routes } from '../requests/router.ts'
 import {
   addMember,
   createCluster,
+  describeFailedLookup,
   joinCluster,
   LINK_NUMBERS,
   type Links,
   listLinkNumbers,
   removeMember,
+  resolveName,
 } from '../system/join.ts'
 
 export const routes: Routes = {
@@ -112,6 +114,12 @@ function joinInformation(ctx: Context) {
 
   const incomplete = corosync.nodes.find(({ name }) => nodeByName(ctx.sim, name)?.lacksCertificate)
   if (incomplete) throw fail(`'/etc/pve/nodes/${incomplete.name}/pve-ssl.pem' does not exist!`)
+
+  // A node knows the address of each member that it has seen since it booted, and looks up the others by name.
+  for (const other of clusterNodes(ctx.sim, ctx.node)) {
+    const isSeen = seesOnline(ctx.node, other) || (other.lastReportAt ?? 0) >= ctx.node.bootedAt
+    if (!isSeen && resolveName(ctx.node, other.name) === undefined) throw fail(describeFailedLookup(other.name))
+  }
 
   // For a reinstalled host, the cluster still has the old certificate, so don't use the node's current values.
   const findMember = ({ name, lostFingerprint }: CorosyncNode): SimNode | undefined =>

@@ -10,6 +10,7 @@
  *
  * The messages and timings come from `{cluster,join,delnode}.jsonl.gz` and `trace-join-*.json.gz` in `test/recordings`.
  */
+import { isIP } from 'node:net'
 import { fail, PveFault } from '../base/fault.ts'
 import {
   type CorosyncNode,
@@ -85,6 +86,17 @@ export async function createCluster(
   if (node.slowRestartSeconds) await task.sleep(node.slowRestartSeconds)
 }
 
+/** Looks a name up in the node's `/etc/hosts`. Like Proxmox, ignores the addresses of the loopback interface. */
+export function resolveName({ hosts }: SimNode, name: string): string | undefined {
+  const lines = hosts.split('\n').map((line) => line.replace(/#.*/, '').trim().split(/\s+/))
+  return lines.find(
+    ([address = '', ...names]) => names.includes(name) && !/^(?:127\.0\.[01]\.1|::1)$/.test(address),
+  )?.[0]
+}
+
+export const describeFailedLookup = (name: string): string =>
+  `hostname lookup '${name}' failed - failed to get address info for: ${name}: Name or service not known`
+
 /** Returns the reasons why a node can't join a cluster, as lines for the task log. */
 function findJoinErrors(node: SimNode, links: Links): string[] {
   const isInCluster = node.config.corosync !== undefined
@@ -97,11 +109,17 @@ function findJoinErrors(node: SimNode, links: Links): string[] {
   if (node.config.guests.size > 0) errors.push('* this host already contains virtual guests')
   if (isInCluster) errors.push('* corosync is already running, is this node already in a cluster?!')
 
-  const localAddresses = node.interfaces.map(({ address }) => String(address ?? ''))
-  for (const [number, link] of links) {
-    const address = parseLinkAddress(link)
-    if (localAddresses.includes(address)) continue
-    errors.push(`* link${number}: cannot use IP '${address}', not found on local node!\n`)
+  // The lease of an interface that uses DHCP is the node's main address, which the interface doesn't list.
+  const localAddresses = node.interfaces.flatMap(({ address, address6, method }) =>
+    method === 'dhcp' ? [node.ip, address6] : [address, address6],
+  )
+  const checked = [...links].map(([number, link]) => ({ what: `link${number}`, typed: parseLinkAddress(link) }))
+  checked.unshift({ what: 'local node address', typed: resolveName(node, node.name) ?? node.ip })
+  for (const { what, typed } of checked) {
+    const address = isIP(typed) ? typed : resolveName(node, typed)
+    if (address === undefined) errors.push(`* ${what}: cannot use '${typed}': ${describeFailedLookup(typed)}\n`)
+    else if (!localAddresses.includes(address))
+      errors.push(`* ${what}: cannot use IP '${address}', not found on local node!\n`)
   }
   return errors
 }
@@ -223,6 +241,9 @@ export function addMember(sim: SimCluster, member: SimNode, { links, fallbackIp,
   const { corosync } = member.config
   if (!corosync) throw fail('unable to add node: no cluster configured on this host')
   if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')
+
+  const linkSets = new Set(corosync.nodes.map((other) => listLinkNumbers(other).join()))
+  if (linkSets.size > 1) throw fail('invalid corosync.conf')
 
   const rings = chooseRings(corosync.nodes, { name: entry.name, links, fallbackIp })
   if (corosync.nodes.some(({ name }) => name === entry.name)) {

@@ -1,16 +1,16 @@
 /** What is checked before a join, and how messages of a failed join are explained. */
 import { describe, expect, test } from 'vitest'
 import { isInNetwork } from '../../../src/cluster/hosts/ipv4.ts'
-import { readNewName, refuseOtherClock } from '../../../src/cluster/nodes/membership/join-facts.ts'
+import { checkClockSkew, readNewName } from '../../../src/cluster/nodes/membership/join-facts.ts'
+import { chooseLinks } from '../../../src/cluster/nodes/membership/join-links.ts'
 import {
-  chooseLinks,
   explainJoinFailure,
-  findWrongHostsEntry,
   type JoiningHost,
   listIdsLostOnJoin,
   refuseUnfitHost,
   type TargetCluster,
 } from '../../../src/cluster/nodes/membership/join-rules.ts'
+import { findHostsEntry } from '../../../src/cluster/nodes/membership/own-addresses.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import type { ClusterStatus } from '../../../src/proxmox/port.ts'
 import { toMessageError } from '../../../src/syntax/error-message.ts'
@@ -83,14 +83,29 @@ describe('before a join', () => {
     )
   })
 
-  test('the link uses the address in the network of the cluster; other networks and unknown addresses are refused', () => {
+  test('the link uses the address in the network of the cluster, or any address that was typed', () => {
     expect(chooseLinks(host, cluster, [])).toEqual(['172.16.1.104'])
     const second = { ...cluster, links: [...cluster.links, { address: '172.16.3.103', cidr: '172.16.3.103/24' }] }
     expect(chooseLinks(host, second, [])).toEqual(['172.16.1.104', '172.16.3.104'])
-    expect(codeOf(thrownBy(() => chooseLinks(host, cluster, ['10.1.1.4'])))).toBe('join-range')
-    expect(codeOf(thrownBy(() => chooseLinks(host, cluster, ['172.16.1.99'])))).toBe('join-link')
+    for (const typed of ['10.1.1.4', '172.16.1.99']) expect(chooseLinks(host, cluster, [typed])).toEqual([typed])
     const far = { ...host, addresses: host.addresses.slice(0, 1) }
     expect(codeOf(thrownBy(() => chooseLinks(far, cluster, [])))).toBe('join-range')
+  })
+
+  test.each<[string, TargetCluster['links'][number], string[], string | undefined]>([
+    ['IPv6', { address: 'fd00::1', cidr: 'fd00::1/64' }, ['fd01::4/64', 'fd00::4/64'], 'fd00::4'],
+    ['a routed mesh', { address: '10.10.0.1', cidr: '10.10.0.1/32' }, ['10.1.1.4/16', '10.10.0.4/32'], '10.10.0.4'],
+    ['two routed meshes', { address: '10.10.0.1', cidr: '10.10.0.1/32' }, ['10.9.0.4/32', '10.10.0.4/32'], undefined],
+    ["the host's DHCP", cluster.links[0]!, [], '172.16.1.77'],
+    ["the member's DHCP", { address: '172.16.1.103', isNameAddress: true }, ['10.1.1.4/16'], '172.16.1.77'],
+    ['an unlisted address of the member', { address: '10.10.0.1' }, ['10.1.1.4/16'], undefined],
+  ])('with %s, the link is chosen only if that is clear', (_, link, cidrs, chosen) => {
+    const addresses = cidrs.map((cidr) => ({ address: cidr.split('/')[0]!, cidr }))
+    const choose = () =>
+      chooseLinks({ name: 'pve2', nameAddress: '172.16.1.77', addresses }, { ...cluster, links: [link] }, [])
+
+    if (chosen) expect(choose()).toEqual([chosen])
+    else expect(codeOf(thrownBy(choose))).toBe('join-range')
   })
 
   test('a link is not given an address that was typed for a later one', () => {
@@ -104,17 +119,17 @@ describe('before a join', () => {
     expect(isInNetwork('172.16.2.104', '172.16.1.103/23')).toBe(false)
     expect(isInNetwork('172.16.3.104', '172.16.2.103/23')).toBe(true)
     expect(isInNetwork('fd00::2', 'fd00::1/64')).toBeUndefined()
-    expect(findWrongHostsEntry(host)).toBeUndefined()
-    expect(findWrongHostsEntry({ ...host, hosts: '# 127.0.1.1 pve2\n127.0.1.1 pve22\n' })).toBeUndefined()
+    expect(findHostsEntry(`127.0.1.1 pve2\n${host.hosts}`, 'pve2')).toBe('172.16.1.104')
+    expect(findHostsEntry('# 127.0.1.1 pve2\n127.0.1.1 pve22\n10.0.0.7 pve2.old.test\n', 'pve2')).toBeUndefined()
   })
 
   test('the time between two calls does not count as a difference of the clocks', async () => {
     const clock = (...times: number[]) => ({ nodeTime: async () => times.shift()! })
     const member = (before: number, after: number) => ({ name: 'pve1', proxmox: clock(before, after) })
-    await refuseOtherClock({ name: 'pve2', proxmox: clock(130) }, member(100, 160))
-    await refuseOtherClock({ name: 'pve2', proxmox: clock(96) }, member(100, 100))
-    for (const time of [90, 120]) {
-      const error = await refuseOtherClock({ name: 'pve2', proxmox: clock(time) }, member(100, 100)).catch((e) => e)
+    expect(await checkClockSkew({ name: 'pve2', proxmox: clock(130) }, member(100, 160))).toBe(0)
+    expect(await checkClockSkew({ name: 'pve2', proxmox: clock(700) }, member(1000, 1000))).toBe(300)
+    for (const time of [699, 1301]) {
+      const error = await checkClockSkew({ name: 'pve2', proxmox: clock(time) }, member(1000, 1000)).catch((e) => e)
       expect(codeOf(error)).toBe('join-clock')
     }
   })

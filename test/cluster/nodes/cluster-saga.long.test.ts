@@ -176,13 +176,6 @@ test('a host that cannot join is refused in the language of the reader, and noth
   expect(joins('pve2')).toEqual([])
 })
 
-test('an address that the host does not have is refused in the plan', async () => {
-  const { state, error } = (await order('cluster join pve2 link0:172.16.1.77', 'join-link', 'admin', 'es')).message
-  expect({ state, code: error?.code }).toEqual({ state: 'refused', code: 'join-link' })
-  expect(error?.says).toMatch(/pve2 no tiene ninguna interfaz de red con la dirección 172\.16\.1\.77/)
-  expect(error?.hint).toContain('`ip -br address` (en pve2; sus direcciones: 172.16.1.104')
-})
-
 test('a failed join shows its reason, and job log has the log from the host', async () => {
   const { cluster } = installation.sim
   const member = host('pve1').config.corosync!.nodes[0]!

@@ -41,7 +41,7 @@ const listRestarts = () => site.node('pve3').tasks.filter(({ type }) => type ===
 describe('if something changes after the checks, Proxmox rejects the join and the card names the cause', () => {
   test.each<[string, () => unknown, string, string]>([
     ['a new link', () => site.addLink(1, '10.9.0'), 'join-links-differ', 'The links of pve3 are not those of'],
-    ['a lost address', () => site.node('pve3').interfaces.pop(), 'join-link-found', 'link0: pve3 has no network'],
+    ['a lost address', () => site.node('pve3').interfaces.pop(), 'join-hosts-file', 'not one of its addresses'],
     [
       'a taken address',
       () => (site.entryOf('pve2')!.ring0 = '172.16.1.105'),

@@ -33,8 +33,8 @@ describe('a host that cannot join is refused before the password of a member is 
       'join-guests',
       'pve3 has guests (1).',
     ],
-    ['a clock that is 6 s ahead', (host) => (host.clockAhead = 6), 'join-clock', 'by 6 s. Allowed are 5 s.'],
-    ['a clock that is 6 s behind', (host) => (host.clockAhead = -6), 'join-clock', 'The clock of pve3 differs'],
+    ['a clock that is 301 s ahead', (host) => (host.clockAhead = 301), 'join-clock', 'by 301 s. Allowed are 300 s.'],
+    ['a clock that is 301 s behind', (host) => (host.clockAhead = -301), 'join-clock', 'The clock of pve3 differs'],
     ['an older version', (host) => (host.olderRelease = RELEASES['8.4']), 'join-version', 'pve3 has Proxmox VE 8.4'],
     ['a cluster of its own', (host) => formCluster([host], 'other'), 'join-in-cluster', 'already in a cluster: other.'],
     ['a cluster of the same name', (host) => formCluster([host], 'office'), 'join-in-cluster', 'a cluster: office.'],
@@ -46,16 +46,15 @@ describe('a host that cannot join is refused before the password of a member is 
       'Cluster office already has a node called pve3',
     ],
     ['its name on loopback', (host) => (host.hosts = '127.0.1.1 pve3\n'), 'join-hosts-file', 'name to 127.0.1.1,'],
-    [
-      'its full name at an old address',
-      (host) => (host.hosts += '10.0.0.7\tpve3.lab.test\n'),
-      'join-hosts-file',
-      'name to 10.0.0.7,',
-    ],
     ['a user of its own', (host) => addUser(host, 'luis@pve'), 'join-would-lose', 'does not have: luis@pve.'],
     ['a token of its own', (host) => addRootToken(host), 'join-would-lose', 'does not have: root@pam!read.'],
     ['a storage of its own', (host) => addStorage(host, 'tank'), 'join-would-lose', 'does not have: tank.'],
-    ['no address on the second link', () => site.addLink(1, '10.9.0'), 'join-range', 'link1 of pve3 (172.16.1.105)'],
+    [
+      'no address on the second link',
+      () => site.addLink(1, '10.9.0'),
+      'join-range',
+      'no address of pve3 (172.16.1.105) in',
+    ],
     [
       'another password',
       (host) => host.shadow.set('root@pam', 'changed'),
@@ -72,12 +71,52 @@ describe('a host that cannot join is refused before the password of a member is 
     expect(site.loginPasswords).not.toContain(passwordOf('pve1'))
     expect(site.joinRequests).toEqual([])
   })
+})
 
-  test('with an address that it does not have', async () => {
-    const { error } = await site.join('cluster join pve3 link0:172.16.1.77')
+describe('a host joins, as Proxmox allows,', () => {
+  const useDhcp = (name: string) => {
+    const bridge = site.node(name).interfaces.find(({ iface }) => iface === 'vmbr0')!
+    for (const key of ['address', 'netmask', 'cidr']) delete bridge[key]
+    bridge.method = 'dhcp'
+  }
+  const useMesh = () => {
+    for (const number of [1, 2, 3]) site.addAddress(`pve${number}`, `10.10.0.${number}/32`)
+    for (const entry of site.node('pve1').config.corosync!.nodes) entry.ring0 = `10.10.0.${entry.nodeid}`
+  }
+  const lowerPatchLevel = () => {
+    site.rootCalls.pve3 = () => ({ nodeVersion: async () => '9.1.1' })
+  }
 
-    expect(error).toMatchObject({ code: 'join-link', hint: expect.stringContaining('its addresses: 172.16.1.105') })
-    expect(site.joinRequests).toEqual([])
+  test.each<[string, () => unknown, string, string, RegExp[]]>([
+    ['over a routed mesh', useMesh, '', '10.10.0.3', []],
+    ['over a routed mesh with a typed address', useMesh, 'link0:10.10.0.3', '10.10.0.3', []],
+    ['with an address from DHCP', () => useDhcp('pve3'), '', '172.16.1.105', []],
+    ['with a typed address from DHCP', () => useDhcp('pve3'), 'link0:172.16.1.105', '172.16.1.105', []],
+    ['through a member that uses DHCP', () => useDhcp('pve1'), '', '172.16.1.105', []],
+    [
+      'with its full name at an old address',
+      () => (site.node('pve3').hosts += '10.0.0.7 pve3.old.test\n'),
+      '',
+      '172.16.1.105',
+      [],
+    ],
+    [
+      'with a clock that is a minute behind',
+      () => (site.node('pve3').clockAhead = -60),
+      '',
+      '172.16.1.105',
+      [/pve3 was 60 s off/],
+    ],
+    ['with another minor version', lowerPatchLevel, '', '172.16.1.105', [/pve3 has Proxmox VE 9\.1\.1/]],
+  ])('%s', async (_, change, links, address, expectedWarnings) => {
+    site.measureHosts()
+    change()
+
+    const { error, warnings } = await site.join(`cluster join pve3 ${links}`)
+
+    expect(error).toBeUndefined()
+    expect(site.entryOf('pve3')?.ring0).toBe(address)
+    expect(warnings).toEqual(expectedWarnings.map((pattern) => expect.stringMatching(pattern)))
   })
 })
 

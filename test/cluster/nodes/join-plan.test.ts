@@ -92,6 +92,16 @@ test('a host that is in no cluster itself cannot be joined', async () => {
   expect(error).toMatchObject({ code: 'no-own-cluster', hint: 'cluster create NAME first:pve1' })
 })
 
+test('a cluster is only created on an address that its host lists, or may have from DHCP', async () => {
+  await site.reset([])
+  const line = 'cluster create office link0:10.9.9.9'
+  expect((await refusalOf(line))?.code).toBe('join-link')
+
+  site.node('pve1').interfaces[1]!.method = 'dhcp'
+
+  expect(await refusalOf(line)).toBeUndefined()
+})
+
 test('a name that may mean a machine of another cluster is checked, for the host and for the member', async () => {
   const checked: string[] = []
   site.harness.services.refuseAmbiguousHost = (name, use) => void checked.push(`${use} ${name}`)
@@ -126,8 +136,6 @@ describe('quorum', () => {
 describe('in a cluster with links 0 and 2', () => {
   test.each([
     ['link1:10.9.0.3', 'join-no-such-link', 'Cluster office has no link1. Its links: link0, link2.'],
-    ['link2:10.9.1.3', 'join-range', "link2 of pve3 (10.9.1.3) is not in the cluster's network 10.9.0.1/24"],
-    ['link0:10.9.0.3', 'join-range', "link0 of pve3 (10.9.0.3) is not in the cluster's network 172.16.1.103/24"],
     ['link0:172.16.1.104', 'join-address-taken', 'link0: 172.16.1.104 is the address of node pve2.'],
     ['link2:10.9.0.2', 'join-address-taken', 'link2: 10.9.0.2 is the address of node pve2.'],
     ['link0:fd00::3 link2:fd00::3', 'same-link-address', 'Two links cannot have the same address, fd00::3.'],
@@ -136,6 +144,17 @@ describe('in a cluster with links 0 and 2', () => {
 
     expect(await refusalOf(`cluster join pve3 ${links}`)).toMatchObject({ code, says: expect.stringContaining(says) })
     expect((await refusalOf(`cluster join ${site.addressOf('pve3')} ${links}`))?.code).toBe(code)
+  })
+
+  test('an address in another network gets a warning, unless the link is a routed mesh', async () => {
+    site.addLink(2, '10.9.0')
+    const warn = async (host: string) => warningsOf(await site.plan(`cluster join ${host} link2:10.9.1.3`)).join()
+
+    for (const host of ['pve3', site.addressOf('pve3')]) {
+      expect(await warn(host)).toContain('link2: 10.9.1.3 is not in the network 10.9.0.1/24. Without a route')
+    }
+    site.node('pve1').interfaces.at(-1)!.cidr = '10.9.0.1/32'
+    expect(await warn('pve3')).not.toContain('link2')
   })
 
   test('a typed address is shown on its own link', async () => {
@@ -147,7 +166,7 @@ describe('in a cluster with links 0 and 2', () => {
     }
   })
 
-  test("with a root worker, the host's own addresses are shown, and one that it lacks is refused", async () => {
+  test("with a root worker, the host's own addresses are shown", async () => {
     site.addLink(2, '10.9.0')
     site.measureHosts()
     const linksOf = async (line: string) => fieldOf(await site.plan(line), 'Links')
@@ -156,8 +175,6 @@ describe('in a cluster with links 0 and 2', () => {
     site.addAddress('pve3', '10.9.0.3/24')
 
     expect(await linksOf('cluster join pve3')).toBe('link0: 172.16.1.105, link2: 10.9.0.3')
-    expect((await refusalOf('cluster join pve3 link2:10.9.0.4'))?.code).toBe('join-link')
-    // The plan only knows the host's IPv4 addresses, and leaves others to the job.
     expect(await linksOf('cluster join pve3 link2:fd00::3')).toContain('link2: fd00::3')
   })
 })

@@ -4,7 +4,7 @@
  * The cluster `office` has the members pve1 and pve2, and pve3 is a freshly installed host. Each has a root password of
  * its own. The simulator's clock stands still, and only moves while the job waits.
  */
-import { afterAll, afterEach, beforeAll, beforeEach, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, onTestFinished, vi } from 'vitest'
 import { createHostMeasurer } from '../../../src/app/worker/measure-hosts.ts'
 import { openRoot } from '../../../src/app/worker/root.ts'
 import type { Config } from '../../../src/config.ts'
@@ -62,15 +62,29 @@ export class JoinSite {
   /** Returns a site that is reset before each test of the file. */
   static forEachTest(): JoinSite {
     const site = new JoinSite()
-    beforeAll(async () => {
-      site.sim = await startTestSim({ port: 0, scenario: 'empty', speed: 0, transport: 'pipes' })
-      // Proxmox delays its response to a failed login, which would take real time while the clock stands still.
-      site.sim.cluster.clock.pause = async () => {}
-    })
+    beforeAll(() => site.#start())
     beforeEach(() => site.reset(['pve1', 'pve2']))
     afterEach(() => site.harness.closeClients())
     afterAll(() => site.sim.close())
     return site
+  }
+
+  /** Returns a site for the current test alone. */
+  static async open(): Promise<JoinSite> {
+    const site = new JoinSite()
+    await site.#start()
+    onTestFinished(async () => {
+      await site.harness.closeClients()
+      await site.sim.close()
+    })
+    await site.reset(['pve1', 'pve2'])
+    return site
+  }
+
+  async #start(): Promise<void> {
+    this.sim = await startTestSim({ port: 0, scenario: 'empty', speed: 0, transport: 'pipes' })
+    // Proxmox delays its response to a failed login, which would take real time while the clock stands still.
+    this.sim.cluster.clock.pause = async () => {}
   }
 
   async reset(members: string[]): Promise<void> {

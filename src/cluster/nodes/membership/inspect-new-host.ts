@@ -25,7 +25,9 @@ import {
   resolveAddress,
 } from './join-address.ts'
 import { readMembership, readTargetCluster } from './join-facts.ts'
-import { refuseUnfitCluster, refuseUnfitLinks, type TargetCluster } from './join-rules.ts'
+import { readJoinInfo } from './join-info.ts'
+import { refuseUnfitLinks } from './join-links.ts'
+import { refuseUnfitCluster, type TargetCluster } from './join-rules.ts'
 import { explainRejoin } from './reinstalled-node.ts'
 
 type Context = Pick<
@@ -57,7 +59,7 @@ export async function inspectNewHost(
 
   const [target, info] = await Promise.all([
     readTargetCluster(proxmox, { signal }),
-    proxmox.joinInfo(undefined, { signal }),
+    readJoinInfo(proxmox, undefined, { signal }),
   ])
   // Check before resolving a name, because a DNS lookup already contacts another machine.
   assertMayConnect(context, origin)

@@ -11,7 +11,8 @@ import type { ProxmoxPort } from '../../../core/ports.ts'
 import { computeQuorum } from '../../hosts/quorum.ts'
 import { readVotersOf } from '../../hosts/voters.ts'
 import { formatAddress, isNodeName, type NewHost } from './join-address.ts'
-import { type JoiningHost, maxClockDifferenceSeconds, type TargetCluster } from './join-rules.ts'
+import { readJoinInfo } from './join-info.ts'
+import { type JoiningHost, maxTicketSkewSeconds, type TargetCluster } from './join-rules.ts'
 
 interface Options {
   signal?: AbortSignal
@@ -74,8 +75,8 @@ export async function readMembership(
  */
 export async function readTargetCluster(proxmox: ProxmoxPort, options: Options = {}): Promise<TargetCluster> {
   const status = await proxmox.clusterStatus(options)
-  const member = status.members.find(({ local }) => local)?.name ?? ''
-  const info = await proxmox.joinInfo(member || undefined, options)
+  const { name: member = '', ip } = status.members.find(({ local }) => local) ?? {}
+  const info = await readJoinInfo(proxmox, member || undefined, options)
   if (!status.cluster || !info) throw new UserError('no-own-cluster', { node: member })
 
   const [{ addresses, ...facts }, voters] = await Promise.all([
@@ -93,6 +94,7 @@ export async function readTargetCluster(proxmox: ProxmoxPort, options: Options =
     ...addresses.find((candidate) => candidate.address === address),
     address,
     number: memberInfo?.linkNumbers[index] ?? index,
+    isNameAddress: address === ip || address === member,
   }))
 
   return {
@@ -109,14 +111,14 @@ export async function readTargetCluster(proxmox: ProxmoxPort, options: Options =
 
 export async function readJoiningHost(host: ProxmoxPort): Promise<JoiningHost> {
   const { cluster, members } = await host.clusterStatus()
-  const name = members.find(({ local }) => local)?.name ?? members[0]?.name ?? ''
+  const { name = '', ip } = members.find(({ local }) => local) ?? members[0] ?? {}
   const [facts, { guests }, hostsFile] = await Promise.all([
     readHost(host, name),
     host.resources(),
     host.hostsFile(name),
   ])
 
-  const joiningHost: JoiningHost = { ...facts, name, guests: guests.length, hosts: hostsFile }
+  const joiningHost: JoiningHost = { ...facts, name, nameAddress: ip, guests: guests.length, hosts: hostsFile }
   if (cluster) joiningHost.cluster = cluster.name
   return joiningHost
 }
@@ -132,23 +134,24 @@ async function readHost(proxmox: ProxmoxPort, node: string, options: Options = {
 }
 
 /**
- * Throws if the host's clock differs too much from a member's. We read the member's clock before and after the host's,
- * so that slow responses aren't mistaken for clock skew.
+ * Returns by how many seconds the host's clock differs from a member's, and throws if that is too much. We read the
+ * member's clock before and after the host's, so that slow responses aren't mistaken for clock skew.
  * @throws UserError `join-clock`
  */
-export async function refuseOtherClock(
+export async function checkClockSkew(
   host: { name: string; proxmox: Pick<ProxmoxPort, 'nodeTime'> },
   member: { name: string; proxmox: Pick<ProxmoxPort, 'nodeTime'> },
-): Promise<void> {
+): Promise<number> {
   const memberTimeBefore = await member.proxmox.nodeTime(member.name)
   const hostTime = await host.proxmox.nodeTime(host.name)
   const memberTimeAfter = await member.proxmox.nodeTime(member.name)
 
   // The skew is how far the host's time lies outside the member's two readings, or 0 if it lies between them.
   const seconds = Math.max(memberTimeBefore - hostTime, hostTime - memberTimeAfter, 0)
-  if (seconds > maxClockDifferenceSeconds) {
-    throw new UserError('join-clock', { host: host.name, seconds, most: maxClockDifferenceSeconds })
+  if (seconds > maxTicketSkewSeconds) {
+    throw new UserError('join-clock', { host: host.name, seconds, most: maxTicketSkewSeconds })
   }
+  return seconds
 }
 
 type StatusReader = Pick<ProxmoxPort, 'clusterStatus'>

@@ -1,16 +1,15 @@
 /**
- * Decides whether a host can join a cluster and with which addresses, and diagnoses failed joins. This file sends no
- * requests. We check up front because a join that fails halfway has to be repaired by hand.
+ * Decides whether a host can join a cluster, and diagnoses failed joins. This file sends no requests. We check up front
+ * because a join that fails halfway has to be repaired by hand. join-links.ts chooses the host's addresses.
  *
  * Joining replaces the host's entire Proxmox configuration with the cluster's. The host therefore can't have any
- * guests, and it loses its own users, tokens and storages. It also needs an address on each corosync link (a network
- * that connects the nodes). For example, if the cluster's link0 is 10.0.0.0/24, we pick the host's address in that
- * network.
+ * guests, and it loses its own users, tokens and storages.
  */
+import { isLoopback } from '../../../config/address.ts'
 import { type SharedErrorCode, UserError } from '../../../core/errors.ts'
 import type { Values } from '../../../core/placeholders.ts'
-import { isInNetwork } from '../../hosts/ipv4.ts'
-import type { Links } from './links.ts'
+import { unresolvedName } from '../../../proxmox/known-create-errors.ts'
+import { findHostsEntry } from './own-addresses.ts'
 
 /** Facts about the host that wants to join, read as root. */
 export interface JoiningHost {
@@ -20,7 +19,10 @@ export interface JoiningHost {
   cluster?: string
   version: string
   guests: number
+  /** The addresses in `/etc/network/interfaces`. The host may have others, such as one from DHCP. */
   addresses: { address: string; cidr?: string }[]
+  /** The address that the host's name resolves to. */
+  nameAddress?: string | undefined
   /** The text of `/etc/hosts`. */
   hosts: string
   users: { id: string; tokens: string[] }[]
@@ -34,7 +36,13 @@ export interface TargetCluster {
   version: string
   quorate: boolean
   /** The member's links, sorted by number. Jobs stored by earlier releases have no `number`, so use the index there. */
-  links: { address: string; cidr?: string; number?: number }[]
+  links: {
+    address: string
+    cidr?: string
+    number?: number
+    /** Whether this is the address that the member's name resolves to. */
+    isNameAddress?: boolean
+  }[]
   /** The addresses of all members on all links. */
   usedAddresses?: { node: string; address: string }[]
   /**
@@ -47,33 +55,10 @@ export interface TargetCluster {
   storages: string[]
 }
 
-/** The largest clock skew that we accept. Beyond it, Proxmox rejects login tickets and corosync becomes unstable. */
+/** The largest clock skew that gets no warning. */
 export const maxClockDifferenceSeconds = 5
-
-/**
- * Returns an address that /etc/hosts gives for the host's own name but that the host doesn't have, if there is one.
- * Corosync wouldn't be able to reach the host at that address.
- */
-export function findWrongHostsEntry(host: Pick<JoiningHost, 'name' | 'hosts' | 'addresses'>): string | undefined {
-  const hostAddresses = host.addresses.map(({ address }) => address)
-
-  for (const line of host.hosts.split('\n')) {
-    const [address, ...names] = line.replace(/#.*/, '').trim().split(/\s+/)
-    const isForThisHost = names.some((name) => name === host.name || name.startsWith(`${host.name}.`))
-    if (address && isForThisHost && !hostAddresses.includes(address)) return address
-  }
-  return undefined
-}
-
-/** Throws if a link specifies an address that the host doesn't have. Proxmox itself only checks this for a join. */
-export function refuseForeignLinks({ name, addresses }: Pick<JoiningHost, 'name' | 'addresses'>, links: Values): void {
-  const hostAddresses = addresses.map(({ address }) => address)
-
-  for (const [link, address] of Object.entries(links)) {
-    if (address === undefined || hostAddresses.includes(String(address))) continue
-    throw new UserError('join-link', { host: name, link, address, addresses: hostAddresses.join(', ') })
-  }
-}
+/** The largest clock skew that we accept. A node rejects a login ticket that is dated further in its future. */
+export const maxTicketSkewSeconds = 300
 
 /**
  * Throws if the cluster has no quorum, or would lose it through the join.
@@ -101,12 +86,17 @@ export function refuseUnfitHost(
   refuseUnfitCluster(cluster)
 
   if (host.guests > 0) throw new UserError('join-guests', { ...values, count: host.guests })
-  if (host.version !== cluster.version) {
+  // Proxmox compares no versions. But a node of an earlier major release can't read what a later one configures, such
+  // as HA rules. Any other difference is normal during an upgrade, and only gets a warning.
+  if (Number.parseInt(host.version, 10) < Number.parseInt(cluster.version, 10)) {
     throw new UserError('join-version', { ...values, its: host.version, theirs: cluster.version })
   }
 
-  const wrongAddress = findWrongHostsEntry(host)
-  if (wrongAddress !== undefined) throw new UserError('join-hosts-file', { ...values, address: wrongAddress })
+  // An address that the host doesn't list may come from DHCP, unless it is a loopback address.
+  const address = findHostsEntry(host.hosts, host.name)
+  const isListed = host.addresses.some((own) => own.address === address)
+  if (address !== undefined && !isListed && isLoopback(address))
+    throw new UserError('join-hosts-file', { ...values, address })
 
   const lostIds = listIdsLostOnJoin(host, cluster)
   if (lostIds.length > 0 && !request.lose)
@@ -126,91 +116,15 @@ function listIds({ users, storages }: JoiningHost | TargetCluster): string[] {
   return [...userAndTokenIds, ...storages]
 }
 
-const listLinkNumbers = ({ links }: TargetCluster): number[] => links.map(({ number }, index) => number ?? index)
-
-/** Maps the addresses returned by `chooseLinks` to the cluster's link names, as in `{ link0: '10.0.0.4' }`. */
-export function nameLinks(cluster: TargetCluster, addresses: readonly (string | undefined)[]): Links {
-  return Object.fromEntries(listLinkNumbers(cluster).map((number, index) => [`link${number}`, addresses[index]]))
-}
-
-/**
- * Validates the link addresses that the user typed against the cluster's links, without needing to contact the host.
- * @param typedLinks The addresses, indexed by link number.
- * @throws UserError `join-no-such-link`, `join-range`, `join-address-taken`, `same-link-address`
- */
-export function refuseUnfitLinks(
-  host: string,
-  cluster: TargetCluster,
-  typedLinks: readonly (string | undefined)[],
-): void {
-  const linkNumbers = listLinkNumbers(cluster)
-
-  for (const [number, address] of typedLinks.entries()) {
-    if (address === undefined) continue
-    const link = `link${number}`
-
-    const clusterLink = cluster.links[linkNumbers.indexOf(number)]
-    if (!clusterLink) {
-      const links = linkNumbers.map((linkNumber) => `link${linkNumber}`).join(', ')
-      throw new UserError('join-no-such-link', { arg: link, host, cluster: cluster.name, link, links })
-    }
-
-    const { cidr } = clusterLink
-    if (cidr !== undefined && isInNetwork(address, cidr) === false) {
-      throw new UserError('join-range', { host, link, addresses: address, range: cidr })
-    }
-
-    const owner = cluster.usedAddresses?.find((used) => used.address === address && used.node !== host)
-    if (owner) throw new UserError('join-address-taken', { host, link, address, node: owner.node })
-
-    const isTypedTwice = typedLinks.indexOf(address) < number
-    if (isTypedTwice) throw new UserError('same-link-address', { host, address })
-  }
-}
-
-/**
- * Returns the host's address for each of the cluster's links, in the same order. That is the address that the user
- * typed, or otherwise one of the host's addresses in the link's network.
- * @param typedLinks The addresses that the user typed, indexed by link number.
- */
-export function chooseLinks(
-  host: Pick<JoiningHost, 'name' | 'addresses'>,
-  cluster: TargetCluster,
-  typedLinks: readonly (string | undefined)[],
-): string[] {
-  refuseForeignLinks(host, Object.fromEntries(typedLinks.map((address, number) => [`link${number}`, address])))
-  refuseUnfitLinks(host.name, cluster, typedLinks)
-
-  const hostAddresses = host.addresses.map(({ address }) => address).sort()
-  const takenAddresses = [...typedLinks]
-
-  return listLinkNumbers(cluster).map((number, index) => {
-    const { address: memberAddress, cidr } = cluster.links[index]!
-
-    // Two links can share a network, but not an address.
-    const freeAddresses = hostAddresses.filter((address) => !takenAddresses.includes(address))
-    const address = typedLinks[number] ?? freeAddresses.find((free) => cidr !== undefined && isInNetwork(free, cidr))
-    if (address === undefined) {
-      const range = cidr ?? memberAddress
-      throw new UserError('join-range', {
-        host: host.name,
-        link: `link${number}`,
-        addresses: hostAddresses.join(', '),
-        range,
-      })
-    }
-
-    takenAddresses[number] = address
-    return address
-  })
-}
-
 /**
  * Maps Proxmox's messages about a failed join to our error codes. The first match wins. Named groups provide the values
  * for the error's text.
  */
 const joinFailures: [RegExp, SharedErrorCode][] = [
   [/already contains virtual guests/, 'join-guests-found'],
+  [/local node address: cannot use IP '(?<address>[^']+)'/, 'join-hosts-file'],
+  [/(?<link>link\d): cannot use '(?<address>[^']+)'/, 'join-link-found'],
+  [unresolvedName, 'join-name-unresolved'],
   [/(?:(?<link>link\d): )?cannot use IP '(?<address>[^']+)', not found on local node/, 'join-link-found'],
   [/already exists|already running|already in a cluster/, 'join-in-cluster-found'],
   [/fingerprint '[^']*' not verified/, 'join-fingerprint'],
@@ -222,7 +136,8 @@ const joinFailures: [RegExp, SharedErrorCode][] = [
   [/no quorum/, 'no-quorum'],
   [/can't add (?:existing )?node/, 'join-name-taken'],
   [/API version|version mismatch|unsupported cluster join/i, 'join-version-line'],
-  [/config(?:uration)? lock|cfs-lock|got lock request timeout/i, 'join-busy'],
+  [/invalid corosync\.conf/, 'join-invalid-config'],
+  [/config(?:uration)? lock|cfs-lock|got lock request timeout|can't lock file/i, 'join-busy'],
 ]
 
 /**

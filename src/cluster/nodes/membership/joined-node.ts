@@ -17,6 +17,7 @@ import { requireSameCluster } from '../../../proxmox/cluster-identity.ts'
 import type { Task } from '../../../proxmox/port.ts'
 import { logInAsRoot, readFailure } from '../../hosts/root-login.ts'
 import { isMember, type NodeMembership, readMembership } from './join-facts.ts'
+import { readJoinInfo } from './join-info.ts'
 import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
 import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 
@@ -177,7 +178,7 @@ async function mayBeRestarting({ payload: { host }, proxmox }: JoinContext): Pro
 
 async function readJoinedNode({ payload: { host }, proxmox, root }: JoinContext): Promise<JoinedNode> {
   const viaOtherNodes = { avoid: [host] }
-  const info = await observe(proxmox.joinInfo(undefined, viaOtherNodes))
+  const info = await observe(readJoinInfo(proxmox, undefined, viaOtherNodes))
   const fingerprint = info.isKnown && info.value?.members.find(({ name }) => name === host)?.fingerprint
   if (!fingerprint) return { answers: false, shown: false }
 
@@ -195,12 +196,15 @@ async function readTaskStatus(
 ): Promise<string | undefined> {
   const tasks = await bestEffort(proxmox.clusterTasks({ avoid: [host] }), 'the vote and the API prove the join')
 
-  // Ignore tasks that started before this job was requested, because they belong to earlier jobs.
+  // Ignore tasks that started before this job was requested, because they belong to earlier jobs. The host's
+  // clock may be ahead, which makes an earlier task look recent, so take the newest.
   const earliestStart = job.ordered.at - maxClockDifferenceSeconds
-  const task = tasks?.find(
-    (listed) =>
-      listed.node === host && listed.type === type && restartsApi(listed) && listed.starttime >= earliestStart,
-  )
+  const task = tasks
+    ?.toSorted((a, b) => b.starttime - a.starttime)
+    .find(
+      (listed) =>
+        listed.node === host && listed.type === type && restartsApi(listed) && listed.starttime >= earliestStart,
+    )
   return task && (task.exit ?? 'running')
 }
 

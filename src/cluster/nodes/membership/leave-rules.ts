@@ -15,6 +15,7 @@ import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { readCeph } from '../../ceph/read.ts'
 import { judgeRedundancy } from '../../ceph/redundancy.ts'
+import { formatRankedNodes } from '../../ha/affinity.ts'
 import { sumVotes } from '../../hosts/quorum.ts'
 import { readQdevice } from '../../hosts/voters.ts'
 import { type FailbackPlace, findDisabledFailbacks } from '../maintenance/failback.ts'
@@ -134,9 +135,30 @@ async function askMember(proxmox: ProxmoxPort, node: string, options: Options & 
   return { cluster: cluster.name, status, witness, onlineNodes }
 }
 
+/** Throws if an HA rule or group lists the node, and suggests the first of them without that node. */
+function refuseIfInHaGroup(
+  node: string,
+  { rules = [], groups = [] }: Awaited<ReturnType<ProxmoxPort['haAffinities']>>,
+): void {
+  // `ha group set` only changes the nodes of an enabled rule that prefers them, and that Quorum fully understands.
+  const lists = [
+    ...rules.map(({ rule, nodes, affinity, disabled, unknownKeys }) => {
+      return { name: rule, nodes, isEditable: affinity !== 'negative' && !disabled && unknownKeys.length === 0 }
+    }),
+    ...groups.map(({ group, nodes }) => ({ name: group, nodes, isEditable: true })),
+  ].filter(({ nodes }) => nodes.some((ranked) => ranked.node === node))
+  const [first] = lists
+  if (!first) return
+
+  const others = formatRankedNodes(first.nodes.filter((ranked) => ranked.node !== node))
+  const values = { node, rules: lists.map(({ name }) => name).join(', '), first: first.name, others }
+  if (others === '') throw new UserError('leave-ha-alone', values).withCode('leave-ha')
+  throw new UserError(first.isEditable ? 'leave-ha' : 'leave-ha-in-shell', values).withCode('leave-ha')
+}
+
 /** Throws if the node still has guests, appears in an HA rule or group, or is part of Ceph. */
 async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: Options): Promise<void> {
-  const [{ guests }, { rules = [], groups = [] }, cephNodes] = await Promise.all([
+  const [{ guests }, affinities, cephNodes] = await Promise.all([
     proxmox.resources(options),
     proxmox.haAffinities(options),
     proxmox.cephNodes(options),
@@ -147,12 +169,7 @@ async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: O
   // Finding no guests only proves something if our API token is allowed to see all of them.
   await requireWholeLists(proxmox, ['guests'], options.signal)
 
-  const includesNode = ({ nodes }: { nodes: { node: string }[] }) => nodes.some((ranked) => ranked.node === node)
-  const ruleNames = rules.filter(includesNode).map(({ rule }) => rule)
-  const groupNames = groups.filter(includesNode).map(({ group }) => group)
-  const haNames = [...ruleNames, ...groupNames]
-  const [first] = haNames
-  if (first !== undefined) throw new UserError('leave-ha', { node, rules: haNames.join(', '), first })
+  refuseIfInHaGroup(node, affinities)
 
   if (cephNodes.includes(node)) {
     // Only advise destroying the node's OSDs if the other nodes hold a complete set of copies.

@@ -5,12 +5,14 @@
  * this job. The connection trusts just the certificate that the user confirmed. Since the join replaces that
  * certificate, we also trust the one that the cluster reports for the new member.
  */
+
 import type { Secret } from '../../../core/secret.ts'
 import { createProxmoxRoot } from '../../../proxmox/client.ts'
 import { inspectCertificate } from '../../../proxmox/http/certificate.ts'
 import type { TlsTrust } from '../../../proxmox/http/tls.ts'
 import type { ProxmoxWriter, RootAccess } from '../../../proxmox/port.ts'
 import type { NewHost } from './join-address.ts'
+import { readJoinInfo } from './join-info.ts'
 
 const connectTimeoutMs = 3000
 
@@ -29,7 +31,7 @@ export function openNewHostAccess(
    * Returns the fingerprint that the cluster has for the new member, which replaces the confirmed one during the join.
    */
   async function readMemberFingerprints(name: string): Promise<string[]> {
-    const info = await proxmox.joinInfo(undefined, { avoid: [name], wait: 'probe' })
+    const info = await readJoinInfo(proxmox, undefined, { avoid: [name], wait: 'probe' })
     const namedMembers = info?.members.filter((member) => member.name === name) ?? []
     return namedMembers.flatMap((member) => member.fingerprint || [])
   }

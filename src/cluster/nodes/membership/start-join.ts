@@ -17,8 +17,10 @@ import { bestEffort } from '../../../core/observed.ts'
 import type { Template } from '../../../core/placeholders.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
-import { readJoiningHost, readMembership, refuseOtherClock } from './join-facts.ts'
-import { chooseLinks, nameLinks, refuseUnfitHost, type TargetCluster } from './join-rules.ts'
+import { checkClockSkew, readJoiningHost, readMembership } from './join-facts.ts'
+import { readJoinInfo } from './join-info.ts'
+import { chooseLinks, nameLinks } from './join-links.ts'
+import { maxClockDifferenceSeconds, refuseUnfitHost, type TargetCluster } from './join-rules.ts'
 import { describeLostStorage, type LostStorage } from './join-storages.ts'
 import { describeLinks, type Links, linkNames } from './links.ts'
 import { explainRejoin } from './reinstalled-node.ts'
@@ -28,7 +30,12 @@ export type JoinContext = RunContext<
   {
     done: string
     steps: Record<'cluster' | 'host' | 'password' | 'join' | 'vote' | 'complete' | 'repair' | 'repaired', string>
-    strings: { fingerprint: Template<'node'>; links: Template<never> }
+    strings: {
+      fingerprint: Template<'node'>
+      links: Template<never>
+      otherVersion: Template<'host' | 'its' | 'theirs'>
+      otherClock: Template<'host' | 'seconds'>
+    }
   }
 >
 
@@ -47,6 +54,12 @@ export interface JoinTask {
   client: RootClient
 }
 
+/** What the finished job has to tell the user about the host. */
+interface HostNotes {
+  lostStorages?: LostStorage[]
+  warnings?: string[]
+}
+
 /**
  * Checks that the host can join, and starts the join. Returns no `task` if the host has already been added, for example
  * by an earlier attempt.
@@ -56,7 +69,7 @@ export async function startJoin(
   context: JoinContext,
   cluster: TargetCluster,
   names: JoinNames,
-): Promise<{ task?: JoinTask; lostStorages?: LostStorage[] }> {
+): Promise<HostNotes & { task?: JoinTask }> {
   const { payload, proxmox, root, job, runStep, startTaskOnce, addCardFields, translate } = context
   const { host } = payload
   const isInCorosync = async () => (await readMembership(proxmox, host))?.listed === true
@@ -72,11 +85,12 @@ export async function startJoin(
     const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')
     if (hasSecondFactor) throw new UserError('root-second-factor', { ...names, place: cluster.name })
 
-    const hostCheck = await runStep('host', async () => checkHost(context, cluster, await logInToHost()))
-    const { lostStorages = [] } = hostCheck
-    // `links` is `null` if the host is already a member.
-    if (hostCheck.links === null || (await isInCorosync())) return { lostStorages }
-    const links = nameLinks(cluster, hostCheck.links)
+    const { links: addresses, ...notes } = await runStep('host', async () =>
+      checkHost(context, cluster, await logInToHost()),
+    )
+    // `addresses` is `null` if the host is already a member.
+    if (addresses === null || (await isInCorosync())) return notes
+    const links = nameLinks(cluster, addresses)
 
     const memberLogin = { host: cluster.member, cluster: job.cluster }
     const password = await readRootPassword(context, 'password', memberLogin)
@@ -95,7 +109,7 @@ export async function startJoin(
       if (await isInCorosync()) return undefined
       throw error
     })
-    if (!client) return { lostStorages }
+    if (!client) return notes
 
     // Announce the membership change, so that it doesn't raise an alert.
     await context.expectChanges(membershipChanges(host), { forMs: membershipTimeoutMs })
@@ -105,7 +119,7 @@ export async function startJoin(
       by: client,
       send: () => client.joinCluster({ hostname, fingerprint, password, links }),
     })
-    return { task: { upid, client }, lostStorages }
+    return { task: { upid, client }, ...notes }
   } catch (error) {
     await hostClient?.close()
     // The name may be taken because this is a reinstalled Ceph node, for which we have specific advice.
@@ -121,10 +135,10 @@ export async function startJoin(
  * @throws UserError if the host can't join.
  */
 async function checkHost(
-  { payload, proxmox }: JoinContext,
+  { payload, proxmox, translate }: JoinContext,
   cluster: TargetCluster,
   client: RootClient,
-): Promise<{ links: string[] | null; lostStorages?: LostStorage[] }> {
+): Promise<HostNotes & { links: string[] | null }> {
   const { host, lose } = payload
   const facts = await readJoiningHost(client)
 
@@ -132,15 +146,20 @@ async function checkHost(
   if (isAlreadyMember) return { links: null }
 
   refuseUnfitHost(facts, cluster, { name: host, lose })
-  await refuseOtherClock({ name: host, proxmox: client }, { name: cluster.member, proxmox })
+  const seconds = await checkClockSkew({ name: host, proxmox: client }, { name: cluster.member, proxmox })
+
+  const warnings: string[] = []
+  if (facts.version !== cluster.version)
+    warnings.push(translate('otherVersion', { host, its: facts.version, theirs: cluster.version }))
+  if (seconds > maxClockDifferenceSeconds) warnings.push(translate('otherClock', { host, seconds }))
 
   const typedLinks = linkNames.map((name) => payload[name])
   const links = chooseLinks(facts, cluster, typedLinks)
   // `lose` means that the user accepts losing the host's own storages. Note how to add each of them again.
-  if (!lose) return { links }
+  if (!lose) return { links, warnings }
 
   const hostOnlyStorages = (await client.storageConfig()).filter(({ storage }) => !cluster.storages.includes(storage))
-  return { links, lostStorages: hostOnlyStorages.map((section) => describeLostStorage(host, section)) }
+  return { links, warnings, lostStorages: hostOnlyStorages.map((section) => describeLostStorage(host, section)) }
 }
 
 /** Returns the name, address and certificate fingerprint of the member that the host will connect to. */
@@ -148,7 +167,7 @@ async function readMember(client: RootClient, expectedName: string) {
   const { members } = await client.clusterStatus()
   const node = members.find(({ local }) => local)?.name ?? expectedName
 
-  const info = await client.joinInfo(node)
+  const info = await readJoinInfo(client, node)
   const member = info?.members.find(({ name }) => name === node)
   const hostname = member?.address ?? member?.links[0]
   if (!member?.fingerprint || hostname === undefined) throw new UserError('no-own-cluster', { node })

@@ -181,7 +181,7 @@ export const clusterErrorsEn = {
     hint: 'pvecm status   # on {host}. To remove it from its cluster: https://pve.proxmox.com/pve-docs/chapter-pvecm.html#_remove_a_cluster_node',
   },
   'join-version': {
-    says: '{host} has Proxmox VE {its}, the cluster has {theirs}. The versions must be equal.',
+    says: '{host} has Proxmox VE {its}, the cluster has {theirs}. A node of an earlier major release cannot read all of its configuration.',
     hint: 'apt update && apt full-upgrade   # on the older one, then reboot it',
   },
   'join-version-line': {
@@ -196,13 +196,21 @@ export const clusterErrorsEn = {
     says: '/etc/hosts on {host} maps its own name to {address}, which is not one of its addresses. Other nodes could not reach it.',
     hint: 'nano /etc/hosts   # on {host}: write its own address before its name',
   },
+  'join-name-unresolved': {
+    says: '{host} finds no address for its own name. Nothing was changed.',
+    hint: 'nano /etc/hosts   # on {host}: write its own address before its name',
+  },
+  'join-invalid-config': {
+    says: 'The corosync configuration of {cluster} is inconsistent, so Proxmox adds no node. Nothing was changed.',
+    hint: 'nano /etc/pve/corosync.conf   # on {member}: give every node the same links, and increase config_version',
+  },
   'join-link': {
     says: '{link}: {host} has no network interface with the address {address}. Nothing was changed.',
     hint: 'ip -br address   # on {host}; its addresses: {addresses}',
   },
   'join-range': {
-    says: "{link} of {host} ({addresses}) is not in the cluster's network {range}, so the nodes could not reach each other.",
-    hint: 'Give {host} an address in {range}, or choose the right one: cluster join {host} {link}:ADDRESS',
+    says: 'Quorum finds no address of {host} ({addresses}) in {range}, the network of {link}. Nothing was changed.',
+    hint: 'Give {host} an address in {range}, or name the one to use: cluster join {host} {link}:ADDRESS',
   },
   'join-no-such-link': {
     says: 'Cluster {cluster} has no {link}. Its links: {links}. A host must join with exactly these.',
@@ -308,7 +316,18 @@ export const clusterErrorsEn = {
     says: '{node} still has guests: {guests}. The cluster would lose them.',
     hint: 'node recover {node}',
   },
-  'leave-ha': { says: 'HA rules or groups still contain {node}: {rules}.', hint: 'ha unrule {first}' },
+  'leave-ha': {
+    says: 'HA rules or groups still contain {node}: {rules}.',
+    hint: 'ha group set {first} nodes:{others}',
+  },
+  'leave-ha-alone': {
+    says: 'HA rules or groups still contain {node}: {rules}. {first} has no other node.',
+    hint: 'ha unrule {first}',
+  },
+  'leave-ha-in-shell': {
+    says: 'HA rules or groups still contain {node}: {rules}. Quorum cannot edit the nodes of {first}.',
+    hint: 'ha-manager rules set node-affinity {first} --nodes {others}   # on any node',
+  },
   'leave-replication': {
     says: 'Guests are still replicated to {node}: {jobs}.',
     hint: 'cluster remove {node} unplugged:yes replication:delete',
@@ -431,7 +450,7 @@ export const clusterErrorsEs = defineTranslation(clusterErrorsEn, {
     hint: 'pvecm status   # en {host}. Para quitarlo de su clúster: https://pve.proxmox.com/pve-docs/chapter-pvecm.html#_remove_a_cluster_node',
   },
   'join-version': {
-    says: '{host} tiene Proxmox VE {its} y el clúster {theirs}. Las versiones deben ser iguales.',
+    says: '{host} tiene Proxmox VE {its} y el clúster {theirs}. Un nodo de una versión mayor anterior no puede leer toda su configuración.',
     hint: 'apt update && apt full-upgrade   # en el más antiguo; luego reinícialo',
   },
   'join-version-line': {
@@ -446,13 +465,21 @@ export const clusterErrorsEs = defineTranslation(clusterErrorsEn, {
     says: '/etc/hosts en {host} asigna su propio nombre a {address}, que no es una de sus direcciones. Los otros nodos no podrían encontrarlo.',
     hint: 'nano /etc/hosts   # en {host}: escribe su propia dirección delante de su nombre',
   },
+  'join-name-unresolved': {
+    says: '{host} no encuentra ninguna dirección para su propio nombre. No se cambió nada.',
+    hint: 'nano /etc/hosts   # en {host}: escribe su propia dirección delante de su nombre',
+  },
+  'join-invalid-config': {
+    says: 'La configuración de corosync de {cluster} es incoherente, así que Proxmox no agrega ningún nodo. No se cambió nada.',
+    hint: 'nano /etc/pve/corosync.conf   # en {member}: da a todos los nodos los mismos enlaces y aumenta config_version',
+  },
   'join-link': {
     says: '{link}: {host} no tiene ninguna interfaz de red con la dirección {address}. No se cambió nada.',
     hint: 'ip -br address   # en {host}; sus direcciones: {addresses}',
   },
   'join-range': {
-    says: '{link} de {host} ({addresses}) no está en la red {range} del clúster, así que los nodos no podrían comunicarse.',
-    hint: 'Dale a {host} una dirección en {range}, o elige la correcta: cluster join {host} {link}:ADDRESS',
+    says: 'Quorum no encuentra ninguna dirección de {host} ({addresses}) en {range}, la red de {link}. No se cambió nada.',
+    hint: 'Dale a {host} una dirección en {range}, o indica cuál usar: cluster join {host} {link}:ADDRESS',
   },
   'join-no-such-link':
     'El clúster {cluster} no tiene {link}. Sus enlaces: {links}. Un equipo debe unirse exactamente con esos.',
@@ -534,6 +561,11 @@ export const clusterErrorsEs = defineTranslation(clusterErrorsEn, {
     'HA no recuperará {guests} mientras {node} siga caído, y ningún guest se puede mover mientras HA lo gestione. `node recover {node}` tiene los pasos para cada uno.',
   'leave-guests': '{node} todavía tiene guests: {guests}. El clúster los perdería.',
   'leave-ha': 'Reglas o grupos de HA todavía contienen a {node}: {rules}.',
+  'leave-ha-alone': 'Reglas o grupos de HA todavía contienen a {node}: {rules}. {first} no tiene ningún otro nodo.',
+  'leave-ha-in-shell': {
+    says: 'Reglas o grupos de HA todavía contienen a {node}: {rules}. Quorum no puede editar los nodos de {first}.',
+    hint: 'ha-manager rules set node-affinity {first} --nodes {others}   # en cualquier nodo',
+  },
   'leave-replication': 'Todavía se replican guests hacia {node}: {jobs}.',
   'leave-ceph-copies':
     '{node} todavía tiene servicios de Ceph, y sus discos pueden tener copias que le faltan a Ceph. Consérvalos hasta que la redundancia esté completa: recupera {node} o agrega un nodo con OSD. Si se reinstaló, `cluster join DIRECCIÓN` da los pasos que conservan sus OSD.',
