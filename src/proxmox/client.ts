@@ -179,14 +179,14 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
   const clusterCalls = clusterReads(client)
   const capabilities = new CapabilityProbe(() => clusterCalls.version(), now)
   const missingStatistics = new MissingStatistics(client)
-  const { getMembers, getAbsentNodes, ...nodeCalls } = nodeReads(
+  const { getMembers, getOnlineNodes, ...nodeCalls } = nodeReads(
     client,
     endpoints,
     clusterCalls.joinInfo,
     options.nodes,
   )
   const hostCalls = hostReads(client)
-  const haCalls = withCheckedClocks(haReads(client), { nodeTime: hostCalls.nodeTime, getAbsentNodes })
+  const haCalls = withCheckedClocks(haReads(client), { nodeTime: hostCalls.nodeTime, getOnlineNodes })
 
   /** Reads the resource list. Fills in missing members, and the guests and nodes that have no current statistics. */
   async function resources(callOptions?: CallOptions) {

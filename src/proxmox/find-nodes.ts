@@ -155,11 +155,14 @@ export function nodeReads(
       await pace.tryWithin('urgent', () => newestStatus)
       return knownNodes.confirmedNames
     },
-    /** Returns the nodes that have left the cluster. Only sends a request if no quorate node has just listed them. */
-    async getAbsentNodes(options?: CallOptions): Promise<readonly string[]> {
+    /** Returns the members that are online. Only sends a request if no quorate node has just listed them. */
+    async getOnlineNodes(options?: CallOptions): Promise<readonly string[]> {
       await pace.tryWithin('urgent', () => newestStatus)
-      if (!endpoints.recentlyAbsentNodes) await bestEffort(clusterStatus(options), 'no node is known to be absent')
-      return endpoints.recentlyAbsentNodes ?? []
+      if (!endpoints.recentlyAbsentNodes) await bestEffort(clusterStatus(options), 'no node is known to be online')
+
+      const absentNodes = endpoints.recentlyAbsentNodes
+      const members = knownNodes.confirmedNames
+      return absentNodes && members !== 'unknown' ? members.filter((name) => !absentNodes.includes(name)) : []
     },
     /** Queries every node except `nodes` in parallel for its view of the cluster. Omits nodes that don't respond. */
     otherStatuses: (nodes: readonly string[], options?: CallOptions) =>

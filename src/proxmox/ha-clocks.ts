@@ -21,16 +21,19 @@ type HaReads = ReturnType<typeof haReads>
 
 interface NodeReads {
   nodeTime(node: string, options?: CallOptions): Promise<number>
-  getAbsentNodes(options?: CallOptions): Promise<readonly string[]>
+  getOnlineNodes(options?: CallOptions): Promise<readonly string[]>
 }
 
 /** The difference between two clocks that Proxmox still accepts, and that `health` doesn't report either. */
 const toleranceSeconds = 2
 
-export function withCheckedClocks(reads: HaReads, { nodeTime, getAbsentNodes }: NodeReads): HaReads {
-  /** The last timestamp of each service that we found dead, by entry ID. It needs no check until it writes again. */
+export function withCheckedClocks(reads: HaReads, { nodeTime, getOnlineNodes }: NodeReads): HaReads {
+  /**
+   * By entry ID, the timestamp of each service that we found dead, or whose node didn't tell its time. We only check
+   * such a service again once it has written a new timestamp.
+   */
   const finalTimestamps = new Map<string, number | undefined>()
-  /** The same, for the dead services that Proxmox labelled as drifting. */
+  /** By entry ID, the timestamp of each dead service that Proxmox labelled as drifting. */
   const finalTimestampsAhead = new Map<string, number>()
 
   /** Returns the time on each node's clock, and leaves out the nodes that don't respond. */
@@ -52,15 +55,21 @@ export function withCheckedClocks(reads: HaReads, { nodeTime, getAbsentNodes }: 
     if (responder === undefined || doubtful.length === 0) return entries
 
     const options: CallOptions = { ...callOptions, wait: 'urgent' }
-    const absentNodes = await getAbsentNodes(options)
-    const suspects = doubtful.filter(({ node }) => !absentNodes.includes(node))
+    const onlineNodes = await getOnlineNodes(options)
+    const suspects = doubtful.filter(({ node }) => onlineNodes.includes(node))
     if (suspects.length === 0) return entries
 
     const clocks = await readClocks([responder, ...suspects.map(({ node }) => node)], options)
     const running: HaEntry[] = []
-    for (const entry of suspects.filter(({ node }) => clocks.has(node))) {
+    for (const entry of suspects) {
       const { id, node, status, timestamp = 0 } = entry
-      const ageSeconds = clocks.get(node)! - timestamp
+      const nodeSeconds = clocks.get(node)
+      if (nodeSeconds === undefined) {
+        finalTimestamps.set(id, timestamp)
+        continue
+      }
+
+      const ageSeconds = nodeSeconds - timestamp
       if (ageSeconds > silentAfterSeconds) {
         finalTimestamps.set(id, timestamp)
         if (status.includes(driftStatus)) finalTimestampsAhead.set(id, timestamp)

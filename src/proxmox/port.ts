@@ -60,7 +60,7 @@ export interface Proxmox
     ReturnType<typeof haReads>,
     ReturnType<typeof healthReads>,
     ReturnType<typeof hostReads>,
-    Omit<ReturnType<typeof nodeReads>, 'getMembers' | 'getAbsentNodes'>,
+    Omit<ReturnType<typeof nodeReads>, 'getMembers' | 'getOnlineNodes'>,
     ReturnType<typeof qdeviceReads>,
     ReturnType<typeof storageReads>,
     ReturnType<typeof taskReads>,

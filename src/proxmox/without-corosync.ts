@@ -54,7 +54,8 @@ export function createStatusCompleter({ api, read }: Pick<Client, 'api' | 'read'
   return async (status: ClusterStatus, options: RequestOptions & { only: string }): Promise<ClusterStatus> => {
     if (status.cluster) standaloneUntilMs.delete(options.only)
     const isKnownStandalone = performance.now() < (standaloneUntilMs.get(options.only) ?? 0)
-    if (status.cluster || isKnownStandalone) return status
+    const claimsToBeStandalone = !status.cluster && status.members.length === 1
+    if (!claimsToBeStandalone || isKnownStandalone) return status
 
     return bestEffort(complete(status, options), 'the quorum check still asks the other known nodes', status)
   }

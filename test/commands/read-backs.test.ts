@@ -30,9 +30,14 @@ function rewriteReplies<Data>(pathPattern: RegExp, rewrite: (data: Data) => obje
 const reportQemuState = (qmpstatus: string): void =>
   rewriteReplies<object>(/\d\/status\/current$/, (state) => ({ ...state, qmpstatus }))
 
+/** Makes all tasks fail, and takes away the traffic that would show that the guests have booted anyway. */
 const failTasks = (more: object = {}): void =>
-  rewriteReplies<object[]>(/^\/nodes\/\w+\/tasks$/, (tasks) =>
-    tasks.map((task) => ({ ...task, status: 'start failed: QEMU exited with code 1', ...more })),
+  rewriteReplies<object[]>(/^\/nodes\/\w+\/tasks$|^\/cluster\/resources$/, (rows) =>
+    rows.map((row) =>
+      'upid' in row
+        ? { ...row, status: 'start failed: QEMU exited with code 1', ...more }
+        : { ...row, diskread: 0, netin: 0, netout: 0 },
+    ),
   )
 
 describe('vm start', () => {

@@ -29,6 +29,8 @@ test('an approved drill shuts the node down, sees its guest restart elsewhere, a
   addGuest(cluster, { ...guest(102), name: 'db', state: 'running' })
   const keys = { resources: 'vm:100', nodes: 'pve2:1,pve3:1' }
   ha.rules.set('web', { rule: 'web', type: 'node-affinity', order: 1, keys })
+  // The clock of the node that takes over is wrong, which must neither stop the drill nor change the downtime.
+  pve3.clockAhead = -45
   await cluster.clock.advance(60)
 
   const tls = { ca: `${installation.folder}/ca.pem` }
@@ -56,7 +58,7 @@ test('an approved drill shuts the node down, sees its guest restart elsewhere, a
   const downAt = pve2.tasks.findLast(({ type, id }) => type === 'qmshutdown' && id === '100')!.endtime!
   await waitForText('@ pve2 (offline)')
   await advanceUntil(() => isWebStartedOn('pve3'))
-  const upAt = pve3.tasks.findLast(({ type }) => type === 'qmstart')!.endtime!
+  const upAt = pve3.tasks.findLast(({ type }) => type === 'qmstart')!.endtime! + 45
 
   await until(() => pve2.power === 'booting', 'the power-on')
   await advanceUntil(() => pve2.tasks.some(({ type, endtime = 0 }) => type === 'startall' && endtime > upAt))

@@ -10,6 +10,7 @@
  * Any state that we don't recognize results in the verdict `unknown`, never `protected`.
  */
 import { type Reason, unobserved } from '../observed.ts'
+import { type ClockOffsets, listClockOffsets } from './node-clocks.ts'
 
 /** The fields that we use from an entry of the HA status. */
 interface HaStatusEntry {
@@ -65,8 +66,8 @@ export interface HaVerdict {
   lrms: ReadonlyMap<string, LrmVerdict>
   /** The guests by HA service ID, such as `vm:100`. */
   guests: ReadonlyMap<string, Protection>
-  /** How many seconds each wrong clock is ahead, by node name. HA works there all the same. */
-  clockOffsets: ReadonlyMap<string, number>
+  /** The wrong clocks. HA works on those nodes all the same. */
+  clockOffsets: ClockOffsets
 }
 
 /** Proxmox considers an HA service dead after this many seconds without an update. */
@@ -135,8 +136,7 @@ export function judgeHa(entries: readonly HaStatusEntry[], absentNodes: readonly
   for (const entry of entries) {
     if (entry.sid !== undefined) guests.set(entry.sid, judgeService(entry, clusterProtection, lrms.get(entry.node)))
   }
-  const clockOffsets = new Map(entries.flatMap(({ node, clockOffset }) => (clockOffset ? [[node, clockOffset]] : [])))
-  return { manager, lrms, guests, clockOffsets }
+  return { manager, lrms, guests, clockOffsets: listClockOffsets(entries) }
 }
 
 /** Returns whether the entry looks dead or ahead of time, both of which a wrong clock can cause. */

@@ -10,6 +10,7 @@
  */
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
+import { correctTaskTimes } from '../../core/evidence/node-clocks.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { ClusterTask } from './drills.ts'
 import type { Snapshot } from './job/observe.ts'
@@ -90,7 +91,8 @@ export function correctMeasurement(
   nodeTasks: readonly ClusterTask[],
   current: { node: string; since: number } | undefined,
 ): GuestMeasurement {
-  const tasks = selectGuestTasks(nodeTasks, prediction, baseline)
+  const correctedTasks = nodeTasks.map((task) => toDrillClock(task, baseline, prediction.from))
+  const tasks = selectGuestTasks(correctedTasks, prediction, baseline)
   const stoppedAt = findStopTime(prediction, tasks, measured.upAt)
   const downAt = stoppedAt ?? measured.downAt
   if (downAt === undefined || measured.downSeconds === 0) return measured
@@ -109,6 +111,20 @@ export function correctMeasurement(
 
   const upAt = findFirstStartTime(tasks, downAt) ?? current.since
   return { ...measured, ...measureDowntime(downAt, upAt), downUncertainty, uncertaintySeconds: downUncertainty + 1 }
+}
+
+/**
+ * Converts a task's times to the clock that times the drill. Of the failed node's tasks it only converts the stops,
+ * because that node corrects its clock when it boots.
+ */
+export function toDrillClock(
+  task: ClusterTask,
+  { clockOffsets }: Pick<Baseline, 'clockOffsets'>,
+  failedNode: string,
+): ClusterTask {
+  const mayFollowBoot = task.node === failedNode && !stopTask.test(task.type) && task.type !== 'stopall'
+  if (!clockOffsets || mayFollowBoot) return task
+  return correctTaskTimes(task, new Map(Object.entries(clockOffsets)))
 }
 
 /** Returns the guest's tasks since the start of the drill. */

@@ -67,11 +67,14 @@ export function startTask(sim: SimCluster, node: SimNode, spec: TaskSpec, run: T
   return record
 }
 
+/** Returns the time on the node's own clock, which timestamps its tasks and may be wrong. */
+const readNodeClock = (sim: SimCluster, node: SimNode): number => Math.floor(sim.clock.now() + (node.clockAhead ?? 0))
+
 function newRecord(sim: SimCluster, node: SimNode, { type, id = '', user, tokenid, tag }: TaskSpec): TaskRecord {
   const now = sim.clock.now()
   const pid = takePid(node)
   const pstart = Math.floor((now - node.bootedAt) * 100)
-  const starttime = Math.floor(now)
+  const starttime = readNodeClock(sim, node)
   const owner = taskOwner({ user, tokenid })
 
   return {
@@ -123,7 +126,7 @@ function finishTask(sim: SimCluster, node: SimNode, record: TaskRecord, exitStat
   // `killTasks` has already ended the task if its node lost power.
   if (record.endtime !== undefined) return
 
-  record.endtime = Math.floor(sim.clock.now())
+  record.endtime = readNodeClock(sim, node)
   record.exitstatus = exitStatus.trimEnd().replaceAll('\n', ' ')
   record.lines.push(hasFailed(record) ? `TASK ERROR: ${record.exitstatus}` : `TASK ${record.exitstatus}`)
 
@@ -141,7 +144,7 @@ export function stopTask(record: TaskRecord) {
 export function killTasks(sim: SimCluster, node: SimNode) {
   for (const record of node.tasks) {
     if (record.endtime !== undefined) continue
-    record.endtime = Math.floor(sim.clock.now())
+    record.endtime = readNodeClock(sim, node)
     record.exitstatus = 'unexpected status'
     emit(sim, { kind: 'task', node, task: record })
     record.stop.abort(new TaskStopped('unexpected status'))

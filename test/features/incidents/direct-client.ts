@@ -74,11 +74,19 @@ export function directClient(sim: SimCluster, isReachable: (node: SimNode) => bo
   }
   const cluster = clusterReads(client)
   const reads = [accessReads, cephReads, storageReads, guestReads, hostReads, taskReads].map((make) => make(client))
+  // The real client fails with a `PveError` if the node has just died.
+  const nodeTime = (node: string) =>
+    hostReads(client)
+      .nodeTime(node)
+      .catch(({ message }: Error) => {
+        const reply = { endpoint: node, status: 595, reason: message, text: message, fields: {} }
+        throw new PveError({ method: 'GET', path: `/nodes/${node}/time` }, reply)
+      })
   const nodes = nodeReads(client, endpoints, cluster.joinInfo)
   return Object.assign(
     cluster,
     nodes,
-    withCheckedClocks(haReads(client), { ...nodes, ...hostReads(client) }),
+    withCheckedClocks(haReads(client), { ...nodes, nodeTime }),
     qdeviceReads(client, endpoints),
     { haAffinities: createAffinityReader(haReads(client), () => sim.clock.now() * 1000) },
     ...reads,

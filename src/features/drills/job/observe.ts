@@ -17,10 +17,11 @@ import { bestEffort, type Observed, observe } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { isLostForHa } from '../../watch/nodes.ts'
 import { type ClusterSnapshot, isQuorate } from '../../watch/snapshot.ts'
+import { toDrillClock } from '../downtime.ts'
 import type { ClusterTask, WatcherSnapshot } from '../drills.ts'
 import { ProxmoxClock } from '../proxmox-clock.ts'
 import type { LiveCard } from './live-card.ts'
-import type { BaselineGuest, DrillContext } from './prepare.ts'
+import type { Baseline, BaselineGuest, DrillContext } from './prepare.ts'
 
 /** The cluster during a drill, as seen from a surviving node. Times are in seconds on Proxmox's clock. */
 export interface Snapshot {
@@ -76,6 +77,7 @@ export class DrillObserver {
   readonly clock: ProxmoxClock
   readonly #context: DrillContext
   readonly #guests: readonly BaselineGuest[]
+  readonly #clocks: Pick<Baseline, 'clockOffsets'>
   readonly #liveCard: LiveCard | undefined
   readonly #queries: readonly Query[]
   readonly #tasks = new Map<string, ClusterTask>()
@@ -90,7 +92,13 @@ export class DrillObserver {
   #nextGuestIndex = 0
   #isReadingStorage = false
 
-  constructor(context: DrillContext, guests: readonly BaselineGuest[], liveCard?: LiveCard) {
+  constructor(
+    context: DrillContext,
+    guests: readonly BaselineGuest[],
+    liveCard?: LiveCard,
+    clocks: Pick<Baseline, 'clockOffsets'> = {},
+  ) {
+    this.#clocks = clocks
     this.#liveCard = liveCard
     this.#context = context
     this.#guests = guests
@@ -114,7 +122,7 @@ export class DrillObserver {
     const { drills, job } = this.#context
     const watched = (await drills.watcherSnapshot(job.cluster)) ?? (await this.#readSnapshot())
     const { tasks = [], ageMs = 0, ...view } = watched
-    for (const task of tasks) this.#tasks.set(taskKey(task), task)
+    this.#rememberTasks(tasks)
     this.#forgetMovedGuests(view)
     await this.#liveCard?.show(watched)
 
@@ -180,7 +188,8 @@ export class DrillObserver {
   async #queryTime({ online }: WatcherSnapshot): Promise<void> {
     const { payload, proxmox } = this.#context
     const other = online.find((name) => name !== payload.node) ?? payload.node
-    this.clock.read(await proxmox.nodeTime(other, this.#requestOptions()))
+    const seconds = await proxmox.nodeTime(other, this.#requestOptions())
+    this.clock.read(seconds - (this.#clocks.clockOffsets?.[other] ?? 0))
   }
 
   /** Reads a simulated clock again, because its speed may have changed. Does nothing for a real clock. */
@@ -265,8 +274,13 @@ export class DrillObserver {
 
   async #queryTasks(): Promise<readonly ClusterTask[]> {
     const tasks = await this.#context.proxmox.clusterTasks(this.#requestOptions())
-    for (const task of tasks) this.#tasks.set(taskKey(task), task)
+    this.#rememberTasks(tasks)
     return tasks
+  }
+
+  #rememberTasks(tasks: readonly ClusterTask[]): void {
+    const { node } = this.#context.payload
+    for (const task of tasks) this.#tasks.set(taskKey(task), toDrillClock(task, this.#clocks, node))
   }
 }
 

@@ -20,6 +20,7 @@ import { locateQuorumIn } from '../../../cluster/ha/prediction/own-loss.ts'
 import type { NodeGuard } from '../../../cluster/nodes/guard/node-guard.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
+import { listClockOffsets } from '../../../core/evidence/node-clocks.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import { defineStep } from '../../../core/steps.ts'
@@ -51,6 +52,8 @@ export interface Baseline {
   impact: Impact
   /** Guests managed by HA. */
   managed: readonly string[]
+  /** By node, how many seconds its clock is ahead of the one that gave `at`. Omitted if no clock is known to be wrong. */
+  clockOffsets?: Readonly<Record<string, number>>
 }
 
 /** A guest that was running on the drill's node before the fault. */
@@ -122,7 +125,7 @@ export async function prepareDrill(context: DrillContext, guard: NodeGuard): Pro
   await runStep('announce', () => drills.postEvent(start))
 
   const liveCard = new LiveCard(context, baseline)
-  const observer = new DrillObserver(context, guests, liveCard)
+  const observer = new DrillObserver(context, guests, liveCard, baseline)
   const failedStarts = new FailedStarts(context, baseline)
   const probes = await startProbes(context, guests, observer)
   return {
@@ -170,6 +173,11 @@ async function readBaseline(context: DrillContext) {
     errors: ha.entries.filter(({ state }) => state === 'error').flatMap(({ sid }) => sid ?? []),
     impact,
     managed: ha.managed.map(({ sid }) => sid),
+  }
+  const offsets = listClockOffsets(ha.entries)
+  if (offsets.size > 0) {
+    const offsetOf = (name: string): number => (offsets.get(name) ?? 0) - (offsets.get(clockNode) ?? 0)
+    baseline.clockOffsets = Object.fromEntries(ha.nodes.map(({ name }) => [name, offsetOf(name)]))
   }
 
   const guests = running.filter((guest) => guest.node === node)
