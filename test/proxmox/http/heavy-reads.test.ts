@@ -91,7 +91,10 @@ async function openNode() {
   const node = await startNode(authority, {
     handler({ url }, response) {
       if (url.endsWith('/apt/versions')) releasePackages = () => json(response, 200, { data: [] })
-      else json(response, 200, { data: url.endsWith('/cluster/status') ? [ownEntry] : [] })
+      else
+        json(response, 200, {
+          data: url.endsWith('/cluster/status') ? [{ type: 'cluster', name: 'lab', quorate: 1 }, ownEntry] : [],
+        })
     },
   })
   const token = { id: 'quorum@pve!read', secret: 'secret' }
