@@ -12,6 +12,7 @@ import type { Drive, VolumeDrive } from '../../src/cluster/guests/config/drives.
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { readOwnership } from '../../src/cluster/guests/disks/disk-facts.ts'
 import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
+import { readLinkedClones } from '../../src/cluster/guests/disks/linked-clones.ts'
 import { listOwnVolumes, listVolumes, withEraseGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import {
   type GuestFacts,
@@ -166,8 +167,7 @@ export default defineCommand({
 const listDrives = (drives: readonly Drive[]): string => drives.map(describeDrive).join('\n')
 
 /**
- * Throws if a volume's name shows that it is a linked clone of this template. Clones on thin LVM don't have such names,
- * but they keep their data without the template anyway.
+ * Throws if linked clones depend on this template.
  * @returns the storages that we couldn't read
  */
 async function refuseIfLinkedClones(
@@ -175,29 +175,8 @@ async function refuseIfLinkedClones(
   { guest, config }: GuestFacts,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))]
-  const content = guest.kind === 'qemu' ? 'images' : 'rootdir'
-  // Matches `local:100/base-100-disk-0.qcow2/120/vm-120-disk-0.qcow2` or `zfs:base-100-disk-0/vm-120-disk-0` for
-  // template 100, and captures the clone's VMID.
-  const linkedClonePattern = new RegExp(`base(?:vol)?-${guest.vmid}-[^/]{1,99}/(?:\\d+/)?(?:vm|subvol)-(\\d+)-`)
-
-  const unread: string[] = []
-  const clones = new Set<number>()
-  await Promise.all(
-    storages.map(async (storage) => {
-      try {
-        for (const { volid } of await proxmox.storageContents(guest.node, storage, content, { signal })) {
-          const clone = linkedClonePattern.exec(volid)?.[1]
-          if (clone !== undefined) clones.add(Number(clone))
-        }
-      } catch {
-        unread.push(storage)
-      }
-    }),
-  )
-
-  const vmids = [...clones].sort((a, b) => a - b)
+  const { vmids, unreadStorages } = await readLinkedClones(proxmox, guest, parseConfig(config).disks, signal)
   const [first] = vmids
-  if (first === undefined) return unread
+  if (first === undefined) return unreadStorages
   throw deletionError('has-clones', { clones: vmids.join(', '), first })
 }

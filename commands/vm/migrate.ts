@@ -20,6 +20,7 @@ import {
   warnOfClosedNode,
 } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { placeGuest, readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
+import { readLinkedClones } from '../../src/cluster/guests/disks/linked-clones.ts'
 import { withoutZfsCaches } from '../../src/cluster/guests/free-memory.ts'
 import { listMigratedVolumes, withEraseGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
 import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -32,17 +33,19 @@ import { planDrain } from '../../src/cluster/ha/drain/drain.ts'
 import { haMoveErrors } from '../../src/cluster/ha/ha-move-command.ts'
 import { warnOfMemoryShortage } from '../../src/cluster/ha/memory-shortage.ts'
 import {
-  findObstacles,
   formatMigrationCommand,
   localDisksOf,
   type MigrationFacts,
   readMigrationFacts,
 } from '../../src/cluster/ha/migration.ts'
+import { findObstacles, type MigratedGuest } from '../../src/cluster/ha/obstacles/find-obstacles.ts'
+import type { Obstacle, Route } from '../../src/cluster/ha/obstacles/obstacle.ts'
+import { obstacleErrors } from '../../src/cluster/ha/obstacles/texts.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { createErrorFactory, refuseAll, UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { createTranslate, defineTexts } from '../../src/core/language.ts'
+import { createTranslate, defineTexts, interpolate } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import type { GuestPlacement } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -70,71 +73,14 @@ const text = defineTexts({
       offline: 'offline',
       restart: 'restart: containers cannot migrate live',
       copied: 'Local disks copied',
+      doubt: 'It may not start on {node}: {why}',
     },
     errors: {
       ...haMoveErrors.en,
-      'migrate-local-disk': {
-        says: 'Disk {key} is on the local storage {storage}: it has to be copied, which takes longer.',
-        hint: 'vm migrate {vmid} {node} local:true',
-        button: 'Migrate with its disks',
-      },
-      'migrate-cdrom': {
-        says: 'The disc in {key} is on {storage}, which {node} cannot read.',
-        hint: 'vm cdrom {vmid} eject drive:{key}',
-        button: 'Eject',
-      },
-      'migrate-storage': {
-        says: 'Disk {key} is on {storage}, which {node} does not have.',
-        hint: 'vm disk move {vmid} {key}',
-        button: 'Move the disk',
-      },
-      'migrate-storage-lost': {
-        says: '{key} is on {storage}, which {node} cannot use now.',
-        hint: 'storage show {storage}',
-      },
-      'migrate-disk-lost': {
-        says: 'The VM cannot migrate live: its own node has lost {storage}, which holds {key}.',
-        hint: 'storage show {storage}',
-      },
-      'migrate-host-file': {
-        says: '{key} is {storage}, a file or device of its node.',
-        hint: 'vm disk detach {vmid} {key}   # or, if every node has it, set shared=1 on it as root@pam',
-      },
-      'migrate-passthrough': {
-        says: '{key} is a device of its node.',
-        hint: 'vm device remove {vmid} {key}',
-        button: 'Remove the device',
-      },
-      'migrate-snapshots': {
-        says: 'Disk {key} on the local storage {storage} has snapshots, which cannot be copied.',
-        hint: 'vm snapshots {vmid}',
-        button: 'Show snapshots',
-      },
-      'migrate-cpu': {
-        says: 'The VM uses all features of its present CPU, and {node} lacks some. It can migrate there only while stopped.',
-        hint: 'vm shutdown {vmid}',
-        button: 'Shut down',
-      },
-      'migrate-bridge': {
-        says: '{key} uses the bridge {storage}, which is missing on {node}.',
-        hint: 'node network {node}',
-      },
-      'migrate-mapping': {
-        says: '{key} uses the mapping {storage}, which has no entry for {node}.',
-        hint: 'vm device remove {vmid} {key}   # or add {node} under "Resource Mappings" in Proxmox',
-      },
-      'migrate-mapped-live': {
-        says: 'With the mapped device {key}, the VM can migrate only while stopped.',
-        hint: 'vm shutdown {vmid}',
-        button: 'Shut down',
-      },
-      'migrate-unknown': {
-        says: 'Whether the guest can run on {node} is unknown: the details of {key} cannot be read.',
-        hint: 'vm show {vmid}   # to see a mapping, the read token needs Mapping.Audit',
-      },
-      'migrate-late': {
-        says: 'Whether the guest can run on {node} is unknown: Proxmox did not answer in time about {key}.',
-        hint: 'vm migrate {vmid} {node}',
+      ...obstacleErrors.en,
+      'migrate-has-clones': {
+        says: 'Linked clones on its node use the local disks of this template: {clones}.',
+        hint: 'vm show {first}',
       },
       'storage-under-ha': {
         says: 'HA migrates this guest, and HA cannot change its storage.',
@@ -162,60 +108,12 @@ const text = defineTexts({
       offline: 'fuera de línea',
       restart: 'con reinicio: los contenedores no migran en vivo',
       copied: 'Discos locales que se copian',
+      doubt: 'Puede que no se inicie en {node}: {why}',
     },
     errors: {
       ...haMoveErrors.es,
-      'migrate-local-disk': {
-        says: 'El disco {key} está en el almacenamiento local {storage}: hay que copiarlo, y eso tarda más.',
-        hint: 'vm migrate {vmid} {node} local:true',
-        button: 'Migrar con sus discos',
-      },
-      'migrate-cdrom': {
-        says: 'La imagen de {key} está en {storage}, que {node} no puede leer.',
-        hint: 'vm cdrom {vmid} eject drive:{key}',
-        button: 'Expulsar',
-      },
-      'migrate-storage': {
-        says: 'El disco {key} está en {storage}, que {node} no tiene.',
-        hint: 'vm disk move {vmid} {key}',
-        button: 'Mover el disco',
-      },
-      'migrate-storage-lost': '{key} está en {storage}, que {node} no puede usar ahora.',
-      'migrate-disk-lost': 'La VM no puede migrar en caliente: su propio nodo perdió {storage}, donde está {key}.',
-      'migrate-host-file': {
-        says: '{key} es {storage}, un archivo o dispositivo de su nodo.',
-        hint: 'vm disk detach {vmid} {key}   # o, si todos los nodos lo tienen, ponle shared=1 como root@pam',
-      },
-      'migrate-passthrough': {
-        says: '{key} es un dispositivo de su nodo.',
-        hint: 'vm device remove {vmid} {key}',
-        button: 'Quitar el dispositivo',
-      },
-      'migrate-snapshots': {
-        says: 'El disco {key} en el almacenamiento local {storage} tiene snapshots, que no se pueden copiar.',
-        hint: 'vm snapshots {vmid}',
-        button: 'Ver snapshots',
-      },
-      'migrate-cpu': {
-        says: 'La VM usa todas las funciones de su CPU actual, y a {node} le faltan algunas. Solo puede migrar ahí detenida.',
-        hint: 'vm shutdown {vmid}',
-        button: 'Apagar',
-      },
-      'migrate-bridge': '{key} usa el bridge {storage}, que falta en {node}.',
-      'migrate-mapping': {
-        says: '{key} usa el mapeo {storage}, que no incluye a {node}.',
-        hint: 'vm device remove {vmid} {key}   # o agrega {node} en «Resource Mappings» de Proxmox',
-      },
-      'migrate-mapped-live': {
-        says: 'Con el dispositivo mapeado {key}, la VM solo puede migrar detenida.',
-        hint: 'vm shutdown {vmid}',
-        button: 'Apagar',
-      },
-      'migrate-unknown': {
-        says: 'No se sabe si el guest puede funcionar en {node}: no se pueden leer los detalles de {key}.',
-        hint: 'vm show {vmid}   # para ver un mapeo, el token de lectura necesita Mapping.Audit',
-      },
-      'migrate-late': 'No se sabe si el guest puede funcionar en {node}: Proxmox no respondió a tiempo sobre {key}.',
+      ...obstacleErrors.es,
+      'migrate-has-clones': 'Hay clones enlazados en su nodo que usan los discos locales de esta plantilla: {clones}.',
       'storage-under-ha': 'HA migra este guest, y HA no puede cambiar su almacenamiento.',
       'no-other-node': 'No hay otro nodo en línea.',
     },
@@ -300,23 +198,21 @@ export default defineCommand({
     // Proxmox copies local disks without being asked, except in a live migration.
     const copy = { isAllowed: args.local || storage !== undefined || mode !== 'live', storage }
     const model = { ...modelGuest(guest, migrationFacts.snapshot), running }
-    const obstacles = findObstacles(migrationFacts, model, node, copy)
-    // Put local disks last. The error message gets the button of the first obstacle, and copying disks only helps once
-    // the others are solved.
-    obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
-    // Throw one error for all obstacles. Templates can be migrated, so `findObstacles` never returns `template` and we
-    // have no text for it.
+    const { obstacles, doubts } = judgeTarget(migrationFacts, model, node, copy)
     refuseAll(
-      obstacles.flatMap(({ why, ...values }) => {
-        if (why === 'template') return []
+      obstacles.map(({ why, isLate, key, storage }) => {
+        const values = { key, storage, vmid, node }
         // If the obstacle is only unknown because Proxmox didn't respond in time, suggest trying again.
-        const isLate =
-          why === 'unknown' &&
-          model.startBlockers.some((blocker) => blocker.isLate && blocker.values.key === values.key)
-        if (isLate) return userError('migrate-late', { ...values, vmid, node }).withCode('migrate-unknown')
-        return userError(`migrate-${why}`, { ...values, vmid, node })
+        if (isLate) return userError('migrate-late', values).withCode('migrate-unknown')
+        return userError(`migrate-${why}`, values)
       }),
     )
+
+    if (guest.template) {
+      const disks = localDisksOf(migrationFacts.snapshot, vmid)
+      const { vmids } = await readLinkedClones(services.volumes(cluster), guest, disks, signal)
+      if (vmids.length > 0) throw userError('migrate-has-clones', { clones: vmids.join(', '), first: vmids[0]! })
+    }
 
     if (isMovedByHa) {
       if (storage !== undefined) throw userError('storage-under-ha', { vmid, storage })
@@ -339,6 +235,11 @@ export default defineCommand({
       strings,
     )
     warnings.push(...warnOfClosedNode(node, closed, strings))
+    for (const { why, key } of doubts) {
+      warnings.push(
+        translate('doubt', { node, why: interpolate(strings.hosts.stays[why], { key, node, guest: vmid }) }),
+      )
+    }
 
     const migrationPlan = planGuestJob(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
       values: { node },
@@ -358,6 +259,26 @@ export default defineCommand({
     return plan.kind === 'run' ? { ...plan, defaults: { node }, placement } : plan
   },
 })
+
+/** Separates what prevents the migration from what may only prevent a start on the target, which deserves a warning. */
+function judgeTarget(
+  { snapshot }: MigrationFacts,
+  guest: MigratedGuest,
+  target: string,
+  copy: Route['copy'],
+): { obstacles: Obstacle[]; doubts: Obstacle[] } {
+  // A container's device, such as `/dev/net/tun`, often exists on every node, and Proxmox doesn't check it.
+  const isGuess = ({ why }: Obstacle): boolean => why === 'passthrough' && guest.sid.startsWith('ct:')
+  const obstacles = findObstacles(snapshot, guest, target, copy).filter((obstacle) => !isGuess(obstacle))
+  // Put local disks last. The error message gets the button of the first obstacle, and copying disks only helps once
+  // the others are solved.
+  obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
+
+  const doubts = findObstacles(snapshot, { ...guest, running: true, isRestarted: true }, target, copy).filter(
+    ({ why }) => ['passthrough', 'bridge', 'threads', 'machine'].includes(why),
+  )
+  return { obstacles, doubts }
+}
 
 /** Returns the migration mode. Proxmox can't migrate a container live, so it stops it and starts it on the target. */
 function chooseMode({ guest, state }: GuestFacts): 'offline' | 'live' | 'restart' {

@@ -21,6 +21,7 @@ import { incidentsEn } from '../features/incidents/texts.ts'
 import { schedulesEn } from '../features/schedules/texts.ts'
 import { atErrorsEn } from '../syntax/at-texts.ts'
 import { errorsEn } from './errors-en.ts'
+import { startErrorsEn } from './start-errors.ts'
 
 export const en = {
   language: 'en',
@@ -385,6 +386,7 @@ export const en = {
   cephSetup: cephSetupEn,
   errors: {
     ...guestErrorsEn,
+    ...startErrorsEn,
     ...newGuestErrorsEn,
     ...backupErrorsEn,
     ...haErrorsEn,

@@ -20,6 +20,7 @@ import { schedulesEs } from '../features/schedules/texts.ts'
 import { atErrorsEs } from '../syntax/at-texts.ts'
 import { en } from './en.ts'
 import { errorsEs } from './errors-es.ts'
+import { startErrorsEs } from './start-errors.ts'
 
 export const es = defineTranslation(en, {
   language: 'es',
@@ -373,6 +374,7 @@ export const es = defineTranslation(en, {
   cephSetup: cephSetupEs,
   errors: {
     ...guestErrorsEs,
+    ...startErrorsEs,
     ...newGuestErrorsEs,
     ...backupErrorsEs,
     ...haErrorsEs,

@@ -51,7 +51,7 @@ const results = codes(`
   cluster-fell-silent create-failed create-no-quorum device-failed frozen-again frozen-in-ha guests-still-run ha-not-saved in-error
   boot-stalled join-no-api
   join-half-done join-no-vote join-without-certificate move-failed network-not-so network-still-pending never-back
-  ha-move-fails ha-moving ha-start-failed
+  ha-move-fails ha-moving ha-start-failed migrate-has-clones
   no-quorum-yet node-not-saved node-without-api none-returned not-back not-rescued not-there-after not-woken
   packages-not-installed policy-not-saved power-device realm-not-there realm-still-there replication-failed
   replication-slow shutdown-interrupted still-cut still-listed still-moving still-no-quorum still-scheduled still-set

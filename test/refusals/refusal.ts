@@ -38,6 +38,12 @@ interface Predicted extends Situation {
 /** Only the failure shows the cause. The row has a situation if the simulator has that state, or else the message. */
 type Explained = { verdict: 'explained'; code: string } & (Situation | { message: string })
 
+/** A refusal that only a job meets, such as that of a join. `check` runs the job and makes the same assertions. */
+interface CheckedByJob {
+  verdict: 'predicted' | 'explained'
+  check(): Promise<void>
+}
+
 interface Unreachable {
   verdict: 'unreachable'
   /** Why no request of Quorum meets the refusal. */
@@ -45,10 +51,11 @@ interface Unreachable {
 }
 
 /** `rule` says what Proxmox refuses, and is the title of the test. */
-export type Refusal = { rule: string } & (Predicted | Explained | Unreachable)
+export type Refusal = { rule: string } & (Predicted | Explained | CheckedByJob | Unreachable)
 
 /** Asserts that the simulator refuses as Proxmox does, and that Quorum predicts or explains it. */
-export async function checkRefusal(refusal: Predicted | Explained): Promise<void> {
+export async function checkRefusal(refusal: Predicted | Explained | CheckedByJob): Promise<void> {
+  if ('check' in refusal) return refusal.check()
   if ('message' in refusal) {
     expect(explainLine(refusal.message)?.code).toBe(refusal.code)
     return

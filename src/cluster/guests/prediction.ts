@@ -7,7 +7,7 @@
  * omitted and the prediction for that guest is "unknown".
  */
 import { interpolate, interpolateUnchecked } from '../../core/language.ts'
-import { observe, type Reason } from '../../core/observed.ts'
+import { type Observed, observe, type Reason } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Values } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -15,6 +15,7 @@ import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from 
 import type { Voters } from '../hosts/quorum.ts'
 import { readVoters, readVotersOf } from '../hosts/voters.ts'
 import { findStorageFaults } from '../storage/lost-storages.ts'
+import { createConfigReader } from './config/config-reader.ts'
 import { type CpuFeatures, readCpuFeatures } from './cpu-features.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
 import { type HaSnapshot, readHa, readHaState, sidOf } from './ha-state.ts'
@@ -36,6 +37,16 @@ export interface PlacementFacts extends StartFacts {
   cpuFeatures?: CpuFeatures
   /** The VMIDs of the guests that a backup has stopped and will start again. */
   stoppedByBackup?: readonly number[]
+  /** Only read for the guests whose migration is planned or predicted. */
+  migration?: MigrationDetails
+}
+
+export interface MigrationDetails {
+  /** The configurations of each guest's snapshots, by VMID and then by name. */
+  snapshots: ReadonlyMap<number, Observed<ReadonlyMap<string, GuestConfig>>>
+  replicationJobs: Observed<readonly { guest: number; target: string; isBeingRemoved: boolean }[]>
+  /** The machine types with which VMs run now, by VMID. Only has those whose migration can depend on it. */
+  runningMachines: ReadonlyMap<number, string>
 }
 
 /**
@@ -103,9 +114,10 @@ async function readGuestNeeds(
   const managedSids = new Set(ha.managed.map(({ sid }) => sid))
   const guests = ha.guests.filter((guest) => needsConfig(guest, managedSids.has(sidOf(guest))))
   const configs = new Map<number, GuestConfig>()
+  const readConfig = createConfigReader(proxmox, ha.nodes, { signal })
   await requestEach([...guests.entries()], async ([index, guest]) => {
     if (index >= firstConfigCount) await earlierRead
-    const config = await observe(proxmox.guestConfig(guest, { signal }))
+    const config = await readConfig(guest)
     if (config.isKnown) configs.set(guest.vmid, config.value)
   })
 
@@ -131,6 +143,8 @@ interface Prediction {
   values: Values
   reason?: Reason
   blocksShutdown?: true
+  /** What prevents the migration, for the codes `cannot-migrate` and `may-not-migrate`. */
+  obstacle?: keyof Strings['hosts']['stays']
   isOwnWithoutHa?: true
   haObstacle?: HaObstacle
   /** Set if the target node may not have enough memory. */
@@ -152,12 +166,14 @@ export const describeTarget = (
 export function describePrediction(prediction: Prediction, strings: Strings): [then: string, why: string] {
   const { outcomes, tight, homeAgain, replicas, failbackRisks, blocksShutdown } = strings.ha.impact
   const to = describeTarget(prediction, strings) || (prediction.values.to ?? '')
-  const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
+  const values = { why: '', ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
 
   const consequences = [interpolate(prediction.blocksShutdown ? blocksShutdown : outcomes[prediction.outcome], values)]
   if (prediction.needsQdevice) consequences.push(strings.ha.impact.needsQdevice)
   if (prediction.home !== undefined) consequences.push(interpolate(homeAgain, values))
   if (prediction.tight) consequences.push(interpolate(tight, values))
+
+  if (prediction.obstacle) values.why = interpolateUnchecked(strings.hosts.stays[prediction.obstacle], values)
 
   // Interpolate without type checks, because each code has different placeholders and `values` is a plain record.
   const reasons = [interpolateUnchecked(chooseReason(prediction, strings), values)]

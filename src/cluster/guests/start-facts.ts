@@ -1,19 +1,20 @@
 /**
  * Reads the facts that start-blockers.ts needs to decide which nodes a guest can start on: the storages, the replicas
- * of local ZFS disks, each node's network bridges, and the resource mappings (cluster-wide names for devices that
- * several nodes have).
+ * of local ZFS disks, each node's network bridges and limits, and the resource mappings (cluster-wide names for devices
+ * that several nodes have).
  *
  * We often need these while a node is down. So if replicas, bridges or mappings can't be read, we treat them as unknown
  * instead of failing.
  */
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { GuestConfig, Proxmox, ResourceMapping, Resources, StorageConfig } from '../../proxmox/port.ts'
 import type { StorageFaults } from '../storage/lost-storages.ts'
 import type { MappedDevice } from './config/devices.ts'
-import { parseConfig } from './config/parse.ts'
+import { countVcpus, parseConfig } from './config/parse.ts'
+import { countThreads, type NewestMachines, parseMachineVersion, readNewestMachines } from './node-limits.ts'
 
 /** The copy of a guest's ZFS disks that a replication job keeps on a node. */
 export interface Replica {
@@ -36,13 +37,17 @@ export interface StartFacts {
   mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]
   /** The bridges and SDN networks of each node that is up. */
   bridges: ReadonlyMap<string, readonly string[] | 'unknown'>
+  /** Each node's number of threads. Only read if a VM has more than one vCPU or is pinned to a machine version. */
+  threads?: ReadonlyMap<string, number>
+  /** Only read if a VM is pinned to a machine version, or migrates live. */
+  newestMachines?: NewestMachines | undefined
   /** The reads that timed out, as opposed to being hidden from our token. The `read…` helpers below add to this set. */
   lateReads?: ReadonlySet<StartRead>
 }
 
 export type StartRead = 'bridges' | 'mappings' | 'replicas'
 
-/** Reads the facts for these guests. Skips replicas, mappings and bridges if none of the configurations need them. */
+/** Reads the facts for these guests. Skips each kind that none of the configurations need. */
 export async function readStartFacts(
   proxmox: Proxmox,
   configs: readonly GuestConfig[],
@@ -54,13 +59,14 @@ export async function readStartFacts(
     supportsReplication(section) && usedStorages.has(section.storage)
 
   const storagesPromise = proxmox.storageConfig({ signal })
-  const [storages, replicas, mappings, bridges] = await Promise.all([
+  const [storages, replicas, mappings, bridges, limits] = await Promise.all([
     storagesPromise,
     storagesPromise.then((sections) => (sections.some(isUsedZfs) ? readReplicas(proxmox, signal, lateReads) : [])),
     readMappings(proxmox, configs, signal, lateReads),
     readBridges(proxmox, configs, signal, lateReads),
+    readNodeLimits(proxmox, configs, signal),
   ])
-  return { storages, mappings, bridges, lateReads, replicas }
+  return { storages, mappings, bridges, lateReads, replicas, ...limits }
 }
 
 /** Prefetches the data for `readStartFacts` that doesn't depend on any guest's configuration. */
@@ -72,6 +78,19 @@ export function readStartFactsAhead(proxmox: Proxmox, { storages }: Resources, s
 export const supportsReplication = ({ type }: Pick<StorageConfig, 'type'>): boolean => type === 'zfspool'
 
 const hasTimedOut = (reading: Observed<unknown>): boolean => !reading.isKnown && reading.reason.kind === 'no-answer'
+
+async function readNodeLimits(
+  proxmox: Proxmox,
+  configs: readonly GuestConfig[],
+  signal: AbortSignal,
+): Promise<Pick<StartFacts, 'threads' | 'newestMachines'>> {
+  const hasPinnedVm = configs.some((config) => parseMachineVersion(parseConfig(config).machine) !== undefined)
+  if (!hasPinnedVm && configs.every((config) => countVcpus(config) <= 1)) return {}
+
+  const { nodes } = await proxmox.resources({ signal })
+  const newestMachines = hasPinnedVm ? await readNewestMachines(proxmox, nodes, signal) : undefined
+  return { threads: countThreads(nodes), newestMachines }
+}
 
 async function readMappings(
   proxmox: Proxmox,
@@ -128,7 +147,9 @@ async function readReplicas(
 
   // Only a job's source node knows how its last sync went. If that node doesn't respond, carry on without it: we then
   // can't tell that a replica is stale, but no message claims that it is up to date.
-  const sourceNodes = [...new Set(plans.value.flatMap(({ source }) => source ?? []))]
+  const absentNodes = listAbsentNodes((await proxmox.clusterStatus({ signal })).members)
+  const sources = plans.value.flatMap(({ source }) => source ?? [])
+  const sourceNodes = [...new Set(sources)].filter((node) => !absentNodes.includes(node))
   const stateRequests = sourceNodes.map((node) =>
     bestEffort(
       proxmox.replication(node, { signal, wait: 'urgent' }),

@@ -397,6 +397,18 @@ export const guestErrorsEn = {
     says: '{key} of {name} uses the mapping {storage}, which has no entry for {nodes}: it cannot start there.',
     hint: 'ha add {guest} anyway:true   # or first add {nodes} under "Resource Mappings" in Proxmox',
   },
+  'ha-content': {
+    says: '{key} of {name} is on {storage}, which no longer allows that content: it cannot start on any node.',
+    hint: 'storage show {storage}',
+  },
+  'ha-threads': {
+    says: '{name} has {storage}, more than the threads of {nodes}: it cannot start there.',
+    hint: 'ha add {guest} anyway:true   # or first give it fewer cores',
+  },
+  'ha-machine': {
+    says: 'QEMU on {nodes} is too old for the machine type {storage} of {name}: it cannot start there.',
+    hint: 'ha add {guest} anyway:true   # or first update {nodes}',
+  },
   'ha-start-unknown': {
     says: 'Whether {name} can start on {nodes} is unknown: the bridge, mapping or replication of {key} ({storage}) cannot be read.',
     hint: 'ha add {guest} anyway:true   # or first give the read token the role PVEAuditor on /',
@@ -547,6 +559,16 @@ export const guestErrorsEs = defineTranslation(guestErrorsEn, {
   'ha-mapping': {
     says: '{key} de {name} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',
     hint: 'ha add {guest} anyway:true   # o agrega antes {nodes} en «Resource Mappings» de Proxmox',
+  },
+  'ha-content':
+    '{key} de {name} está en {storage}, que ya no admite ese contenido: no se puede iniciar en ningún nodo.',
+  'ha-threads': {
+    says: '{name} tiene {storage}, más que los hilos de {nodes}: ahí no se puede iniciar.',
+    hint: 'ha add {guest} anyway:true   # o dale antes menos núcleos',
+  },
+  'ha-machine': {
+    says: 'QEMU en {nodes} es muy antiguo para el tipo de máquina {storage} de {name}: ahí no se puede iniciar.',
+    hint: 'ha add {guest} anyway:true   # o actualiza antes {nodes}',
   },
   'ha-start-unknown': {
     says: 'No se sabe si {name} se puede iniciar en {nodes}: no se puede leer el bridge, el mapeo o la replicación de {key} ({storage}).',

@@ -22,17 +22,13 @@ import { hasAgent } from '../guests/guest.ts'
 import { disarmedState, type HaSnapshot, judgeHaSnapshot, sidOf } from '../guests/ha-state.ts'
 import type { PlacementFacts } from '../guests/prediction.ts'
 import { type Intake, judgeIntake } from '../guests/receiving-nodes.ts'
-import {
-  blockersAfterCopy,
-  findOfflineOnlyDevices,
-  findStartBlockers,
-  replicasOf,
-  type StartBlocker,
-} from '../guests/start-blockers.ts'
+import { blockersAfterCopy, findStartBlockers, replicasOf, type StartBlocker } from '../guests/start-blockers.ts'
 import type { Replica } from '../guests/start-facts.ts'
 import type { Qdevice, Voters } from '../hosts/quorum.ts'
 import { hasLostStorage } from '../storage/lost-storages.ts'
 import { type Affinities, toAffinities } from './affinity.ts'
+import { findObstacles } from './obstacles/find-obstacles.ts'
+import type { Obstacle } from './obstacles/obstacle.ts'
 
 /** A guest, along with the constraints on which nodes it can run on. */
 export interface ModelGuest {
@@ -55,8 +51,8 @@ export interface ModelGuest {
   migrationBlockers?: readonly StartBlocker[]
   /** The copies of its local disks on other nodes. */
   replicas?: readonly Replica[]
-  /** The configuration keys of the devices that prevent live migration, such as `hostpci0`. */
-  offlineOnlyDevices?: readonly string[]
+  /** What would prevent it from migrating to each other node while it runs, even if its local disks are copied. */
+  obstaclesByNode?: ReadonlyMap<string, readonly Obstacle[]>
   /** Whether it is a VM that can only live-migrate to a node with all the features of its current CPU. */
   hasHostCpu?: boolean
   /** The drives whose storage is no longer available on the guest's own node. */
@@ -231,6 +227,10 @@ export function modelGuest(guest: Guest, snapshot: PlacementFacts): ModelGuest {
   const nodeNames = snapshot.ha.nodes.map(({ name }) => name)
   const startBlockers = findStartBlockers(guest, config, snapshot, nodeNames)
   const drives = storagesInUse(config)
+  const asRunning = { ...basics, startBlockers, running: true }
+  const obstacleEntries = nodeNames
+    .filter((node) => node !== guest.node)
+    .map((node) => [node, findObstacles(snapshot, asRunning, node, { isAllowed: true })] as const)
   return {
     ...basics,
     onBoot: parseConfig(config).startsOnBoot,
@@ -241,7 +241,7 @@ export function modelGuest(guest: Guest, snapshot: PlacementFacts): ModelGuest {
     migrationBlockers: blockersAfterCopy(startBlockers, snapshot),
     replicas: replicasOf(guest.vmid, config, snapshot),
     hasHostCpu: hasHostCpu(config),
-    offlineOnlyDevices: findOfflineOnlyDevices(config, snapshot),
+    obstaclesByNode: new Map(obstacleEntries),
   }
 }
 

@@ -45,8 +45,9 @@ import { type ModelGuest, modelGuest } from './cluster-model.ts'
 import { toEffectiveAffinities } from './due-moves.ts'
 import { describeUncheckedMigrations } from './failover/check-migrations.ts'
 import { warnOfMemoryShortage } from './memory-shortage.ts'
-import { findObstacles, type MigrationFacts, readMigrationFacts } from './migration.ts'
+import { type MigrationFacts, readMigrationFacts } from './migration.ts'
 import { type MoveBack, predictMoveBack, warnOfMoveBack } from './move-back.ts'
+import { findObstacles, type MigratedGuest } from './obstacles/find-obstacles.ts'
 
 interface MovePayload {
   sid: string
@@ -230,7 +231,9 @@ function describeFirstObstacle(
   target: string,
   localization: Localization,
 ): ObstacleDescription | undefined {
-  const obstacle = findObstacles(facts, guest, target, { isAllowed: true }).find(({ why }) => why !== 'unknown')
+  const obstacle = findObstacles(facts.snapshot, guest, target, { isAllowed: true }).find(
+    ({ why }) => why !== 'unknown',
+  )
   if (!obstacle) return undefined
 
   const values = { name: guest.name, guest: vmidOfSid(guest.sid), key: obstacle.key, node: target }
@@ -240,10 +243,10 @@ function describeFirstObstacle(
 }
 
 /** Returns the guest and those that move along with it, in the state that they have during the move. */
-function listMovedGuests({ model }: MigrationFacts, { sid, along, how }: MovePayload): ModelGuest[] {
+function listMovedGuests({ model }: MigrationFacts, { sid, along, how }: MovePayload): (ModelGuest & MigratedGuest)[] {
   const movedGuests = model.guests.filter((guest) => guest.sid === sid || along.includes(guest.sid))
   // A relocation stops the guest first, so the limits of a live migration don't apply.
-  return movedGuests.map((guest) => ({ ...guest, running: guest.running && how === 'migrate' }))
+  return movedGuests.map((guest) => ({ ...guest, isRestarted: how !== 'migrate' }))
 }
 
 /** Returns warnings if the target lacks memory, or if we couldn't read whether a guest can run there. */
@@ -254,7 +257,7 @@ function warnOfDangers(facts: MigrationFacts, payload: MovePayload, strings: Str
   const warnings = warnOfMemoryShortage(facts.model, moves, strings)
 
   const isUnchecked = (guest: ModelGuest): boolean =>
-    findObstacles(facts, guest, target, { isAllowed: true }).some(({ why }) => why === 'unknown')
+    findObstacles(facts.snapshot, guest, target, { isAllowed: true }).some(({ why }) => why === 'unknown')
   const uncheckedNames = guests.filter(isUnchecked).map(({ name }) => name)
   if (uncheckedNames.length > 0) warnings.push(describeUncheckedMigrations(uncheckedNames, strings))
   return warnings

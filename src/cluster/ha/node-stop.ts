@@ -21,8 +21,10 @@ import { findStorageFaults } from '../storage/lost-storages.ts'
 import { probeStorages } from '../storage/storage-probes.ts'
 import { isCephType } from '../storage/storage-types.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
+import { addMigrationDetails } from './obstacles/migration-details.ts'
 import { hasNoTarget } from './prediction/codes.ts'
 import { type LossKind, type NodeImpact, type Prediction, predictNodeLoss } from './prediction/impact.ts'
+import { decideShutdownAction } from './prediction/predict-guests.ts'
 import { predictQuorum } from './prediction/quorum-outcome.ts'
 
 /**
@@ -34,7 +36,7 @@ import { predictQuorum } from './prediction/quorum-outcome.ts'
  * - `ceph-unsafe`: Ceph would stop or have no redundancy left, or its state can't be read.
  * - `ceph-degraded`: Ceph is already short of redundancy, even if stopping this node doesn't make that worse.
  * - `ha-unsettled`: HA is recovering a guest or refusing to move one, on any node.
- * - `ha-no-target`: a guest that HA would move has no node to go to.
+ * - `ha-no-target`: a guest that HA would move has no node to go to, or can't migrate.
  */
 export type Objection =
   'only-node' | 'quorum-lost' | 'quorum-unknown' | 'ceph-unsafe' | 'ceph-degraded' | 'ha-unsettled' | 'ha-no-target'
@@ -64,9 +66,13 @@ export function findObjections(node: string, { voters, cephLoss, services, predi
   }
 
   if (services.some(isUnsettled)) objections.push('ha-unsettled')
-  if (predictions.some(hasNoTarget)) objections.push('ha-no-target')
+  if (predictions.some(hasNoWayOut)) objections.push('ha-no-target')
   return objections
 }
+
+/** Returns whether HA would find no node for the guest, or would fail to migrate it. */
+export const hasNoWayOut = (prediction: Prediction): boolean =>
+  hasNoTarget(prediction) || prediction.blocksShutdown === true
 
 export function findQuorumObjections(node: string, voters: Voters): Objection[] {
   const outcome = predictQuorum(node, voters)
@@ -99,7 +105,7 @@ export function judgeStop(model: ClusterModel, cephLoss: CephLoss, loss: { node:
  */
 export async function readLossFacts(
   proxmox: Proxmox,
-  loss: { node: string; storage?: string | undefined },
+  loss: { node: string; kind: LossKind | 'storage'; storage?: string | undefined },
   signal: AbortSignal,
 ): Promise<PlacementFacts> {
   const facts = await readPlacementFacts(proxmox, (guest) => guest.node === loss.node, signal)
@@ -110,7 +116,8 @@ export async function readLossFacts(
 
   const { storages } = await probeStorages(proxmox, facts.ha, isNeeded, { signal, wait: 'long' })
   const ha = { ...facts.ha, storages }
-  return { ...facts, ha, storageFaults: findStorageFaults(ha) }
+  const probed = { ...facts, ha, storageFaults: findStorageFaults(ha) }
+  return loss.kind === 'storage' ? probed : addShutdownDetails(proxmox, probed, loss.kind, signal)
 }
 
 export async function readNodeStop(
@@ -136,12 +143,28 @@ export async function readEachNodeStop(
   signal: AbortSignal,
 ): Promise<{ stops: NodeStop[]; snapshot: PlacementFacts }> {
   const targets = nodes.map((node) => ({ node }))
-  const [snapshot, cephLosses] = await Promise.all([
+  const [facts, cephLosses] = await Promise.all([
     readPlacementFacts(proxmox, needsConfig, signal),
     readCephLosses(proxmox, targets, { signal }),
   ])
+  const snapshot = await addShutdownDetails(proxmox, facts, kind, signal)
   const model = modelCluster(snapshot)
   return { snapshot, stops: nodes.map((node, index) => judgeStop(model, cephLosses[index]!, { node, kind })) }
+}
+
+/** Adds the migration details of the HA guests, if this way of stopping their node makes HA migrate them. */
+function addShutdownDetails(
+  proxmox: Proxmox,
+  facts: PlacementFacts,
+  kind: LossKind,
+  signal: AbortSignal,
+): Promise<PlacementFacts> {
+  const policy = facts.options?.shutdownPolicy ?? 'conditional'
+  const isMigratedByHa = ({ node, haState }: Guest): boolean => {
+    const isInMaintenance = facts.ha.manager?.nodes[node] === 'maintenance'
+    return haState !== undefined && decideShutdownAction(kind, { policy, isInMaintenance }) === 'migrate'
+  }
+  return addMigrationDetails(proxmox, facts, isMigratedByHa, signal)
 }
 
 /**

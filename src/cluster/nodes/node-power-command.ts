@@ -28,8 +28,7 @@ import type { JobRequest } from '../../core/worker.ts'
 import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
 import { lossErrors } from '../ceph/texts.ts'
 import { describePrediction, readPlacementAhead } from '../guests/prediction.ts'
-import { readNodeStop } from '../ha/node-stop.ts'
-import { hasNoTarget } from '../ha/prediction/codes.ts'
+import { hasNoWayOut, readNodeStop } from '../ha/node-stop.ts'
 import type { Impact, Prediction } from '../ha/prediction/impact.ts'
 import { outcomeTones } from '../ha/prediction/impact-card.ts'
 import { describeQuorum } from '../ha/prediction/outlook.ts'
@@ -255,5 +254,5 @@ function describeOutcome(prediction: Prediction, strings: Strings): Field {
 function warnOfStrandedGuests(node: string, predictions: readonly Prediction[], strings: Strings): string {
   const { power } = strings.hosts
   const text = predictions.some(({ blocksShutdown }) => blocksShutdown) ? power.hangs : power.noTarget
-  return interpolate(text, { node, guests: listGuests(predictions.filter(hasNoTarget)) })
+  return interpolate(text, { node, guests: listGuests(predictions.filter(hasNoWayOut)) })
 }

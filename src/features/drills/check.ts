@@ -12,7 +12,6 @@
  */
 import { type CephLoss, isLayoutUnknown } from '../../cluster/ceph/loss.ts'
 import { sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
-import { findBlocker } from '../../cluster/guests/start-blockers.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../../cluster/ha/cluster-model.ts'
 import { isUnsettled, judgeStop, type NodeStop } from '../../cluster/ha/node-stop.ts'
 import { isBlockedByHardware } from '../../cluster/ha/prediction/codes.ts'
@@ -383,10 +382,7 @@ function checkBotLocation({ own, impact, model }: CommonFacts): DrillCheck {
 }
 
 function findMigrationTarget(model: ClusterModel, guest: ClusterModel['guests'][number]): string | undefined {
-  if (guest.offlineOnlyDevices?.length) return undefined
-
-  const blockers = guest.migrationBlockers ?? guest.startBlockers
-  return openNodesOf(model).find(({ name }) => name !== guest.node && !findBlocker(blockers, name))?.name
+  return openNodesOf(model).find(({ name }) => guest.obstaclesByNode?.get(name)?.length === 0)?.name
 }
 
 /** Checks that Quorum has a way to cause the fault, and to power the node on afterwards. */

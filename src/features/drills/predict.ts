@@ -127,7 +127,7 @@ type FaultTarget = Pick<DrillOrder, 'node' | 'kind' | 'storage'>
 /** Reads the part of a drill's facts that comes from Proxmox, including what the guard for nodes would find. */
 export async function readPlanFacts(proxmox: ProxmoxPort, { node, kind, storage }: FaultTarget, signal: AbortSignal) {
   const [look, preview, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
-    readLossFacts(proxmox, { node, storage }, signal),
+    readLossFacts(proxmox, { node, kind, storage }, signal),
     previewNodeStop(proxmox, { node, kind }, { signal }),
     // Whether this node is our only way to reach the cluster's API.
     isOnlyWayIn(proxmox, node, signal),

@@ -103,7 +103,7 @@ const rules: readonly [kinds: readonly string[], rule: Rule][] = [
   [['storage-full', 'storage-full-soon', 'storage-filling', 'storage-nearly-full'], explainsUsage],
   [['storage-unreadable'], anyOf(relatedStorageLost, relatedNodeLost, problem('ceph.unavailable'))],
   [['ha-overfills', 'ha-local-disk'], failoverChanged],
-  [['ha-blocked'], anyOf(failoverChanged, problem('storage', 'ceph.unavailable'))],
+  [['ha-blocked', 'ha-cannot-migrate'], anyOf(failoverChanged, problem('storage', 'ceph.unavailable'))],
   [['ha-pinned', 'ha-no-failover', 'bridge-missing'], guestDisturbed],
   [['ha-no-manager'], anyOf(anyNodeLost, problem('master'))],
   [['ha-dead-lrm', 'ha-lrm-stopped'], anyOf(relatedNodeLost, relatedLrmDead)],

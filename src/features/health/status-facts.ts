@@ -29,7 +29,6 @@ import type { ShutdownRecord } from '../power/shutdown-record.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
 import { maxTasks } from './status-lines.ts'
 
-
 /** The list of nodes, guests and storages, and what we can only request once we have it. */
 interface Listing {
   nodes: Node[]

@@ -13,6 +13,7 @@ import {
   EnterpriseRepositoriesReply,
   HostStatusReply,
   HostsFileReply,
+  MachineTypesReply,
   NodeConfigReply,
   NodeVersionReply,
   RepositoriesReply,
@@ -79,6 +80,9 @@ export const hostReads = ({ api, read }: Client) => ({
       interfaces: data,
       changes,
     })),
+  /** Lists the machine types that the node's QEMU can run, such as `pc-q35-9.2`. */
+  machineTypes: (node: string, options?: CallOptions) =>
+    read(MachineTypesReply, api(options).nodes.$(node).capabilities.qemu.machines.$get()),
   /** Lists the names of the bridges and SDN networks that guests on this node can use. */
   bridges: (node: string, options?: CallOptions) =>
     read(BridgesReply, api(options).nodes.$(node).network.$get({ type: 'any_bridge' })),

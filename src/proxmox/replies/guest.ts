@@ -43,6 +43,8 @@ export interface GuestState {
   name: string
   lock?: string
   haManaged: boolean
+  /** The machine type with which a VM is running, such as `pc-q35-9.2+pve1`. */
+  machine?: string
 }
 
 /** Returns a VM's actual status. Proxmox reports any VM that has a process as `running`, so prefer `qmpstatus`. */
@@ -57,12 +59,14 @@ export const GuestStateReply: z.ZodType<GuestState> = z
     name: Text.default(''),
     lock: z.string().optional(),
     ha: z.object({ managed: Flag }).optional(),
+    'running-machine': z.string().optional(),
   })
-  .transform(({ status, qmpstatus, ha, ...row }) =>
+  .transform(({ status, qmpstatus, ha, 'running-machine': machine, ...row }) =>
     omitUndefined({
       ...row,
       status: refineStatus(status, qmpstatus),
       haManaged: ha?.managed ?? false,
+      machine,
     }),
   )
 

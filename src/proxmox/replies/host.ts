@@ -202,3 +202,5 @@ export const SyslogReply: z.ZodType<{ lines: string[]; total: number }> = z
 export const NodeConfigReply: z.ZodType<string | undefined> = z
   .object({ wakeonlan: Text.optional() })
   .transform(({ wakeonlan }) => wakeonlan)
+
+export const MachineTypesReply = z.array(z.object({ id: z.string() }).transform(({ id }) => id))

@@ -49,7 +49,10 @@ export async function readTaskError(
 
     const errors = isVagueStart
       ? findStartErrors(log.lines)
-      : log.lines.filter((line) => errorLinePattern.test(line) && !isTaskErrorLine(line))
+      : [
+          ...findTargetErrors(log.lines),
+          ...log.lines.filter((line) => errorLinePattern.test(line) && !isTaskErrorLine(line)),
+        ]
     return [...errors.slice(0, maxLines), exit].join('\n')
   } catch {
     // The task has failed either way, so fall back to its result.
@@ -66,6 +69,14 @@ function findStartErrors(log: readonly string[]): string[] {
   const lxcIndex = lines.findIndex((line) => lxcErrorPattern.test(line))
   // Keep the last three lines or, for LXC, everything from the line before its first error.
   return lines.slice(lxcIndex === -1 ? -maxLines : Math.max(0, lxcIndex - 1)).map((line) => shortenMiddle(redact(line)))
+}
+
+/** Picks the last lines that a migration's target wrote, as in `[pve2] kvm: …`, if the VM failed to start there. */
+function findTargetErrors(log: readonly string[]): string[] {
+  if (!log.some((line) => line.includes('online migrate failure - remote command failed'))) return []
+
+  const targetLines = log.flatMap((line) => /^[\d :-]*(\[[\w.-]+\] .+)/.exec(line)?.[1] ?? [])
+  return targetLines.slice(-2).map((line) => shortenMiddle(redact(line)))
 }
 
 /** Cuts out the middle of a long line, because QEMU quotes an entire option before saying what's wrong with it. */

@@ -211,7 +211,10 @@ function isRefusedWithoutTask(node: SimNode, { lock, keys }: GuestConfig, target
 function vmTask(context: NodeContext, vmid: number, action: GuestAction): [type: string, run: TaskRun] {
   if (action.do === 'start') return ['qmstart', startWorker(context, vmid)]
   if (action.do === 'migrate') {
-    return ['qmigrate', migrateWorker(context, vmid, nodeByName(context.sim, action.target)!, { withLocalDisks: true })]
+    return [
+      'qmigrate',
+      migrateWorker(context, vmid, nodeByName(context.sim, action.target)!, { withLocalDisks: true, isForced: true }),
+    ]
   }
   const { timeoutSeconds } = action
   if (timeoutSeconds === 0) return ['qmstop', stopWorker(context, vmid)]

@@ -71,6 +71,8 @@ export interface GuestProcess {
   type: GuestType
   pid: number
   startedAt: number
+  /** The machine type with which a VM was started. It stays the same in a live migration. */
+  machine?: string | undefined
   /** When the operating system booted, if that differs from `startedAt` because of a live migration or a reset. */
   bootedAt?: number | undefined
   /**

@@ -6,6 +6,8 @@ export interface Hardware {
   /** The number of threads that guests can use. */
   cpus: number
   sockets: number
+  /** The version of QEMU, such as `9.2`, if it differs from that of the simulated Proxmox VE. */
+  qemuVersion?: string
   cpuFlags: string
   cpuModel: string
   cpuVendor: string

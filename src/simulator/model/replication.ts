@@ -14,6 +14,8 @@ export interface ReplicationJob {
   guest: number
   target: string
   isDisabled?: boolean
+  /** Set if the job has been deleted, and waits for its next run to remove the replica. */
+  isBeingRemoved?: boolean
   /** Why the last run failed. */
   error?: string
   /** Set if no run has succeeded yet, so that the target has no replica. */

@@ -426,6 +426,14 @@ export const faults: Fault[] = [
     plant: (sim) => addSoundVm(sim, 113, { state: 'ha', keys: { ide2: 'local:iso/alpine-virt-3.22.iso,media=cdrom' } }),
   },
   {
+    kind: 'ha-cannot-migrate',
+    says: /pve1 would not finish shutting down: HA could not migrate VM 189 .* because of amd-sev/,
+    plant(sim) {
+      configOf(sim).options.ha = 'shutdown_policy=migrate'
+      addSoundVm(sim, 189, { state: 'ha', keys: { 'amd-sev': 'type=std' } })
+    },
+  },
+  {
     kind: 'bridge-missing',
     says: /net0 of VM 190 .* bridge vmbr7, which is missing on pve1/,
     plant: (sim) => addSoundVm(sim, 190, { keys: { net0: 'virtio,bridge=vmbr7' } }),

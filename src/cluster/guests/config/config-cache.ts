@@ -19,7 +19,7 @@ import type { ConfigStore, StoredConfig } from './config-store.ts'
 
 const numberedKeys = /^(?:ide|sata|scsi|virtio|mp|unused|efidisk|tpmstate|net|ipconfig)\d+$/
 const deviceKeys = /^(?:hostpci|usb|serial|parallel|dev|virtiofs)\d+$/
-const otherKeys = /^(?:rootfs|agent|balloon|cicustom|cores|cpu|hookscript|memory|onboot|sockets|template)$/
+const otherKeys = /^(?:rootfs|agent|balloon|cicustom|cores|cpu|hookscript|machine|memory|onboot|sockets|template)$/
 const isStoredKey = (key: string): boolean => numberedKeys.test(key) || deviceKeys.test(key) || otherKeys.test(key)
 
 /** How much work `readGuestConfigs` may spend. The times are in milliseconds since it began. */

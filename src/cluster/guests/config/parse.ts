@@ -52,6 +52,9 @@ export interface ParsedConfig {
   cores: number | 'all'
   sockets: number
   cpuType: string
+  /** A VM's machine type, such as `q35` or `pc-q35-9.2`. Empty for the default. */
+  machine: string
+  hasVncClipboard: boolean
   memoryMiB: number
   /** The lowest amount of memory that ballooning can shrink a VM to. */
   minMemoryMiB: number
@@ -91,6 +94,14 @@ export const storagesInUse = (config: GuestConfig): { key: string; storage: stri
     return [{ key: drive.key, storage: drive.storage, cdrom: isCdrom }]
   })
 
+/** Returns how many threads a node needs to start the guest. That is 0 for a container, whose `cores` is only a cap. */
+export function countVcpus(config: GuestConfig): number {
+  const { cores, sockets } = parseConfig(config)
+  return cores === 'all' || isContainerConfig(config) ? 0 : cores * sockets
+}
+
+export const isContainerConfig = ({ rootfs }: GuestConfig): boolean => rootfs !== undefined
+
 function parseValues(config: GuestConfig): ParsedConfig {
   const drives = parseDrives(config)
   const disks = drives.filter((drive): drive is Disk => ['disk', 'efi', 'tpm'].includes(drive.kind))
@@ -116,6 +127,8 @@ function parseValues(config: GuestConfig): ParsedConfig {
     cores: parseCores(config),
     sockets: Number(config.sockets ?? 1),
     cpuType: parseOptions(config.cpu, 'cputype').cputype ?? defaultCpuType,
+    machine: parseOptions(config.machine, 'type').type ?? '',
+    hasVncClipboard: parseOptions(config.vga, 'type').clipboard === 'vnc',
     memoryMiB,
     // If `balloon` is 0 (off) or isn't set, the memory never shrinks.
     minMemoryMiB: Number(config.balloon) || memoryMiB,
@@ -143,10 +156,9 @@ function findSystemDisk(disks: readonly Disk[], preferredKeys: readonly string[]
   return preferred[0] ?? disks.find(({ kind }) => kind === 'disk')
 }
 
-function parseCores({ cores, rootfs }: GuestConfig): ParsedConfig['cores'] {
-  if (cores !== undefined) return Number(cores)
-  const isContainer = rootfs !== undefined
-  return isContainer ? 'all' : 1
+function parseCores(config: GuestConfig): ParsedConfig['cores'] {
+  if (config.cores !== undefined) return Number(config.cores)
+  return isContainerConfig(config) ? 'all' : 1
 }
 
 /** Rebuilds the `lxc.*` lines. The API returns them as key-value pairs, which `GuestConfig` stores as a JSON string. */

@@ -15,7 +15,8 @@ import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
 import { allowedNodes, listSeparatedSids, preferredNodes } from '../affinity.ts'
 import { type ClusterModel, type ModelGuest, openNodesOf } from '../cluster-model.ts'
-import { findObstacles, localDisksOf, type MigrationFacts } from '../migration.ts'
+import { localDisksOf, type MigrationFacts } from '../migration.ts'
+import { findObstacles } from '../obstacles/find-obstacles.ts'
 import { predictMoves } from '../prediction/settle.ts'
 import type { StayingGuest } from './drain.ts'
 import type { MoveFromNode } from './planned-move.ts'
@@ -69,7 +70,7 @@ export function planReturn(
     // With failback, HA only leaves a guest on its most preferred nodes. Without it, any allowed node will do.
     const acceptableNodes = (hasFailback ? preferredNodes : allowedNodes)(model.affinities, sid, openNodes)
 
-    const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
+    const [obstacle] = findObstacles(facts.snapshot, guest, node, { isAllowed: true })
     const why = closedReason ?? findReasonToStay(model, guest) ?? obstacle?.why
     // The guest has failback enabled, but isn't on one of its preferred nodes.
     const isMisplaced = hasFailback && !acceptableNodes.includes(guest.node)

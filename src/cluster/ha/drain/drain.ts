@@ -20,7 +20,8 @@ import {
   type ModelGuest,
   openNodesOf,
 } from '../cluster-model.ts'
-import { findObstacles, localDisksOf, type MigrationFacts } from '../migration.ts'
+import { localDisksOf, type MigrationFacts } from '../migration.ts'
+import { findObstacles } from '../obstacles/find-obstacles.ts'
 import { type Prediction, predictNodeLoss } from '../prediction/impact.ts'
 import { indexModel } from '../prediction/model-index.ts'
 import { predictMoves } from '../prediction/settle.ts'
@@ -227,7 +228,7 @@ function fitsNodeInMaintenance(context: DrainContext, guest: ModelGuest): boolea
 }
 
 function listObstacles({ facts, mayCopyDisks }: DrainContext, guest: ModelGuest, target: string) {
-  return findObstacles(facts, guest, target, { isAllowed: mayCopyDisks })
+  return findObstacles(facts.snapshot, guest, target, { isAllowed: mayCopyDisks })
 }
 
 /**

@@ -10,7 +10,8 @@ import { getLanguage, interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
 import { warnOfMemoryShortage } from '../memory-shortage.ts'
-import { findObstacles, type MigrationFacts } from '../migration.ts'
+import type { MigrationFacts } from '../migration.ts'
+import { findObstacles } from '../obstacles/find-obstacles.ts'
 import type { PredictedMove } from '../prediction/settle.ts'
 import { failoverTexts } from './texts.ts'
 
@@ -49,7 +50,7 @@ export function checkMigrations(
 
     // HA picks one of the targets by load, so check them all. `isAllowed` means that local disks may be copied.
     const obstacles = targets.flatMap((target) =>
-      findObstacles(facts, guest, target, { isAllowed: true }).map((obstacle) => ({ ...obstacle, target })),
+      findObstacles(facts.snapshot, guest, target, { isAllowed: true }).map((obstacle) => ({ ...obstacle, target })),
     )
     for (const why of new Set(obstacles.map((obstacle) => obstacle.why))) {
       if (why === 'unknown') {

@@ -23,6 +23,7 @@ import {
 import { type ClusterModel, type ModelGuest, openNodesOf } from '../cluster-model.ts'
 import { conflictsWith, findConflicts } from '../conflicts.ts'
 import type { MigrationFacts } from '../migration.ts'
+import { mayHaveSnapshots } from '../obstacles/migration-details.ts'
 import { predictMoves } from '../prediction/settle.ts'
 import { type FailoverGap, findFailoverGaps } from './gaps.ts'
 
@@ -82,11 +83,7 @@ function listUsableNodes(model: ClusterModel, { node, startBlockers }: ModelGues
 }
 
 /** Proposes moving local disks to shared storage and ejecting ISO images that other nodes don't have. */
-function proposeDriveFixes(
-  model: ClusterModel,
-  { snapshot, withSnapshots }: MigrationFacts,
-  guest: ModelGuest,
-): Candidate[] {
+function proposeDriveFixes(model: ClusterModel, { snapshot }: MigrationFacts, guest: ModelGuest): Candidate[] {
   const vmid = vmidOfSid(guest.sid)
   const config = snapshot.configs.get(vmid)
   const guestResource = snapshot.ha.guests.find((candidate) => sidOf(candidate) === guest.sid)
@@ -97,7 +94,7 @@ function proposeDriveFixes(
   for (const blocker of guest.startBlockers) {
     const { key } = blocker.values
     // Proxmox can't remove a disk with snapshots from its old storage, so we don't propose moving it.
-    const isMovable = blocker.code === 'ha-local-disk' && !withSnapshots.has(vmid)
+    const isMovable = blocker.code === 'ha-local-disk' && !mayHaveSnapshots(snapshot, vmid)
     const target = isMovable ? findDiskMoveTarget({ guest: guestResource, config }, key, snapshot.ha) : undefined
 
     if (target) lines.add(`vm disk move ${vmid} ${key} storage:${target.storage}`)

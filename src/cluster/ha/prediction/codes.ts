@@ -19,6 +19,9 @@ export const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
   'ha-no-replica': 'no-replica',
   'ha-bridge': 'bridge',
   'ha-mapping': 'mapping',
+  'ha-content': 'content',
+  'ha-threads': 'threads',
+  'ha-machine': 'machine',
   'ha-start-unknown': 'start-unknown',
 }
 
@@ -31,7 +34,8 @@ export const hasNoTarget = ({ code }: Pick<Prediction, 'code'>): boolean =>
 export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean {
   // `codeByBlocker` includes these two, but they stand for the HA state `error` and for details that we couldn't read.
   if (code === 'in-error' || code === 'start-unknown') return false
-  // The first three mean that a mapped device prevents a live migration, that HA may pick a node where the guest can't
-  // start, and that HA has to copy a local disk first.
-  return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)
+  // These mean that something prevents a migration, that HA may pick a node where the guest can't start, and that HA
+  // has to copy a local disk first.
+  const otherCodes = ['mapped-live', 'cannot-migrate', 'may-not-start', 'copies-disk']
+  return [...otherCodes, ...Object.values(codeByBlocker)].includes(code)
 }

@@ -10,6 +10,7 @@ import type { Reason } from '../../../core/observed.ts'
 import type { HaObstacle } from '../../guests/site-advice.ts'
 import { computeQuorum, type Quorum, quorumWithout } from '../../hosts/quorum.ts'
 import { type ClusterModel, votersOf } from '../cluster-model.ts'
+import type { Obstacle } from '../obstacles/obstacle.ts'
 import { type OutlookGuest, type RecoveryTime, recoveryTime } from './forecast.ts'
 import { indexModel } from './model-index.ts'
 import { predictGuests } from './predict-guests.ts'
@@ -72,6 +73,8 @@ export interface Prediction {
   reason?: Reason
   /** Set if the shutdown wouldn't finish, because HA would try to migrate the guest first and find no node. */
   blocksShutdown?: true
+  /** What prevents the migration, for the codes `cannot-migrate` and `may-not-migrate`. */
+  obstacle?: Obstacle['why']
   /** Set if the target node may not have enough memory for the guest. */
   tight?: true
   /** Set if the recovery depends on a QDevice vote that we couldn't read. */

@@ -10,6 +10,7 @@ import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
 import { listCompanions } from '../affinity.ts'
 import type { ClusterModel, ModelGuest } from '../cluster-model.ts'
+import type { Obstacle } from '../obstacles/obstacle.ts'
 import { codeByBlocker } from './codes.ts'
 import { explainRecovery, predictWithoutTarget } from './explain-target.ts'
 import type { Prediction } from './impact.ts'
@@ -49,7 +50,12 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
     if (blocker?.code === 'ha-start-unknown')
       return { outcome: 'unknown', code: 'start-unknown', values: { ...blocker.values, to: targets.join(', ') } }
   }
-  if (!hasArrived) return predictFailedStart(guest, blockers, service, failure)
+  if (!hasArrived) {
+    const result = predictFailedStart(guest, blockers, service, failure)
+    // HA repeats a failed migration for ever, and the node waits for it.
+    if (isMigration && result.outcome === 'down' && sid.startsWith('vm:')) result.blocksShutdown = true
+    return result
+  }
 
   // The guest may have to stay together with other guests. If the scheduler puts those on a node where this guest
   // cannot start, HA moves it back to that node after each failed start, so the outcome is unknown.
@@ -115,27 +121,18 @@ function predictFailedStart(
   return result
 }
 
-/** Predicts a migration before a shutdown, which a mapped device, a lost disk or a CPU mismatch can make fail. */
+/** Predicts a migration before a shutdown, which Proxmox may refuse or a CPU mismatch can make fail. */
 function predictMigration(
   model: ClusterModel,
   guest: ModelGuest,
   targets: readonly string[],
   destination: Partial<Prediction>,
 ): GuestResult {
-  const [key] = guest.offlineOnlyDevices ?? []
-  if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key }, ...toTargetFields(targets) }
+  // `findCpuRisk` covers the obstacles of the key `cpu`.
+  const obstacles = targets.flatMap((node) => guest.obstaclesByNode?.get(node)?.find(({ key }) => key !== 'cpu') ?? [])
+  if (obstacles.length > 0) return predictRefusal(obstacles, targets)
 
   const outcome = guest.sid.startsWith('ct:') ? 'relocates' : 'migrates'
-  const lostDisk = guest.lostDrives?.find(({ cdrom }) => !cdrom)
-  if (lostDisk && outcome === 'migrates') {
-    return {
-      outcome: 'down',
-      code: 'disk-lost',
-      values: { key: lostDisk.key, storage: lostDisk.storage },
-      blocksShutdown: true,
-    }
-  }
-
   const cpuRisk = findCpuRisk(model, guest, [guest.node], targets)
   if (cpuRisk) return { outcome: 'unknown', code: cpuRisk, ...toTargetFields(targets) }
 
@@ -143,6 +140,18 @@ function predictMigration(
   const [localDisk] = targets.flatMap((node) => findBlocker(guest.startBlockers, node) ?? [])
   if (localDisk) return { outcome, code: 'copies-disk', values: localDisk.values, ...destination }
   return { outcome, code: outcome, ...destination }
+}
+
+/** Describes a migration that Proxmox refuses. `obstacles` has one entry for each blocked target. */
+function predictRefusal(obstacles: readonly Obstacle[], targets: readonly string[]): GuestResult {
+  const { why, key, storage } = obstacles[0]!
+  const result = { values: { key, storage }, ...toTargetFields(targets) }
+
+  const isCertain = obstacles.length === targets.length && obstacles.every((obstacle) => obstacle.why !== 'unknown')
+  if (!isCertain) return { ...result, outcome: 'unknown', code: 'may-not-migrate', obstacle: why }
+  if (why === 'mapped-live' || why === 'disk-lost')
+    return { ...result, outcome: 'down', code: why, blocksShutdown: true }
+  return { ...result, outcome: 'down', code: 'cannot-migrate', obstacle: why, blocksShutdown: true }
 }
 
 /** Returns the risk of live-migrating a VM with CPU type `host` from any source to any target, if there is one. */
@@ -168,7 +177,11 @@ function predictFailback(
 ): Partial<Prediction> {
   const { node: home } = afterReturn.get(guest.sid)!
   if (home === afterLoss.get(guest.sid)!.node) return {}
-  if (guest.offlineOnlyDevices?.length) return { home, failbackRisk: 'mapped-live' }
+
+  // Of the obstacles on the way from the guest's own node, these also apply to the way back.
+  for (const { why } of guest.obstaclesByNode?.get(targets[0]!) ?? []) {
+    if (why === 'mapped-live' || why === 'offline-only') return { home, failbackRisk: why }
+  }
 
   // A VM keeps the CPU features of the node on which it was started.
   const startNodes = action === 'migrate' ? [guest.node] : targets

@@ -81,6 +81,12 @@ export const impactEn = {
       'Its {key} uses the mapping {storage}, which has no entry for {nodes}. HA would try {to}, where it could not start.',
     bridge:
       'Its {key} uses the bridge {storage}, which is missing on {nodes}. HA would try {to}, where it could not start.',
+    content:
+      'Its {key} is on {storage}, which no longer allows that content. HA would try {to}, where it could not start.',
+    threads: 'It has {storage}, more than the threads of {nodes}. HA would try {to}, where it could not start.',
+    machine: 'QEMU on {nodes} is too old for its machine type {storage}. HA would try {to}, where it could not start.',
+    'cannot-migrate': 'HA could not migrate it to {to}: {why}',
+    'may-not-migrate': 'Its migration to {to} may fail: {why}',
     'mapped-live':
       'Its mapped device {key} prevents the live migration to {to}. Shut it down first: vm shutdown {guest}',
     cpu: 'Its CPU type is host, and {to} lacks features of this CPU: its live migration can fail or crash it. Shut it down first: vm shutdown {guest}',
@@ -106,6 +112,7 @@ export const impactEn = {
     cpu: 'The failback can fail or crash it: its CPU type is host, and {home} lacks features of the CPU of {to}.',
     'cpu-unknown': 'Whether it survives the failback is unknown: its CPU type is host, and a CPU cannot be read.',
     'mapped-live': 'The failback would fail: its mapped device prevents a live migration to {home}.',
+    'offline-only': 'The failback would fail: a setting prevents its live migration to {home}.',
   },
   kinds: {
     shutdown: 'graceful shutdown',
@@ -258,6 +265,13 @@ export const impactEs = defineTranslation(impactEn, {
     passthrough: 'Usa un dispositivo de {node} ({key}). HA probaría {to}, donde no se podría iniciar.',
     'no-replica': 'Su {key} en {storage} no tiene réplica en {nodes}. HA probaría {to}, donde no se podría iniciar.',
     mapping: 'Su {key} usa el mapeo {storage}, que no incluye a {nodes}. HA probaría {to}, donde no se podría iniciar.',
+    content:
+      'Su {key} está en {storage}, que ya no admite ese contenido. HA probaría {to}, donde no se podría iniciar.',
+    threads: 'Tiene {storage}, más que los hilos de {nodes}. HA probaría {to}, donde no se podría iniciar.',
+    machine:
+      'QEMU en {nodes} es muy antiguo para su tipo de máquina {storage}. HA probaría {to}, donde no se podría iniciar.',
+    'cannot-migrate': 'HA no podría migrarlo a {to}: {why}',
+    'may-not-migrate': 'Su migración a {to} puede fallar: {why}',
     bridge: 'Su {key} usa el bridge {storage}, que falta en {nodes}. HA probaría {to}, donde no se podría iniciar.',
     'mapped-live':
       'Su dispositivo mapeado {key} impide la migración en vivo a {to}. Apágala primero: vm shutdown {guest}',
@@ -282,6 +296,7 @@ export const impactEs = defineTranslation(impactEn, {
     cpu: 'El failback puede fallar o colgarla: su tipo de CPU es host, y a {home} le faltan funciones de la CPU de {to}.',
     'cpu-unknown': 'No se sabe si sobrevive al failback: su tipo de CPU es host, y no se puede leer una CPU.',
     'mapped-live': 'El failback fallaría: su dispositivo mapeado impide la migración en caliente a {home}.',
+    'offline-only': 'El failback fallaría: un ajuste impide su migración en caliente a {home}.',
   },
   kinds: {
     shutdown: 'apagado ordenado',

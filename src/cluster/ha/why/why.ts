@@ -339,6 +339,9 @@ const reasonByBlocker: Record<StartBlocker['code'], WhyReason['code']> = {
   'ha-passthrough': 'device-lacking',
   'ha-bridge': 'bridge-lacking',
   'ha-mapping': 'mapping-lacking',
+  'ha-content': 'content-lacking',
+  'ha-threads': 'threads-lacking',
+  'ha-machine': 'machine-lacking',
   'ha-start-unknown': 'start-unknown',
 }
 

@@ -67,6 +67,9 @@ const hiddenFaults: readonly ReasonCode[] = [
   'device-lacking',
   'bridge-lacking',
   'mapping-lacking',
+  'content-lacking',
+  'threads-lacking',
+  'machine-lacking',
 ]
 
 /** Reasons that would make the advice "Nothing to do" wrong. */

@@ -32,13 +32,14 @@ function listVisibleJobs(ctx: Context): [id: string, job: ReplicationJob][] {
 
 function listJobs(ctx: Context): Json {
   const { config } = ctx
-  return listVisibleJobs(ctx).map(([id, { guest, target, isDisabled }]) => ({
+  return listVisibleJobs(ctx).map(([id, { guest, target, isDisabled, isBeingRemoved }]) => ({
     id,
     guest,
     target,
     type: 'local',
     source: config.guests.get(guest)?.node,
     disable: isDisabled ? 1 : undefined,
+    remove_job: isBeingRemoved ? 'full' : undefined,
   }))
 }
 

@@ -22,6 +22,7 @@ import { baseName, volumePath } from '../storage/storage-types.ts'
 import { createVolume, discardVolumes, imageName } from '../storage/storage-volumes.ts'
 import { editGuest } from './guest-configs.ts'
 import type { Migration } from './migration.ts'
+import { checkTransfer } from './migration-checks.ts'
 
 /** The throughput of a gigabit link. */
 export const BYTES_PER_SECOND = 112 * MIB
@@ -29,6 +30,8 @@ export const BYTES_PER_SECOND = 112 * MIB
 export interface LocalDisk {
   key: string
   volid: string
+  /** Whether QEMU copies the disk while the VM runs. */
+  isMirrored?: boolean
   /** The volume on the target node, once it has been created. */
   copy?: FoundVolume
 }
@@ -61,6 +64,9 @@ const logTarget = ({ log }: Migration, { volid, copy }: LocalDisk) =>
 export async function copyOffline(migration: Migration, disks: LocalDisk[]) {
   for (const disk of disks) {
     await migration.sleep(1)
+    const from = requireVolume(migration.place, disk.volid).entry
+    checkTransfer(from, requireEnabledStorage(onTarget(migration), migration.mapping(from.storage)), disk.volid)
+
     const { volid, volume } = await createCopy(migration, disk)
     // A `subvol` is a container's directory tree rather than a disk image, so there is no `dd` copy to imitate.
     if (volume.format !== 'subvol') await copyWithDd(migration, volume.size)

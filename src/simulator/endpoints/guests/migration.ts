@@ -17,6 +17,8 @@ type StorageMap = (storage: string) => string
 
 export interface MigrationOptions {
   withLocalDisks?: boolean
+  /** Whether root has passed `force`, as HA always does. */
+  isForced?: boolean
   mapping?: StorageMap
 }
 
@@ -90,7 +92,7 @@ export function newMigration(
   vmid: number,
   target: SimNode,
   task: TaskHandle,
-  { withLocalDisks = false, mapping = storageMap(undefined) }: MigrationOptions,
+  { withLocalDisks = false, isForced = false, mapping = storageMap(undefined) }: MigrationOptions,
 ): Migration {
   const { clock } = place.sim
   const startedAt = clock.now()
@@ -101,6 +103,7 @@ export function newMigration(
     target,
     task,
     withLocalDisks,
+    isForced,
     mapping,
     running: place.node.processes.has(vmid),
     log: (line) => task.log(`${logTime(place.node, clock.now())} ${line}`),

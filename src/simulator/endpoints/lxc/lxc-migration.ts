@@ -11,7 +11,7 @@
 
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
-import { isMarkedShared, isPath, listDisks, listMounts, listUnusedDisks } from '../../model/drives.ts'
+import { isMarkedShared, isPath, isVolume, listDisks, listMounts, listUnusedDisks } from '../../model/drives.ts'
 import type { NodeContext, SimNode } from '../../model/model.ts'
 import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
 import { bit, type Context, type Routes } from '../../requests/router.ts'
@@ -30,10 +30,12 @@ import {
   requireTargetNode,
   storageMap,
 } from '../guests/migration.ts'
+import { checkStorages, exportsSnapshots, findBaseName, findOwner, listReferences } from '../guests/migration-checks.ts'
 import { copyOffline, deleteCopies, deleteSources, type LocalDisk, useCopies } from '../guests/migration-disks.ts'
 import { launch, powerDown } from '../qemu/qemu-process.ts'
 import { findStorage, splitVolid } from '../storage/storage-access.ts'
 import { isShared } from '../storage/storage-types.ts'
+import { checkContainerNets } from './lxc-power.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/lxc/{vmid}/migrate': showPreconditions,
@@ -100,10 +102,23 @@ export const containerMigration =
       if (localBindMount)
         throw abortMigration(migration, `cannot migrate local bind mount point '${localBindMount.key}'`)
 
+      try {
+        checkMountStorages(migration)
+      } catch (error) {
+        throw abortMigration(migration, (error as Error).message)
+      }
+
       await connect(migration, { type: 'lxc', vmid })
       await moveContainer(migration, shutdownSeconds)
       migration.log(`migration finished successfully (${migration.duration()})`)
     })
+
+function checkMountStorages({ place, vmid, target, mapping }: Migration): void {
+  const guest = findGuest(place, vmid, 'lxc')
+  for (const { drive } of [...listDisks(guest.keys), ...listUnusedDisks(guest.keys)]) {
+    checkStorages(place.node.config, guest, drive.file, { source: guest.node, target: target.name, mapping })
+  }
+}
 
 async function moveContainer(migration: Migration, shutdownSeconds = 0) {
   const { place, vmid, target, running, task, log } = migration
@@ -148,18 +163,51 @@ async function moveContainer(migration: Migration, shutdownSeconds = 0) {
 
   if (!running) return
   log('start container on target node')
-  launch({ sim: place.sim, node: target }, findGuest({ node: target }, vmid, 'lxc'))
+  const onTarget = { sim: place.sim, node: target }
+  const guest = findGuest(onTarget, vmid, 'lxc')
+  try {
+    checkContainerNets(onTarget, guest, task)
+  } catch (error) {
+    log(`ERROR: ${(error as Error).message}`)
+    throw fail('migration problems')
+  }
+  launch(onTarget, guest)
 }
 
+/** Returns the volumes to copy to the target. If any can't be migrated, logs all problems and then throws. */
 function findLocalVolumes({ place, vmid, target, log }: Migration): LocalDisk[] {
+  const { config } = place.node
   const guest = findGuest(place, vmid, 'lxc')
-  const replicated = replicatedVolumes(place.node.config, guest, target.name)
+  const replicated = replicatedVolumes(config, guest, target.name)
+  const disks: LocalDisk[] = []
+  const problems: string[] = []
 
-  const disks = [...listDisks(guest.keys), ...listUnusedDisks(guest.keys)]
-    .filter(({ drive }) => !replicated.includes(drive.file))
-    .map(({ key, drive }) => ({ key, volid: drive.file }))
-    .filter(({ volid }) => !isShared(findStorage(place.node.config, splitVolid(volid)[0])))
+  for (const { key, drive, isInSnapshot } of listReferences(guest)) {
+    if (!isVolume(drive)) continue
+    const volid = drive.file
+    const entry = findStorage(config, splitVolid(volid)[0])
+    if (isShared(entry)) continue
+
+    const problem = findVolumeProblem(vmid, volid, { keepsSnapshots: !isInSnapshot || exportsSnapshots(entry, volid) })
+    if (problem) problems.push(`can't migrate local volume '${volid}': ${problem}`)
+    if (!replicated.includes(volid)) disks.push({ key, volid })
+  }
 
   for (const { volid } of disks) log(`found local volume '${volid}' (in current VM config)`)
+  for (const problem of problems) log(problem)
+  if (problems.length > 0) throw fail(`can't migrate CT - check log`)
   return disks
+}
+
+function findVolumeProblem(
+  vmid: number,
+  volid: string,
+  { keepsSnapshots }: { keepsSnapshots: boolean },
+): string | undefined {
+  const owner = findOwner(volid)
+  if (owner !== vmid) return `owned by other guest (owner = ${owner})`
+  if (!keepsSnapshots) return 'non-migratable snapshot exists'
+
+  const base = findBaseName(volid)
+  return base && `clone of '${base}'`
 }

@@ -9,10 +9,12 @@
  */
 
 import { badParams, fail } from '../../base/fault.ts'
-import { listDisks, listUsedStorages } from '../../model/drives.ts'
+import { isNetKey, listDisks, listUsedStorages } from '../../model/drives.ts'
+import type { GuestConfig } from '../../model/guests.ts'
 import type { NodeContext } from '../../model/model.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
-import type { TaskRun } from '../../system/tasks.ts'
+import type { TaskHandle, TaskRun } from '../../system/tasks.ts'
+import { checkMtu, findPlugError } from '../guests/guest-bridges.ts'
 import { checkLock, findGuest } from '../guests/guest-configs.ts'
 import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
@@ -44,10 +46,25 @@ export const containerStart =
       // These calls throw if a storage is unavailable or a volume is missing.
       for (const storage of listUsedStorages(guest.keys)) activate(context, requireEnabledStorage(context, storage))
       for (const { drive } of listDisks(guest.keys)) requireVolume(context, drive.file)
+      checkContainerNets(context, guest, task)
 
       await task.sleep(2)
       launch(context, guest)
     })
+
+/** Throws if a network card can't be connected on this node. LXC's hook only writes the cause to the log. */
+export function checkContainerNets({ node }: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>): void {
+  for (const [key, value] of Object.entries(guest.keys)) {
+    if (!isNetKey(key)) continue
+    checkMtu(node, 'lxc', key, String(value))
+
+    const message = findPlugError(node, String(value))
+    if (message === undefined) continue
+    task.log(message)
+    task.log('run_buffer: 571 Script exited with status 2')
+    throw fail(`startup for container '${guest.vmid}' failed`)
+  }
+}
 
 function start(ctx: Context) {
   checkQuorum(ctx)

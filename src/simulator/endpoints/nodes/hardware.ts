@@ -5,6 +5,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { NodeCertificate } from '../../model/model.ts'
 import type { Context, Routes } from '../../requests/router.ts'
+import { getQemuVersion, isOlderMachine } from '../qemu/qemu-machine.ts'
 import { routes as apt } from './apt.ts'
 
 export const routes: Routes = {
@@ -96,8 +97,9 @@ const MACHINE_CHANGES: Record<string, string> = {
 const MACHINE_VERSIONS =
   '10.0+pve1 10.0 9.2+pve1 9.2 9.1 9.0 8.2 8.1 8.0 7.2 7.1 7.0 6.2 6.1 6.0 5.2 5.1 5.0 4.2 4.1+pve2 4.1+pve1 4.1 4.0 3.1 3.0 2.12 2.11 2.10 2.9 2.8 2.7 2.6 2.5 2.4'
 
-function listMachines() {
-  return MACHINE_VERSIONS.split(' ').flatMap((version) =>
+function listMachines(ctx: Context) {
+  const versions = MACHINE_VERSIONS.split(' ').filter((version) => !isOlderMachine(getQemuVersion(ctx), version))
+  return versions.flatMap((version) =>
     ['q35', 'i440fx'].map((type) => ({
       id: `pc-${type}-${version}`,
       type,

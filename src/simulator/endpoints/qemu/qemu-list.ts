@@ -88,6 +88,7 @@ async function currentStatus(ctx: Context): Promise<Json> {
   return {
     ...showVm(ctx, guest, readPressure(ctx)),
     qmpstatus: qmpStatus(ctx, guest),
+    'running-machine': ctx.node.processes.get(guest.vmid)?.machine,
     ha: haStatus(ctx, guest),
     agent: hasAgent(guest.keys) ? 1 : undefined,
     serial: guest.keys.serial0 === undefined ? undefined : 1,

@@ -19,9 +19,11 @@ import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { checkLock, findGuest } from '../guests/guest-configs.ts'
 import { haMigrate, haSid } from '../guests/guest-ha.ts'
 import { otherNodes, readHaConstraints, requireTargetNode, storageMap } from '../guests/migration.ts'
-import { findStorage, findVolume, splitVolid, storageOn } from '../storage/storage-access.ts'
+import { checkStorages, listReferences } from '../guests/migration-checks.ts'
+import { findStorage, findVolume, splitVolid } from '../storage/storage-access.ts'
 import { isShared } from '../storage/storage-types.ts'
-import { listVolumes, localDevices, migrateWorker } from './qemu-migration.ts'
+import { migrateWorker } from './qemu-migration.ts'
+import { checkReplicationTarget, localDevices } from './qemu-migration-checks.ts'
 import { checkRootOnly } from './qemu-rights.ts'
 
 export const routes: Routes = {
@@ -86,7 +88,7 @@ const storagesIn = (keys: ConfigKeys) => {
  * `cdrom` stands for the node's physical drive.
  */
 function localDisks(ctx: Context, guest: GuestConfig): Json[] {
-  return listVolumes(guest).flatMap(({ key, drive, pending }) => {
+  return listReferences(guest).flatMap(({ key, drive, use }) => {
     const isPhysical = drive.file === 'cdrom'
     if (!isPhysical && !isVolume(drive)) return []
     if (isVolume(drive) && isShared(findStorage(ctx.config, splitVolid(drive.file)[0]))) return []
@@ -97,12 +99,12 @@ function localDisks(ctx: Context, guest: GuestConfig): Json[] {
       drivename: isUnused ? undefined : key,
       size: isVolume(drive) && !isUnused ? findVolume(ctx, drive.file)?.volume.size : undefined,
       cdrom: bit(isCdrom(drive) && !isCloudinit(drive)),
-      is_attached: bit(!isUnused && !pending),
+      is_attached: bit(use === 'attached'),
       is_unused: bit(isUnused),
       is_cloudinit: bit(isCloudinit(drive)),
       is_tpmstate: bit(key === 'tpmstate0'),
-      referenced_in_pending: pending ? 1 : undefined,
-      is_vmstate: 0,
+      referenced_in_pending: use === 'pending change' ? 1 : undefined,
+      is_vmstate: bit(key === 'vmstate'),
       shared: 0,
       replicate: 1,
     }
@@ -116,15 +118,20 @@ function migrate(ctx: Context): Json {
 
   const guest = findGuest(ctx, vmid)
   checkLock(guest)
-  if (ctx.node.processes.has(vmid) && !ctx.flag('online')) throw fail(`can't migrate running VM without --online`)
+  const isForced = ctx.flag('force')
+  if (ctx.node.processes.has(vmid)) {
+    if (!ctx.flag('online')) throw fail(`can't migrate running VM without --online`)
+    if (!isForced) checkReplicationTarget(ctx.config, guest, target.name)
+  }
 
   const mapping = storageMap(ctx.optStr('targetstorage'))
-  // Throws unless each storage, after mapping, is enabled on the target.
-  for (const storage of storagesIn(guest.keys)) storageOn(ctx.config, mapping(storage), target.name)
+  const ends = { source: guest.node, target: target.name, mapping }
+  for (const { drive } of listDrives(guest.keys))
+    if (isVolume(drive)) checkStorages(ctx.config, guest, drive.file, ends)
 
   const sid = haSid(ctx)
   if (sid !== undefined) return haMigrate(ctx, sid, target.name)
 
   const withLocalDisks = ctx.flag('with-local-disks')
-  return ctx.task('qmigrate', vmid, migrateWorker(ctx, vmid, target, { withLocalDisks, mapping }))
+  return ctx.task('qmigrate', vmid, migrateWorker(ctx, vmid, target, { withLocalDisks, isForced, mapping }))
 }

@@ -12,22 +12,9 @@
 
 import { fail } from '../../base/fault.ts'
 import { MIB, renderBytes } from '../../base/sizes.ts'
-import {
-  type DriveEntry,
-  isCdrom,
-  isCloudinit,
-  isMarkedShared,
-  isPath,
-  isUnusedKey,
-  isVolume,
-  listDrives,
-  listUnusedDisks,
-  parseDrive,
-} from '../../model/drives.ts'
-import { bootTimeOf, type ConfigKeys, type GuestConfig } from '../../model/guests.ts'
-import { listMappedDevices, unmappedDevicesOn } from '../../model/mappings.ts'
+import { bootTimeOf } from '../../model/guests.ts'
 import { isPve9, type NodeContext, type SimNode } from '../../model/model.ts'
-import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
+import { moveGuest } from '../../model/replication.ts'
 import { guestFigures, saveReportedFigures } from '../../model/stats.ts'
 import { isBlockedByStorage } from '../../model/storages.ts'
 import { canCleanUp, isInterrupted, type TaskRun } from '../../system/tasks.ts'
@@ -45,10 +32,10 @@ import {
   mirrorOnline,
   useCopies,
 } from '../guests/migration-disks.ts'
-import { findStorage, splitVolid } from '../storage/storage-access.ts'
 import { waitInSteps } from '../storage/storage-copy.ts'
-import { isShared } from '../storage/storage-types.ts'
+import { checkVm, findLocalDisks, localDevices } from './qemu-migration-checks.ts'
 import { launch } from './qemu-process.ts'
+import { checkHost } from './qemu-start-checks.ts'
 
 /**
  * Returns the body of the task, which migrates the VM live if it is running. If it fails before the configuration has
@@ -92,12 +79,9 @@ async function prepare(migration: Migration): Promise<LocalDisk[]> {
       return edited
     })
 
-    const devices = localDevices(guest)
-    if (devices.length > 0) throw fail(`can't migrate VM which uses local devices: ${devices.join(', ')}`)
-    checkMappedDevices(migration, guest)
-
+    checkVm(migration, guest)
     disks.push(...findLocalDisks(migration, guest))
-    const offlineDisks = disks.filter((disk) => !isMirrored(migration, disk))
+    const offlineDisks = disks.filter(({ isMirrored }) => !isMirrored)
     if (offlineDisks.length > 0) log('copying local disk images')
     await copyOffline(migration, offlineDisks)
     return disks
@@ -113,96 +97,14 @@ async function prepare(migration: Migration): Promise<LocalDisk[]> {
   }
 }
 
-function checkMappedDevices({ place, target, running }: Migration, guest: GuestConfig): void {
-  const missing = unmappedDevicesOn(place.node.config, guest, target.name).map(({ key }) => key)
-  if (missing.length > 0) throw fail(`can't migrate to '${target.name}': missing mapped devices ${missing.join(', ')}`)
-
-  const mapped = listMappedDevices(guest).map(({ key }) => key)
-  if (running && mapped.length > 0) {
-    throw fail(`can't migrate running VM which uses mapped devices: ${mapped.join(', ')}`)
-  }
-}
-
-/**
- * Returns the keys of the USB and PCI devices that exist only on this node, which excludes SPICE and mapped devices.
- */
-export const localDevices = ({ keys }: GuestConfig) =>
-  Object.keys(keys).filter((key) => /^(usb|hostpci)\d+$/.test(key) && !/spice|mapping=/.test(String(keys[key])))
-
-/**
- * Returns whether QEMU mirrors the disk while the VM runs. Unused disks and the cloud-init drive are always copied
- * offline, like the disks of a stopped VM.
- */
-const isMirrored = ({ running }: Migration, { key, volid }: LocalDisk) =>
-  running && !isUnusedKey(key) && !isCloudinit(parseDrive(volid))
-
-/** Lists the VM's drives, including those in pending changes, and its unused disks, sorted by volume ID. */
-export function listVolumes({ keys, pending }: GuestConfig): (DriveEntry & { pending: boolean })[] {
-  const pendingKeys = Object.fromEntries(Object.entries(pending).filter(([, value]) => value !== null)) as ConfigKeys
-  const currentVolumes = [...listDrives(keys), ...listUnusedDisks(keys)].map((entry) => ({ ...entry, pending: false }))
-  const pendingVolumes = listDrives(pendingKeys).map((entry) => ({ ...entry, pending: true }))
-  return [...currentVolumes, ...pendingVolumes].sort((a, b) => (a.drive.file < b.drive.file ? -1 : 1))
-}
-
-/**
- * Returns the disks that have to be copied to the target. If any can't be migrated, logs all problems and then throws.
- */
-function findLocalDisks(migration: Migration, guest: GuestConfig): LocalDisk[] {
-  const { place, log } = migration
-  const disks: LocalDisk[] = []
-  const problems: string[] = []
-  const replicated = replicatedVolumes(place.node.config, guest, migration.target.name)
-
-  for (const { key, drive, pending } of listVolumes(guest)) {
-    const volid = drive.file
-    if (volid === 'cdrom') problems.push(`can't migrate local cdrom drive`)
-    if (isMarkedShared(drive)) continue
-    if (isPath(drive)) problems.push(`can't migrate local disk '${volid}': local file/device`)
-    if (!isVolume(drive) || disks.some((disk) => disk.volid === volid)) continue
-    if (isShared(findStorage(place.node.config, splitVolid(volid)[0]))) continue
-
-    const disk = { key, volid }
-    // A disk that is replicated to the target needs no copy. If a running VM uses it, `with-local-disks` is still
-    // required.
-    const canUseReplica = replicated.includes(volid) && (migration.withLocalDisks || !isMirrored(migration, disk))
-    if (canUseReplica) {
-      log(`found local, replicated disk '${volid}' (attached)`)
-      continue
-    }
-
-    log(`found local disk '${volid}' (${describeUse({ key, pending })})`)
-    const problem = findDiskProblem(migration, guest, { key, drive })
-    if (problem) problems.push(`can't migrate local disk '${volid}': ${problem}`)
-    else disks.push(disk)
-  }
-
-  for (const problem of problems) log(problem)
-  if (problems.length > 0) throw fail(`Problem found while scanning volumes - can't migrate VM - check log`)
-  return disks
-}
-
-function describeUse({ key, pending }: { key: string; pending: boolean }): string {
-  if (pending) return 'pending change'
-  return isUnusedKey(key) ? 'unused' : 'attached'
-}
-
-/** Returns Proxmox's message for why a local disk can't be migrated, or `undefined` if it can. */
-function findDiskProblem(migration: Migration, guest: GuestConfig, { key, drive }: DriveEntry): string | undefined {
-  if (isCdrom(drive) && !isCloudinit(drive)) return 'local cdrom image'
-  if (!isMirrored(migration, { key, volid: drive.file })) return undefined
-
-  if (!migration.withLocalDisks) return `can't live migrate attached local disks without with-local-disks option`
-  if (guest.snapshots.length > 0) return 'online storage migration not possible if snapshot exists'
-  return undefined
-}
-
 /** Phase 2: starts the VM on the target, and copies first its disks and then its memory. */
 async function migrateLive(migration: Migration, disks: LocalDisk[]) {
-  const mirrored = disks.filter((disk) => isMirrored(migration, disk))
+  const mirrored = disks.filter(({ isMirrored }) => isMirrored)
   const { place, vmid, target, log, sleep } = migration
 
   log(`starting VM ${vmid} on remote node '${target.name}'`)
   await sleep(2)
+  checkTarget(migration)
   await createMirrors(migration, mirrored)
 
   log('start remote tunnel')
@@ -219,8 +121,26 @@ async function migrateLive(migration: Migration, disks: LocalDisk[]) {
   log('set migration parameters')
   log(`start migrate command to unix:/run/qemu-server/${vmid}.migrate`)
 
+  // `force` gets a VM with a PCI device past Proxmox's check, but QEMU can't save the device's state.
+  if (localDevices(findGuest(place, vmid)).some((key) => key.startsWith('hostpci'))) {
+    throw fail(`VM ${vmid} qmp command 'migrate' failed - VFIO migration is not supported in kernel`)
+  }
+
   await copyMemory(migration)
   if (mirrored.length > 0) endMirrors(migration, mirrored)
+}
+
+/** Throws if the VM's process can't start on the target. The target's error is only in the log. */
+function checkTarget({ place, vmid, target, log }: Migration): void {
+  const guest = findGuest(place, vmid)
+  const logFromTarget = (line: string): void => log(`[${target.name}] ${line}`)
+  const { machine } = place.node.processes.get(vmid) ?? {}
+  try {
+    checkHost({ sim: place.sim, node: target }, guest, { log: logFromTarget }, machine)
+  } catch (error) {
+    logFromTarget((error as Error).message)
+    throw fail('remote command failed with exit code 255')
+  }
 }
 
 async function copyMemory(migration: Migration) {
@@ -264,7 +184,12 @@ async function moveConfig(migration: Migration, disks: LocalDisk[]) {
     // Recreate the process on the target. The guest doesn't reboot, so it keeps its boot time and any crash
     // (`trouble`).
     place.node.processes.delete(vmid)
-    launch({ sim: place.sim, node: target }, guest, { paused, bootedAt, trouble: sourceProcess?.trouble })
+    launch({ sim: place.sim, node: target }, guest, {
+      paused,
+      bootedAt,
+      trouble: sourceProcess?.trouble,
+      machine: sourceProcess?.machine,
+    })
   })
 }
 

@@ -21,8 +21,6 @@ import { withGuestLock } from '../guests/guest-locks.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { containerStart } from '../lxc/lxc-power.ts'
 import {
-  checkSnippets,
-  checkStartable,
   kill,
   lacksMonitors,
   launch,
@@ -34,6 +32,7 @@ import {
   waitForCeph,
 } from './qemu-process.ts'
 import { checkRootOnly } from './qemu-rights.ts'
+import { checkSnippets, checkStartable } from './qemu-start-checks.ts'
 import { resumeFromDisk, suspendToDisk } from './qemu-suspend.ts'
 
 export const routes: Routes = {

@@ -1,5 +1,5 @@
 /**
- * Simulates the life cycle of a VM's QEMU process: the checks before it starts, pausing it, and how it ends.
+ * Simulates the life cycle of a VM's QEMU process: its start, pausing it, and how it ends.
  *
  * Nothing is executed. A process is just an entry in `node.processes`, which containers use too. Its `qmpstatus` is
  * QEMU's own state, such as `paused` or `io-error`. The cluster's guest list lags behind by up to ten seconds, so each
@@ -10,23 +10,20 @@
  */
 
 import { fail } from '../../base/fault.ts'
-import { MIB } from '../../base/sizes.ts'
 import { noteAddressesAtStart, noteAddressesAtStop } from '../../harm/addresses.ts'
 import { noteLastWrite, noteStartFromReplica } from '../../harm/replicas.ts'
 import { guestEndMessages, logGuestStart } from '../../logs/guest-messages.ts'
 import { writeLog } from '../../logs/journal.ts'
-import { isCloudinit, isNetKey, isVolume, listDrives, listUsedStorages, parseNet } from '../../model/drives.ts'
+import { listUsedStorages } from '../../model/drives.ts'
 import { getSystemState } from '../../model/guest-system.ts'
 import type { ConfigKeys, GuestConfig, GuestProcess } from '../../model/guests.ts'
-import { unmappedDevicesOn } from '../../model/mappings.ts'
-import { emit, getVisibleConfig, isPve9, isQuorate, type NodeContext, takePid } from '../../model/model.ts'
-import { countCores, currentName, getMemoryBytes, saveReportedFigures } from '../../model/stats.ts'
+import { emit, getVisibleConfig, isQuorate, type NodeContext, takePid } from '../../model/model.ts'
+import { currentName, saveReportedFigures } from '../../model/stats.ts'
 import { backingKey, hasDiskOnFullStorage, isBlockedByStorage, type PoolCondition } from '../../model/storages.ts'
-import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../system/tasks.ts'
-import { findPlugError } from '../guests/guest-bridges.ts'
+import { isTaskRunning, stopTask, type Worker } from '../../system/tasks.ts'
 import { findGuestOnNode, hasTag, requireGuest, requireRunning } from '../guests/guest-configs.ts'
 import { applyPending } from '../guests/guest-update.ts'
-import { activate, findVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
+import { chooseMachine } from './qemu-machine.ts'
 
 /** Returns how long the VM takes to shut down after an ACPI request, or `undefined` if it doesn't react. */
 function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
@@ -34,7 +31,7 @@ function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
   return 5 + ((vmid * 7) % 11)
 }
 
-interface LaunchOptions extends Pick<GuestProcess, 'bootedAt' | 'isOpeningDisk' | 'trouble'> {
+interface LaunchOptions extends Pick<GuestProcess, 'bootedAt' | 'isOpeningDisk' | 'trouble' | 'machine'> {
   paused?: boolean
   /** Set if the process only reads the disks of a stopped VM for a backup, without booting it. */
   isForBackup?: boolean
@@ -52,6 +49,7 @@ export function launch(context: NodeContext, guest: GuestConfig, options: Launch
     bootedAt: options.bootedAt,
     isOpeningDisk: options.isOpeningDisk,
     trouble: options.trouble,
+    machine: guest.type === 'qemu' ? (options.machine ?? chooseMachine(context, guest.keys)) : undefined,
     qmpstatus: options.paused ? 'paused' : 'running',
     pausedAt: options.paused ? sim.clock.now() : undefined,
     keys: { ...guest.keys },
@@ -193,81 +191,6 @@ export async function launchWithoutMonitors(context: NodeContext, guest: GuestCo
 
   const command = `/usr/bin/kvm -id ${vmid} -name '${currentName(guest)},debug-threads=on' -no-shutdown -daemonize`
   throw fail(`start failed: command '${command}' failed: got timeout`)
-}
-
-/**
- * Throws the first error that would stop Proxmox or QEMU from starting the VM, checking in the same order as they do.
- */
-export function checkStartable(context: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log' | 'warn'>) {
-  const { keys } = guest
-  const { hardware } = context.node
-  if (countCores(keys) > hardware.cpus) throw fail(`MAX ${hardware.cpus} vcpus allowed per VM on this node`)
-
-  for (const { drive } of listDrives(keys)) {
-    if (isCloudinit(drive)) provideCloudinit(context, guest.vmid, drive.file)
-    if (isVolume(drive)) requireVolume(context, drive.file)
-  }
-
-  const [unmapped] = unmappedDevicesOn(context.node.config, guest, context.node.name)
-  if (unmapped) throw fail(`${unmapped.type.toUpperCase()} device mapping not found for '${unmapped.id}'`)
-
-  if (listDrives(keys).some(({ drive }) => isCloudinit(drive))) task.log('generating cloud-init ISO')
-  const lacksEfiDisk = keys.bios === 'ovmf' && keys.efidisk0 === undefined
-  if (lacksEfiDisk) task.warn('no efidisk configured! Using temporary efivars disk.')
-
-  const physicalCdrom = listDrives(keys).find(({ drive }) => drive.file === 'cdrom')
-  if (physicalCdrom) {
-    task.warn('no physical CD-ROM available, ignoring')
-    const option = `-blockdev {"driver":"host_cdrom","filename":"","node-name":"drive-${physicalCdrom.key}"}`
-    failInQemu(task, `${option}: The 'host_cdrom' block driver requires a file name`)
-  }
-
-  if (getMemoryBytes(keys) > hardware.memory)
-    failInQemu(task, `cannot set up guest memory 'pc.ram': Cannot allocate memory`)
-  checkNets(context, guest, task)
-}
-
-/**
- * Throws if a file listed in `cicustom`, such as `user=local:snippets/user.yml`, is missing. Proxmox rebuilds the
- * cloud-init image from these files on every start, except for an incoming migration.
- */
-export function checkSnippets(context: NodeContext, { keys }: GuestConfig): void {
-  if (!keys.cicustom || !listDrives(keys).some(({ drive }) => isCloudinit(drive))) return
-  for (const entry of String(keys.cicustom).split(',')) requireVolume(context, entry.slice(entry.indexOf('=') + 1))
-}
-
-/** Creates the cloud-init volume if this node doesn't have it, as Proxmox does when it starts a VM. */
-function provideCloudinit(context: NodeContext, vmid: number, volid: string): void {
-  if (findVolume(context, volid)) return
-
-  const [storage, name] = splitVolid(volid)
-  const format = name.endsWith('.qcow2') ? 'qcow2' : 'raw'
-  const ctime = Math.floor(context.sim.clock.now())
-  const backing = activate(context, requireEnabledStorage(context, storage))
-  backing.volumes.push({ name, vmid, content: 'images', format, size: 4 * MIB, ctime })
-}
-
-function checkNets(context: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>) {
-  for (const [key, value] of Object.entries(guest.keys)) {
-    const message = isNetKey(key) ? findPlugError(context.node, String(value)) : undefined
-    if (message === undefined) continue
-
-    // Proxmox VE 9 reads the bridge's MTU for a VirtIO card before it starts QEMU, so a missing bridge fails earlier.
-    const isMissing = message.endsWith('does not exist')
-    if (isMissing && isPve9(context.sim) && parseNet(String(value)).model === 'virtio') throw fail(message)
-
-    task.log(message)
-    failInQemu(
-      task,
-      `-netdev type=tap,id=${key},ifname=tap${guest.vmid}i${key.slice(3)},script=/usr/libexec/qemu-server/pve-bridge: ` +
-        'network script /usr/libexec/qemu-server/pve-bridge failed with status 512',
-    )
-  }
-}
-
-function failInQemu(task: Pick<TaskHandle, 'log'>, error: string): never {
-  task.log(`kvm: ${error}`)
-  throw fail('start failed: QEMU exited with code 1')
 }
 
 /** Aborts the guest's running shutdown tasks, because they hold its file lock. */
