@@ -2,6 +2,7 @@
 import { shutDown } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { setStorageNetwork } from '../../src/simulator/faults/storage-network.ts'
 import type { ConfigKeys } from '../../src/simulator/model/guests.ts'
+import type { Hardware } from '../../src/simulator/model/hardware.ts'
 import type { AdviceCase } from './follow.ts'
 import type { AdviceSite } from './site.ts'
 
@@ -13,6 +14,14 @@ const underHa =
   async (site) => {
     await site.add('ha', keys)
     await step(site)
+  }
+
+const withHardwareOnPve1 =
+  (changes: Partial<Hardware>): Step =>
+  (site) => {
+    const node = site.node('pve1')
+    node.hardware = { ...node.hardware, ...changes }
+    return site.pass(15)
   }
 
 const requested = (state: string, seconds = 60): Step =>
@@ -347,6 +356,15 @@ export const haCases = {
       ]
       return site.add('ha', { usb0: 'mapping=key' })
     },
+    ends: 'runs',
+  },
+  'content-lacking': {
+    arrange: underHa((site) => Object.assign(site.config.storages.get('Storage')!, { content: ['rootdir'] })),
+    ends: 'stays',
+  },
+  'threads-lacking': { arrange: underHa(withHardwareOnPve1({ cpus: 2 }), { cores: 4 }), ends: 'runs' },
+  'machine-lacking': {
+    arrange: underHa(withHardwareOnPve1({ qemuVersion: '9.2' }), { machine: 'pc-q35-10.0' }),
     ends: 'runs',
   },
   'start-unknown': {

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { visibleText } from '../card-text.ts'
 import { type Change, inTurn, openSite } from '../guards/guard-case.ts'
 import { Caller } from '../simulator/calls.ts'
-import { changeHardware, container, localStorage, replicate, snapshot, vm } from './situations.ts'
+import { changeHardware, changeStorage, container, localStorage, replicate, snapshot, vm } from './situations.ts'
 
 const tank = localStorage('tank', 'zfspool')
 const onTank = { scsi0: 'tank:vm-100-disk-0,size=1G' }
@@ -35,6 +35,17 @@ test.each<[title: string, given: Change, line: string, shows: RegExp]>([
     inTurn(withIsoInSnapshot, ({ config }) => Object.assign(config.options, { ha: 'shutdown_policy=migrate' })),
     'node shutdown pve3',
     /pve3 does not finish shutting down: .*web/,
+  ],
+  [
+    'ha migrate names the cause for a stranded guest, instead of its HA state',
+    inTurn(
+      vm('ha'),
+      changeStorage('Storage', { nodes: ['pve3'] }),
+      (site) => site.powerOff(3),
+      (site) => site.wait(400),
+    ),
+    'ha migrate web pve2',
+    /its own node does not have, so it cannot leave/,
   ],
   ['ha migrate refuses it', withIsoInSnapshot, 'ha migrate web pve1', /its snapshot before holds/],
   [

@@ -24,11 +24,13 @@ import {
 import { createErrorFactory, UserError } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
 import { type Bilingual, defineTexts, interpolate, type Language } from '../../core/language.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Template } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
 import { withMigrationGuard } from '../guests/guards/erase-guard.ts'
 import {
   disarmedState,
@@ -40,6 +42,7 @@ import {
   vmidOfSid,
 } from '../guests/ha-state.ts'
 import { judgeIntake } from '../guests/receiving-nodes.ts'
+import { readMissingStorage } from '../guests/stranded/stranded.ts'
 import { type Affinities, effectsOfMove, type MoveEffects } from './affinity.ts'
 import { type ModelGuest, modelGuest } from './cluster-model.ts'
 import { toEffectiveAffinities } from './due-moves.ts'
@@ -118,6 +121,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       const { sid, name, vmid, title } = guest
       const node = findNode(snapshot.nodes, args.node, cluster).name
       // Reject a move that the manager would drop, that a rule forbids, or that a disk or device prevents.
+      await refuseStranded(proxmox, snapshot, { vmid, name, target: node }, { strings, signal })
       const { sourceNode } = checkManagerAccepts(snapshot, guest, node)
 
       const affinities = toEffectiveAffinities(snapshot, [])
@@ -261,6 +265,27 @@ function warnOfDangers(facts: MigrationFacts, payload: MovePayload, strings: Str
   const uncheckedNames = guests.filter(isUnchecked).map(({ name }) => name)
   if (uncheckedNames.length > 0) warnings.push(describeUncheckedMigrations(uncheckedNames, strings))
   return warnings
+}
+
+/**
+ * Throws if the guest's own node lacks one of its storages. Such a guest is in HA's state `error` or keeps failing to
+ * migrate, and the advice for those states wouldn't help it.
+ * @throws UserError `ha-cannot-move`
+ */
+async function refuseStranded(
+  proxmox: Proxmox,
+  { guests }: HaSnapshot,
+  { vmid, name, target }: { vmid: number; name: string; target: string },
+  { strings, signal }: { strings: Strings; signal: AbortSignal },
+): Promise<void> {
+  const guest = guests.find((candidate) => candidate.vmid === vmid)
+  if (!guest || !['error', 'migrate', 'relocate'].includes(guest.haState ?? '')) return
+
+  const missing = await bestEffort(readMissingStorage(proxmox, guest, signal), "the guest's HA state is refused next")
+  if (!missing || missing.isCdrom) return
+
+  const values = { name, guest: vmid, key: missing.key, node: target }
+  throw new UserError('ha-cannot-move', { ...values, why: interpolate(strings.hosts.stays.stranded, values) })
 }
 
 /**
