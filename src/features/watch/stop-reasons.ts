@@ -2,8 +2,9 @@
  * When a guest is suddenly listed as stopped, this file uses the cluster's task list to decide whether someone asked
  * for that or the guest died.
  *
- * Proxmox records every requested operation as a task, such as `qmshutdown` for a VM, `vzstop` for a container,
- * `stopall` for a whole node or `vzdump` for a backup. If no task explains a stop, the guest has died.
+ * Proxmox records every requested operation as a task, such as `qmshutdown` for a VM, `vzstop` for a container or
+ * `vzdump` for a backup. If no task explains a stop, the guest has died. A bulk task such as `stopall` explains nothing,
+ * because it may only cover some guests, and it starts a separate task for each of them.
  *
  * Proxmox only lists about 25 tasks per node, so the poller adds all others that could explain a stop (see
  * `findTasksNeededSince`). If some may be missing because the node's task history couldn't be read, we postpone the
@@ -32,9 +33,6 @@ const stoppingTasks =
   /^(qm|vz)(stop|shutdown|reboot|suspend|rollback|destroy|restore)$|^(qmigrate|vzmigrate|ha(stop|migrate))$/
 const migrations = /^(qmigrate|vzmigrate)$/
 const startingTasks = /^(qm|vz)start$/
-/** Tasks that act on many guests and have no guest ID. A node runs `stopall` when it shuts down. */
-const nodeWideTasks = /^(stop|migrate|suspend)all$/
-const clusterWideTasks = /^bulk-(shutdown|suspend|migrate)$/
 
 /** How stale a guest's listed status can be. If a node's status daemon hangs, Proxmox repeats it for five minutes. */
 export const staleListMs = 6 * 60_000
@@ -84,8 +82,7 @@ function mayLeaveGuestStopped(task: Task): boolean {
   return stoppingTasks.test(task.type) && !isCompletedMigration
 }
 
-const canStopGuests = ({ type }: Task): boolean =>
-  type === 'vzdump' || [stoppingTasks, nodeWideTasks, clusterWideTasks].some((pattern) => pattern.test(type))
+const canStopGuests = ({ type }: Task): boolean => type === 'vzdump' || stoppingTasks.test(type)
 
 /**
  * Updates our memory of long-running tasks that can stop guests. Returns the same object if nothing changed.
@@ -116,7 +113,6 @@ export class StopReasons {
   readonly #byVmid: ReadonlyMap<string, readonly Task[]>
   readonly #byNode: ReadonlyMap<string, readonly Task[]>
   readonly #listedByNode: ReadonlyMap<string, readonly RecentTask[]>
-  readonly #clusterWide: readonly Task[]
 
   constructor(listedTasks: readonly Task[], longTasks: TasksByUpid) {
     const unlisted = Object.values(longTasks).filter(({ endtime }) => endtime !== undefined)
@@ -124,7 +120,6 @@ export class StopReasons {
     this.#listedByNode = Map.groupBy(listedTasks, ({ node }) => node)
     this.#byVmid = Map.groupBy(tasks, ({ id }) => id)
     this.#byNode = Map.groupBy(tasks, ({ node }) => node)
-    this.#clusterWide = tasks.filter(({ type }) => clusterWideTasks.test(type))
   }
 
   /** Decides whether the stop has an explanation. `sid` identifies the guest, as in `vm:100`. */
@@ -151,17 +146,13 @@ export class StopReasons {
   }
 
   /**
-   * Looks for an explanation among the guest's own tasks, then bulk tasks, then backups. If there is none, checks
+   * Looks for an explanation among the guest's own tasks, then backups. If there is none, checks
    * whether the list is complete enough for us to be sure.
    */
   #judgeByTasks(sid: string, stop: PendingStop): StopVerdict {
     const [guestType, vmid = ''] = sid.split(':')
     const guestTasks = this.#byVmid.get(vmid) ?? []
-    const nodeTasks = this.#byNode.get(stop.node) ?? []
     if (guestTasks.some((task) => hasStoppedGuest(task, guestTasks, stop))) return 'explained'
-
-    const bulkTasks = [...this.#clusterWide, ...nodeTasks.filter(({ type }) => nodeWideTasks.test(type))]
-    if (bulkTasks.some((task) => getEndMs(task) >= stop.notBeforeMs)) return 'explained'
 
     // Check both nodes, since a guest that was moved right after its backup first shows as stopped on the new one.
     const nodes = [stop.node, stop.formerNode ?? stop.node]

@@ -108,8 +108,9 @@ describe('a guest without HA that stops', () => {
     (type) => expect(new Cluster().task(type).list(stopped).pass(120)).toEqual([]),
   )
 
-  test.each(['stopall', 'migrateall', 'suspendall', 'bulk-shutdown'])('is not reported during %s', (type) => {
-    expect(new Cluster().runningTask(type, '').list(stopped).pass(120)).toEqual([])
+  test.each(['stopall', 'migrateall', 'suspendall', 'bulk-shutdown'])('is reported during a %s of others', (type) => {
+    const cluster = new Cluster().runningTask(type, '').task('qmshutdown', { id: '200' })
+    expect(cluster.list(stopped).pass(60)).toEqual(['guest.died'])
   })
 
   test.each([
