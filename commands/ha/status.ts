@@ -110,6 +110,7 @@ const commandText = defineTexts({
       lrmDead: 'its HA service does not work',
       late: 'unknown: {node} did not answer in time',
       unreachable: 'unknown: {node} does not answer',
+      offInMove: 'stopped; HA is trying to move it. See: why {guest}',
       differs: '{status}; HA still lists it as started',
       active: 'active on {node}',
       idle: 'idle on {node}',
@@ -148,6 +149,7 @@ const commandText = defineTexts({
       lrmDead: 'su servicio de HA no funciona',
       late: 'desconocido: {node} no respondió a tiempo',
       unreachable: 'desconocido: {node} no responde',
+      offInMove: 'sin ejecutar; HA intenta moverlo. Mira: why {guest}',
       differs: '{status}; en HA todavía figura como started',
       active: 'activo en {node}',
       idle: 'inactivo en {node}',
@@ -478,6 +480,11 @@ function describeGuestState(
     if (tone === 'busy') return { text: describeCondition(guest, strings), tone }
     if (!isWorking(guest)) return { text: translate('differs', { status: text }), tone: 'warning' }
   }
+
+  // This lasts seconds for a move that works, and forever for one that fails.
+  const live = liveGuests.get(vmid)
+  if (state === 'migrate' && entry.requestState === 'started' && live && judgeGuest(live) === 'stopped')
+    return { text: translate('offInMove', { guest: vmid }), tone: 'warning' }
 
   const stateTexts: Record<string, Template<'guest'>> = strings.ha.states
   const stateText = stateTexts[state]

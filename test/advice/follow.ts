@@ -25,6 +25,8 @@ export interface AdviceCase {
   field?: string
   /** What the card asks a person to do outside the chat, and how the simulator does it. */
   byHand?: { says: RegExp; act: Step }
+  /** What the reader puts in place of the card's placeholder for a node. */
+  fills?: { NODE: string }
   /** Set if the card only says to do that and ask again. The steps are then those of the second card. */
   asksAgain?: true
   /**
@@ -126,7 +128,7 @@ export async function followAdvice(diagnosis: RegExp, advice: AdviceCase): Promi
     card = await site.say(ask)
     steps = listSteps(card, diagnosis, advice.field)
   }
-  for (const line of steps) await carryOut(site, line, card)
+  for (const line of steps) await carryOut(site, line.replace('NODE', advice.fills?.NODE ?? 'NODE'), card)
   await site.pass(400)
 
   const after = visibleText(await site.say(ask))

@@ -64,6 +64,19 @@ export const strandedCases = {
       ends: 'runs',
     },
     {
+      name: 'a replicated disk',
+      options: { scenario: 'odd' },
+      async arrange(site) {
+        await site.add('ha', { scsi0: 'tank:vm-100-disk-0,size=8G' })
+        site.config.replication!.set('100-0', { guest: 100, target: 'pve3' })
+        await site.prefer('pve2:2,pve1:1')
+        await recoverToFirstNode(site)
+      },
+      check: (card) => expect(visibleText(card)).toContain('pve2, pve3 have a copy'),
+      fills: { NODE: 'pve2' },
+      ends: 'runs',
+    },
+    {
       name: 'a VM that has left HA',
       async arrange(site) {
         await withLocalDisk(localDisk)(site)

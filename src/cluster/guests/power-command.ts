@@ -23,6 +23,7 @@ import {
   type Risk,
 } from '../../core/command.ts'
 import { isWorking } from '../../core/evidence/guest-condition.ts'
+import { isHaMoving } from '../../core/evidence/ha-protection.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { interpolate, type Language, type Translate, type WrittenTexts } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
@@ -54,6 +55,7 @@ import {
   selectionArgs,
   singleGuest,
 } from './selection.ts'
+import { readMissingStorage } from './stranded/stranded.ts'
 import { guestsEn, guestsEs } from './texts.ts'
 
 interface PowerPayload {
@@ -133,7 +135,7 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
     ...definition,
     ...scope,
     role: 'operator',
-    permissions: [readPermissions.guests, readPermissions.nodes],
+    permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
     workers: [worker],
     args: z.object({ ...guestArgs, ...actionArgs }),
     positionals: ['guest'],
@@ -156,6 +158,7 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
       const { condition } = mayOnlySeemRunning
         ? await readCondition(context.proxmox, facts.guest)
         : judgeState(facts.state)
+      if (action === 'start' && condition === 'stopped' && !context.isForLater) await refuseStranded(context, facts)
       refuseImpossible(action, facts, condition)
       // While a guest is frozen in HA, a request to stop it would be dropped. A start is fine, because HA stores it.
       const needsHaNow = ['stop', 'shutdown'].includes(action) && facts.state.haManaged && !context.isForLater
@@ -179,6 +182,18 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
   })
   if (!vmOnlyActions.includes(action)) definedCommand.also = ['ct']
   return definedCommand
+}
+
+/**
+ * Throws if HA has given up on the guest or is moving it, on a node that lacks one of its storages. The usual advice
+ * for those states would only make HA fail again.
+ */
+async function refuseStranded({ proxmox, signal }: PowerContext, { guest }: GuestFacts): Promise<void> {
+  if (guest.haState !== 'error' && !isHaMoving(guest.haState)) return
+
+  const missing = await readMissingStorage(proxmox, guest, signal)
+  const { name, vmid, node } = guest
+  if (missing) throw powerError('is-stranded', { name, vmid, node, storage: missing.storage })
 }
 
 /**

@@ -7,6 +7,7 @@
  * elsewhere, comes from the open incidents, which recorded it at the time of the failure.
  */
 import { type HaSnapshot, judgeHaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
+import { lacksDiskOn } from '../../cluster/guests/stranded/stranded.ts'
 import { isGuestBroken } from '../../cluster/guests/troubles.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/forecast.ts'
 import { type PredictedRecovery, predictRecoveries } from '../../cluster/ha/prediction/recovery.ts'
@@ -125,6 +126,10 @@ export function outlookGuestsOfNode(
   // For a failed node, only fall back on Proxmox's outdated list if no incident has recorded any guests.
   const isListReliable = node.state === 'online' || affected.length === 0
 
+  // The incident of another node knows what this one lacks for a guest that HA has recovered from there.
+  const stillDown = incidents.flatMap((incident) => incident.affected).filter(({ state }) => state === 'down')
+  const blockersBySid = new Map(stillDown.map(({ guest, failover }) => [guest, failover?.startBlockers]))
+
   const ha = judgeHaSnapshot(snapshot)
   const recoveries = node.state === 'online' ? undefined : predictFailedNode(snapshot, node.name, incidents)
   return snapshot.guests
@@ -135,6 +140,7 @@ export function outlookGuestsOfNode(
       ...guest,
       name: names.get(guest.guest) ?? guest.name,
       recovery: recoveries?.get(guest.guest),
+      isStranded: lacksDiskOn(blockersBySid.get(guest.guest) ?? [], node.name),
     }))
 }
 

@@ -113,7 +113,7 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
     harness.sim.cluster.nodes[0]!.config.guests.get(103)!.keys.usb0 = 'host=1-1'
     const { outcome } = await done(harness, 'ha add local group:office anyway:true')
     expect(outcome?.warnings).toEqual([
-      'notMoved {"name":"local","node":"pve1","guest":103}',
+      expect.stringContaining('HA keeps failing to migrate local, which is still on pve1.'),
       expect.stringMatching(/^local would stay down if pve1 failed\. Its scsi0 is on local-lvm/),
     ])
   })

@@ -5,6 +5,7 @@
  * there. It can't be migrated away either, not even offline, because a migration needs the disks on the source node.
  * So either that node has to get the storage, or somebody has to move the configuration back in a shell.
  */
+import { UserError } from '../../../core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Guest, GuestConfig, Proxmox, Resources, StorageConfig } from '../../../proxmox/port.ts'
 import { readVolumes, storageLabel } from '../../storage/volumes.ts'
@@ -45,7 +46,8 @@ type VolumeReader = Parameters<typeof readVolumes>[0]
 interface Sources {
   volumeReader: VolumeReader
   resources: Resources
-  sections: readonly StorageConfig[]
+  /** Whether to look for a missing volume even if the node has all the guest's storages. */
+  mayLackVolume: boolean
   signal: AbortSignal
 }
 
@@ -91,26 +93,33 @@ export async function readMissingStorage(
 /**
  * Reads whether the guest is stranded, and which nodes have its disk. A volume only counts as missing if its storage
  * could be listed in full.
+ * @throws UserError `storages-unread` if it is unknown whether the guest's node has one of its volumes
  */
-export async function readStranding(
-  guest: Guest,
-  config: GuestConfig,
-  sources: Sources,
-): Promise<Stranding | undefined> {
-  const { resources, sections } = sources
+export async function readStranding(proxmox: Proxmox, guest: Guest, sources: Sources): Promise<Stranding | undefined> {
+  const { resources, signal } = sources
+  const [config, sections] = await Promise.all([
+    proxmox.guestConfig(guest, { signal, wait: 'urgent' }),
+    proxmox.storageConfig({ signal }),
+  ])
   const { disks } = parseConfig(config)
   const localDisks = disks.filter(
     ({ storage, isMarkedShared }) => !isMarkedShared && sections.some((row) => row.storage === storage && !row.shared),
   )
 
   const missingStorage = findMissingStorage(guest.node, config, sections)
+  if (!missingStorage && !sources.mayLackVolume) return undefined
+
   const ownVolumes = await listVolumes([guest.node])
   const missingDisk = localDisks.find(({ key, storage, volid }) =>
     key === missingStorage?.key
       ? true
       : ownVolumes.wasListed(guest.node, storage) && !ownVolumes.has(guest.node, volid),
   )
-  if (!missingStorage && !missingDisk) return undefined
+  if (!missingStorage && !missingDisk) {
+    const unlisted = localDisks.find(({ storage }) => !ownVolumes.wasListed(guest.node, storage))
+    if (unlisted) throw new UserError('storages-unread', { storages: unlisted.storage })
+    return undefined
+  }
 
   // The guest can only go to a node that has the storages of all its disks.
   const canHost = (node: string): boolean =>
@@ -136,7 +145,9 @@ export async function readStranding(
     const rows = resources.storages.filter(
       ({ node, storage }) => nodes.includes(node) && localDisks.some((disk) => disk.storage === storage),
     )
-    const list = await readVolumes(sources.volumeReader, rows, { signal: sources.signal, vmid: guest.vmid })
+    // Use a short timeout, because the answer is also needed while no worker is running.
+    const listSignal = AbortSignal.any([signal, proxmox.pace.signal('probe')])
+    const list = await readVolumes(sources.volumeReader, rows, { signal: listSignal, vmid: guest.vmid })
     return {
       wasListed: (node: string, storage: string): boolean =>
         rows.some((row) => row.node === node && row.storage === storage && !list.unread.has(storageLabel(row))),

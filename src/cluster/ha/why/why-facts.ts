@@ -155,8 +155,6 @@ interface ReadOptions {
   explainError(error: string): string | undefined
 }
 
-const maxActiveTasks = 1000
-
 /** Combines the cluster's HA state with what the guest's node, its storages and the task list report. */
 export async function readWhyFacts(
   proxmox: ProxmoxPort,
@@ -168,7 +166,7 @@ export async function readWhyFacts(
   const isNodeOnline = nodes.some(({ name, online }) => name === guest?.node && online)
 
   const [nodeFacts, tasks] = await Promise.all([
-    guest && isNodeOnline ? readFromGuestNode(proxmox, snapshot, guest, { signal, volumeReader }) : undefined,
+    guest && isNodeOnline ? readFromGuestNode(proxmox, snapshot, guest, signal) : undefined,
     observe(proxmox.clusterTasks({ signal })),
   ])
 
@@ -208,6 +206,15 @@ export async function readWhyFacts(
     }
   }
 
+  if (guest && facts.guest?.status === 'stopped' && !guest.template) {
+    // Listing volumes takes a worker, so only do that for a guest that HA may have moved, or whose start has failed.
+    const mayLackVolume = resource !== undefined || facts.hasFailedStart === true
+    const stranding = await observe(
+      readStranding(proxmox, guest, { volumeReader, resources: snapshot, mayLackVolume, signal }),
+    )
+    if (stranding.isKnown) facts.stranding = stranding.value
+    else facts.unread ??= stranding.reason
+  }
   return facts
 }
 
@@ -249,7 +256,7 @@ async function readFromGuestNode(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
   guest: Guest,
-  { signal, volumeReader }: Omit<ReadOptions, 'explainError'>,
+  signal: AbortSignal,
 ): Promise<Partial<WhyFacts>> {
   const options = { signal, wait: 'urgent' } as const
   // `observe` turns a failed request into `{ isKnown: false, reason }`. The last two reads need the configuration.
@@ -284,18 +291,6 @@ async function readFromGuestNode(
   else if (state.reason.kind !== 'no-answer' && state.reason.kind !== 'offline') facts.unread = state.reason
   else if (config.isKnown) facts.guest.isSilent = true
   else facts.guest = { ...facts.guest, status: 'no-answer', isLate: state.reason.isTimeout === true }
-
-  if (config.isKnown && facts.guest.status === 'stopped' && !guest.template) {
-    const stranding = await observe(
-      proxmox
-        .storageConfig({ signal })
-        .then((sections) =>
-          readStranding(guest, config.value, { volumeReader, resources: snapshot, sections, signal }),
-        ),
-    )
-    if (stranding.isKnown) facts.stranding = stranding.value
-    else facts.unread ??= stranding.reason
-  }
   return facts
 }
 
@@ -318,7 +313,7 @@ async function readLock(
   let backup = lock === 'backup' ? guest.backup : undefined
   if (!backup) {
     const taskLists = await Promise.all([
-      proxmox.tasks(guest.node, { source: 'active', limit: maxActiveTasks }, options),
+      proxmox.tasks(guest.node, { source: 'active' }, options),
       proxmox.clusterTasks(options),
     ])
     backup = markBackups([{ ...guest, lock, backup }], taskLists.flat())[0]!.backup

@@ -439,7 +439,9 @@ function explainFailover(facts: WhyFacts): WhyReason[] {
 function findRepair(facts: WhyFacts, { code, isReplicable, isOutage, values }: StartBlocker): WhyReason['repair'] {
   const { sid, affinities, nodes, startBlockers = [] } = facts
   if (code === 'ha-cdrom') return `${commandFor(facts, 'cdrom')} eject drive:${values.key}`
-  if (code === 'ha-local-disk') return isReplicable ? undefined : listDiskMoves(facts)
+  // After a failed read, a guest that is off may be stranded, and then its disk can't be moved from here.
+  const mayBeStranded = facts.guest?.status === 'stopped' && facts.unread !== undefined
+  if (code === 'ha-local-disk') return isReplicable || mayBeStranded ? undefined : listDiskMoves(facts)
   if (isOutage) return undefined
 
   // Keep to the nodes that its present group allows. A group of one node would end its failover.

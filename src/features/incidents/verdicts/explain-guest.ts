@@ -42,15 +42,13 @@ import { type ClusterSituation, describeGuest, type ExplainedGuest } from './gue
 import { severeReasons } from './guest-headline.ts'
 import { deferToJob, namePeople, readLastJobFields } from './guest-jobs.ts'
 
-const maxIncidents = 50
-
 type Context = Pick<WithStrings<never>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
 
 /** Reads the cluster-wide state that `why` needs. If the incidents can't be read, sets `unread` instead of throwing. */
 export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<ClusterSituation> {
   const [ha, incidents] = await Promise.all([
     readHa(proxmox, signal),
-    observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
+    observe(services.incidents.list({ cluster, live: true })),
   ])
   const boots = await readBootingNodes(proxmox, ha.nodes)
   const nodeNames = ha.nodes.map(({ name }) => name)
