@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import { Unreachable } from '../../src/proxmox/errors/errors.ts'
 import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
@@ -8,6 +8,7 @@ import { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import { withQuorumCheck } from '../../src/proxmox/quorum-check.ts'
 import { cutNetwork, cutPower, healNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
+import { removeMember } from '../../src/simulator/system/join.ts'
 import { pasteLine } from '../../src/simulator/system/paste.ts'
 import { Player } from '../simulator/replay.ts'
 import { startTestSim } from '../simulator/test-sim.ts'
@@ -55,6 +56,40 @@ test('a node that is cut off is not asked for the cluster; where none has quorum
   expect((await proxmox.clusterStatus()).cluster?.quorate).toBe(false)
   for (const name of ['pve1', 'pve2']) healNetwork(sim.cluster, node(name))
   await client.close()
+})
+
+test('a real single node is believed, and its corosync.conf is not asked for each time', async () => {
+  const single = await startTestSim({ port: 0, speed: 0, scenario: 'single', transport: 'tls' })
+  onTestFinished(() => single.close())
+  const paths: string[] = []
+  single.cluster.intercept = ({ path }, carryOut) => {
+    paths.push(path)
+    return carryOut()
+  }
+  const { endpoints, readToken, ca } = single
+  const client = createProxmox({ cluster: 'lab', endpoints, auth: { token: readToken }, tls: { ca } })
+  onTestFinished(() => client.close())
+  const proxmox = withQuorumCheck(client, () => 0)
+
+  await client.clusterStatus()
+  expect(await proxmox.clusterStatus()).toEqual({ members: [expect.objectContaining({ local: true, online: true })] })
+  expect((await proxmox.resources()).nodes).toHaveLength(1)
+  expect(proxmox.nodeReadWithoutQuorum?.(0)).toBeUndefined()
+  expect(paths.filter((path) => path.startsWith('/cluster/config'))).toEqual(['/cluster/config/nodes'])
+})
+
+test('a host that has been taken out of the cluster is not believed against the nodes with quorum', async () => {
+  const lab = await startTestSim({ port: 0, speed: 0, transport: 'tls' })
+  onTestFinished(() => lab.close())
+  const [pve1, pve2] = lab.cluster.nodes
+  removeMember(lab.cluster, pve2!, 'pve1')
+  delete pve1!.config.corosync
+  const { endpoints, readToken, ca } = lab
+  const client = createProxmox({ cluster: 'lab', endpoints, auth: { token: readToken }, tls: { ca } })
+  onTestFinished(() => client.close())
+
+  const { nodes } = await withQuorumCheck(client, () => 0).resources()
+  expect(nodes.map(({ name }) => name)).toEqual(['pve2', 'pve3'])
 })
 
 test('without quorum anywhere the same node is asked, whichever has answered last', async () => {

@@ -12,13 +12,12 @@ export type ClockOffsets = ReadonlyMap<string, number>
 export const listClockOffsets = (entries: readonly { node: string; clockOffset?: number }[] = []): ClockOffsets =>
   new Map(entries.flatMap(({ node, clockOffset }) => (clockOffset ? [[node, clockOffset]] : [])))
 
-/** Returns the task with the times that a correct clock would have given it. */
-export function correctTaskTimes<T extends { node: string; starttime: number; endtime?: number | undefined }>(
+/** Returns the task with the times that a correct clock would have given it. `offset` is that of its node's clock. */
+export function correctTaskTimes<T extends { starttime: number; endtime?: number | undefined }>(
   task: T,
-  offsets: ClockOffsets,
+  offset: number,
 ): T {
-  const offset = offsets.get(task.node)
-  if (!offset) return task
+  if (offset === 0) return task
 
   const corrected = { ...task, starttime: task.starttime - offset }
   return task.endtime === undefined ? corrected : { ...corrected, endtime: task.endtime - offset }

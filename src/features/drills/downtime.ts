@@ -114,8 +114,8 @@ export function correctMeasurement(
 }
 
 /**
- * Converts a task's times to the clock that times the drill. Of the failed node's tasks it only converts the stops,
- * because that node corrects its clock when it boots.
+ * Converts a task's times to the cluster's clock, which times the drill. Of the failed node's tasks it only converts the
+ * stops, because that node corrects its clock when it boots.
  */
 export function toDrillClock(
   task: ClusterTask,
@@ -123,8 +123,7 @@ export function toDrillClock(
   failedNode: string,
 ): ClusterTask {
   const mayFollowBoot = task.node === failedNode && !stopTask.test(task.type) && task.type !== 'stopall'
-  if (!clockOffsets || mayFollowBoot) return task
-  return correctTaskTimes(task, new Map(Object.entries(clockOffsets)))
+  return mayFollowBoot ? task : correctTaskTimes(task, clockOffsets?.[task.node] ?? 0)
 }
 
 /** Returns the guest's tasks since the start of the drill. */

@@ -4,11 +4,13 @@
  * 1. Query one node for the cluster's members and the HA status.
  * 2. Confirm bad news with a second node (a "witness"), because each node only reports its own view. If pve1 is cut off
  *    from pve2 and pve3, it reports that both are offline and that quorum is lost. A node that has quorum overrules it.
- * 3. Add whatever `BackgroundPoller` has fetched since the last poll, such as guests and tasks.
+ * 3. Add whatever `BackgroundPoller` has fetched since the last poll, such as guests and tasks. The times of
+ *    tasks are converted to the cluster's clock, if their node's clock is wrong.
  *
  * A failed request doesn't throw, but leaves its part out of the snapshot. Nothing is stored here, so a crash only
  * causes reads to be repeated.
  */
+import { correctTaskTimes, listClockOffsets } from '../../core/evidence/node-clocks.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
@@ -28,6 +30,8 @@ type PartOutcome = 'answered' | 'unparsable' | 'failed'
 export class ClusterPoller {
   readonly #options: Options
   readonly #background: BackgroundPoller
+  /** For each listed task, by UPID, how many seconds its node's clock was ahead when we first saw the task. */
+  #clockOffsetByTask = new Map<string, number>()
 
   constructor(options: Options) {
     this.#options = options
@@ -41,12 +45,30 @@ export class ClusterPoller {
     const snapshot = needsSecondWitness(state, first) ? await this.#confirmWithOtherNode(first, state, time) : first
 
     const isCurrent = isQuorate(snapshot) && !isAnswerFromNonMember(state, snapshot)
-    if (isCurrent) return this.#background.poll(snapshot, state)
+    if (isCurrent) return this.#correctTaskTimes(await this.#background.poll(snapshot, state))
 
     // Skip the background requests, because a node without quorum has stale lists. Also discard earlier responses,
     // which would be stale by the end of the outage.
     this.#background.discardAnswers()
     return snapshot
+  }
+
+  /**
+   * Corrects the tasks of nodes with a wrong clock. Otherwise a shutdown would look too old to explain why its guest is
+   * off, for example. Each task keeps its first offset, since its times don't change when the clock does.
+   */
+  #correctTaskTimes(snapshot: ClusterSnapshot): ClusterSnapshot {
+    if (!snapshot.tasks) return snapshot
+
+    const offsetByNode = listClockOffsets(snapshot.ha)
+    const earlierOffsets = this.#clockOffsetByTask
+    this.#clockOffsetByTask = new Map()
+    const tasks = snapshot.tasks.map((task) => {
+      const offset = earlierOffsets.get(task.upid) ?? offsetByNode.get(task.node) ?? 0
+      this.#clockOffsetByTask.set(task.upid, offset)
+      return correctTaskTimes(task, offset)
+    })
+    return { ...snapshot, tasks }
   }
 
   /** Requests all parts in parallel. The client picks the node, using one in `options.avoid` as a last resort. */

@@ -165,8 +165,10 @@ class FaultAttempt {
 }
 
 /** Returns the time in seconds on the clock of another node, which the fault doesn't affect. */
-const readTime = ({ context: { payload, proxmox }, clockNode }: Drill): Promise<number> =>
-  proxmox.nodeTime(clockNode, { avoid: [payload.node] })
+async function readTime({ context: { payload, proxmox }, clockNode, baseline }: Drill): Promise<number> {
+  const seconds = await proxmox.nodeTime(clockNode, { avoid: [payload.node] })
+  return seconds - (baseline.clockOffsets?.[clockNode] ?? 0)
+}
 
 const choosePowerCommand = ({ kind }: DrillContext['payload']): 'reboot' | 'shutdown' =>
   kind === 'reboot' ? 'reboot' : 'shutdown'

@@ -122,7 +122,8 @@ export class DrillObserver {
     const { drills, job } = this.#context
     const watched = (await drills.watcherSnapshot(job.cluster)) ?? (await this.#readSnapshot())
     const { tasks = [], ageMs = 0, ...view } = watched
-    this.#rememberTasks(tasks)
+    // The watcher has already converted its tasks to the cluster's clock.
+    for (const task of tasks) this.#tasks.set(taskKey(task), task)
     this.#forgetMovedGuests(view)
     await this.#liveCard?.show(watched)
 
@@ -274,18 +275,14 @@ export class DrillObserver {
 
   async #queryTasks(): Promise<readonly ClusterTask[]> {
     const tasks = await this.#context.proxmox.clusterTasks(this.#requestOptions())
-    this.#rememberTasks(tasks)
-    return tasks
-  }
-
-  #rememberTasks(tasks: readonly ClusterTask[]): void {
     const { node } = this.#context.payload
     for (const task of tasks) this.#tasks.set(taskKey(task), toDrillClock(task, this.#clocks, node))
+    return tasks
   }
 }
 
 /** Identifies a task by the fields that stay the same when it finishes. */
-const taskKey = ({ node, type, id, starttime }: ClusterTask) => `${node}/${type}/${id}/${starttime}`
+const taskKey = ({ upid, node, type, id, starttime }: ClusterTask) => upid ?? `${node}/${type}/${id}/${starttime}`
 
 /** Reads the quorum, node and HA states through the nodes other than `failingNode`. */
 export async function readSurvivors(proxmox: ProxmoxPort, failingNode: string): Promise<WatcherSnapshot> {

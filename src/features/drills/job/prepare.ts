@@ -52,7 +52,7 @@ export interface Baseline {
   impact: Impact
   /** Guests managed by HA. */
   managed: readonly string[]
-  /** By node, how many seconds its clock is ahead of the one that gave `at`. Omitted if no clock is known to be wrong. */
+  /** How many seconds each wrong clock is ahead, by node name. Omitted if none is known to be wrong. */
   clockOffsets?: Readonly<Record<string, number>>
 }
 
@@ -165,20 +165,17 @@ async function readBaseline(context: DrillContext) {
     .filter((guest) => !guest.template && isWorking({ status: guest.status }))
     .map((guest) => ({ sid: sidOf(guest), vmid: guest.vmid, kind: guest.kind, node: guest.node }))
   const clockNode = findOtherNode(ha.nodes, node)
+  const offsets = listClockOffsets(ha.entries)
 
   const baseline: Baseline = {
-    at: await proxmox.nodeTime(clockNode),
+    at: (await proxmox.nodeTime(clockNode)) - (offsets.get(clockNode) ?? 0),
     online: listUpNodes(ha.nodes),
     running: Object.fromEntries(running.map((guest) => [guest.sid, guest.node])),
     errors: ha.entries.filter(({ state }) => state === 'error').flatMap(({ sid }) => sid ?? []),
     impact,
     managed: ha.managed.map(({ sid }) => sid),
   }
-  const offsets = listClockOffsets(ha.entries)
-  if (offsets.size > 0) {
-    const offsetOf = (name: string): number => (offsets.get(name) ?? 0) - (offsets.get(clockNode) ?? 0)
-    baseline.clockOffsets = Object.fromEntries(ha.nodes.map(({ name }) => [name, offsetOf(name)]))
-  }
+  if (offsets.size > 0) baseline.clockOffsets = Object.fromEntries(offsets)
 
   const guests = running.filter((guest) => guest.node === node)
   // Work out the side effects to prepare for: the events to expect, Ceph losing copies, and guests that the boot
