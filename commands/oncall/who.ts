@@ -12,7 +12,7 @@ import {
   describeUncovered,
   listChains,
 } from '../../src/features/incidents/oncall/coverage.ts'
-import { listEscalationOrder, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
+import { findTurnEnd, listEscalationOrder, quietUntil } from '../../src/features/incidents/oncall/rotation.ts'
 
 export default defineCommand({
   aliases: { es: ['quién'] },
@@ -86,7 +86,7 @@ export default defineCommand({
     const onCall = new Set(chains.map(({ people }) => people[0]))
     const isNobodyOnCall = chains.every(({ people }) => people.length === 0)
     const quietUntilMs = quietUntil(now, plan)
-    const turn = plan.rotation && turnAt(now, plan.rotation, plan.tz)
+    const turnEndMs = findTurnEnd(now, plan, swaps)
 
     const swapLines = swaps.map(({ person, from, until }) =>
       translate('swap', { person, from: formatTime(from), until: formatTime(until) }),
@@ -101,7 +101,7 @@ export default defineCommand({
 
     const fields = [
       { name: translate('chain'), value: isNobodyOnCall ? '' : describeChains(chains, caller.language) },
-      { name: translate('until'), value: turn ? formatTime(turn.until) : '' },
+      { name: translate('until'), value: turnEndMs === undefined ? '' : formatTime(turnEndMs) },
       { name: translate('swaps'), value: swapLines.join('\n') },
       { name: translate('windows'), value: windowLines.join('\n') },
       {

@@ -22,7 +22,7 @@ import { refuseLongLine } from '../syntax/tokenize.ts'
 import { askForCluster, chooseCluster, requireOpenChannel } from './choose-cluster.ts'
 import { readDueAtMs } from './due-order.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
-import { requireRole, toRoleScope } from './rights.ts'
+import { requireRoleOutsidePools, toRoleScope } from './rights.ts'
 
 /** The maximum number of characters of an unknown command that we quote in an error message. */
 const maxQuotedLength = 80
@@ -49,7 +49,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   const place = toRoleScope(scope, target)
   const { role, pools } = await services.access.rightsOf(identity, command, place)
   const request = { command: path, needs: roleToRequest(command), identity, place, language: locale.language }
-  if (pools === undefined) requireRole(role, request, services)
+  if (pools === undefined) await requireRoleOutsidePools(role, request, services)
 
   // Ask for the cluster only after the role check, so that a user without any role is rejected instead of prompted.
   const needsCluster = command.cluster !== false

@@ -13,7 +13,7 @@ import type { Speaker } from '../core/direct-messages.ts'
 import { UserError } from '../core/errors.ts'
 import { findGuest, readResources } from '../core/guests/find.ts'
 import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
-import type { Language } from '../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
@@ -77,8 +77,31 @@ export async function requireAccess(
   requireRole(await services.access.roleOf(requirement.identity, requirement.place), requirement, services)
 }
 
-function refuseRole(
+/**
+ * Throws like `requireRole`, for a command that doesn't support pools. Somebody whose role is limited to pools has no
+ * role for such a command, so the error tells them why.
+ */
+export async function requireRoleOutsidePools(
   heldRole: Role | undefined,
+  requirement: RoleRequirement,
+  services: Pick<Services, 'access' | 'strings'>,
+): Promise<void> {
+  const { identity, place, needs, language } = requirement
+  if (isRoleAtLeast(heldRole, needs)) return
+
+  const pools = heldRole === undefined ? await services.access.poolsOf(identity, place, needs) : []
+  const poolRole = interpolate(texts[language].onlyInPools, { pools: pools.join(', ') })
+  throw refuseRole(pools.length > 0 ? poolRole : heldRole, requirement, services)
+}
+
+const texts = defineTexts({
+  en: { onlyInPools: 'limited to pools ({pools}), but this command needs the whole cluster' },
+  es: { onlyInPools: 'limitado a pools ({pools}), pero este comando necesita todo el clúster' },
+})
+
+/** @param heldRole The user's role, or a description of it. */
+function refuseRole(
+  heldRole: string | undefined,
   { command, needs, identity, place, language }: RoleRequirement,
   { access, strings }: Pick<Services, 'access' | 'strings'>,
 ): UserError {

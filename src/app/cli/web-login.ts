@@ -6,7 +6,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
-import type { Person } from '../../core/roles.ts'
+import type { Grant, Person } from '../../core/roles.ts'
 import { CliError } from '../cli-error.ts'
 
 /** Defines the command. The link goes to stdout so that it can be piped, and everything else goes to stderr. */
@@ -22,7 +22,8 @@ export function configure(command: Command): void {
       const { prefix } = config.redis
       // Users can be listed in the configuration or added from the chat with `team add`, so search both.
       const team = await openTeamStore({ redis, prefix, recordCrypto }).read()
-      const identity = resolveWebIdentity(name.normalize('NFC'), buildRoster(config.people, team?.members ?? []).people)
+      const { people, grants } = buildRoster(config.people, team?.members ?? [])
+      const identity = resolveWebIdentity(name.normalize('NFC'), people)
       const [address, ...otherAddresses] = listChatAddresses(config.chat.web, config.http.publicUrl)
 
       const signIn = new WebSignIn({ redis, prefix, recordCrypto, now: Date.now, random: randomBytes })
@@ -31,10 +32,21 @@ export function configure(command: Command): void {
       console.log(`${address}${path}`)
       for (const otherAddress of otherAddresses) console.error(`or, on this machine: ${otherAddress}${path}`)
       console.error(`Signs in ${identity}. The link works once, for 10 minutes.`)
+      if (!hasRole(identity, people, [...config.roles, ...grants])) {
+        console.error(
+          `Warning: ${identity} has no role. Check the name, or type in the chat: team add ${identity} operator`,
+        )
+      }
     } finally {
       redis.disconnect()
     }
   })
+}
+
+/** Returns whether a grant names this web identity, its person or everybody in the web chat. */
+function hasRole(identity: string, people: readonly Person[], grants: readonly Grant[]): boolean {
+  const names = [identity, 'web:*', people.find(({ ids }) => ids.includes(identity))?.name]
+  return grants.some(({ who }) => who.some((holder) => names.includes(holder)))
 }
 
 /**

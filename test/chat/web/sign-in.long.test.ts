@@ -72,6 +72,7 @@ describe('a one-time link', () => {
     const { stdout, stderr } = await quorum('web-login', 'Ana María'.normalize('NFD'))
     expect(stdout).toMatch(/^https:\/\/bot\.example\.org\/sign-in\?link=[\da-f]{16}\.[\da-f]{64}\n$/)
     expect(stderr).toContain('Signs in web:ana.')
+    expect(stderr).not.toContain('Warning')
     const link = linkIn(stdout)
     for (let looks = 0; looks < 3; looks++) {
       const page = await ask(`${url}/sign-in?link=${link}`, { headers: { 'accept-language': 'es-EC' } })
@@ -104,7 +105,7 @@ describe('a one-time link', () => {
     const { quorum } = await bot({ people: [{ name: 'luis', ids: ['slack:U2'] }], roles: [] })
     await expect(quorum('web-login', 'luis')).rejects.toThrow('luis has no web identity')
     await expect(quorum('web-login', 'a b')).rejects.toThrow('neither a person in the configuration nor a name')
-    expect((await quorum('web-login', 'web:eva')).stderr).toContain('Signs in web:eva.')
+    expect((await quorum('web-login', 'web:eva')).stderr).toMatch(/Signs in web:eva\..*\nWarning: web:eva has no role/)
     const lab = await bot({ chat: { web: { listen: '127.0.0.1:0', signIn: 'none' } } })
     await expect(lab.quorum('web-login', 'ana')).rejects.toThrow('nobody needs to sign in')
     const nowhere = await bot({ http: { listen: '127.0.0.1:0' } })

@@ -9,6 +9,7 @@
  */
 import { render, type VNode } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type { Language } from '../../../core/language.ts'
 import { complete, postAction, postMessage, type Speaker, toApiError } from './api.ts'
 import { readApprover, withApproverButton } from './approver-button.ts'
 import { Composer } from './composer.ts'
@@ -34,7 +35,23 @@ import { findThread, groupIntoThreads, withoutPicturesOfOthers } from './timelin
 const usesSignIn = document.documentElement.dataset.signIn === 'link'
 const sessionParts = usesSignIn ? await import('./session-parts.ts') : undefined
 
-function App(): VNode {
+/**
+ * Shows the chat, or the signed-out page once the server has rejected the session. That unmounts the chat, which ends
+ * all of its polling. The user may sign in from another tab, so we try again when they return to this one.
+ */
+function Root(): VNode {
+  const [signedOutLanguage, setSignedOutLanguage] = useState<Language>()
+  useEffect(() => {
+    const tryAgain = () => document.visibilityState === 'visible' && setSignedOutLanguage(undefined)
+    document.addEventListener('visibilitychange', tryAgain)
+    return () => document.removeEventListener('visibilitychange', tryAgain)
+  }, [])
+
+  if (sessionParts && signedOutLanguage) return html`<${sessionParts.SignedOut} language=${signedOutLanguage} />`
+  return html`<${App} onSignedOut=${setSignedOutLanguage} />`
+}
+
+function App({ onSignedOut }: { onSignedOut(language: Language): void }): VNode {
   // The user's preferences, the open channel and its live messages.
   const [settings, updateSettings] = useSettings()
   const { user, language, theme, history } = settings
@@ -42,6 +59,9 @@ function App(): VNode {
   const { channel } = route
   const speaker = useMemo<Speaker>(() => ({ user: usesSignIn ? undefined : user, language }), [user, language])
   const chat = useChannel(channel, settings.read[channel])
+  useEffect(() => {
+    if (chat.fault?.code === 'sign-in') onSignedOut(language)
+  }, [chat.fault])
 
   // `course` is the user's role in the course, and `course.parts` is its lazily loaded UI module. Rooms have their own
   // sidebar section, so we leave them out of `channels`.
@@ -130,7 +150,6 @@ function App(): VNode {
       loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} summary=${summary}
       sentLineCount=${sentLineCount} />`
   }, [route, allThreads, chat.link, chat.firstUnread, starters, summary, sentLineCount])
-  if (sessionParts && chat.fault?.code === 'sign-in') return html`<${sessionParts.SignedOut} language=${language} />`
 
   // Choose the layout. `tabs` has the label of each tab that is available, and we fall back to the chat for any other.
   const hasCluster = panel.view !== undefined
@@ -229,4 +248,4 @@ function useDocumentAttributes(language: string, theme: string, title: string): 
 }
 
 const rootElement = document.getElementById('app')
-if (rootElement) render(html`<${App} />`, rootElement)
+if (rootElement) render(html`<${Root} />`, rootElement)

@@ -67,6 +67,27 @@ export function listEscalationOrder(
 }
 
 /**
+ * Returns when the person who is on call at `at` stops being on call, be it at the weekly handoff or at the beginning
+ * or end of a swap. Returns `undefined` if nobody is on call.
+ */
+export function findTurnEnd(
+  at: number,
+  plan: Pick<OncallPlan, 'rotation' | 'tz'>,
+  swaps: readonly Swap[],
+): number | undefined {
+  const { rotation, tz } = plan
+  const [person] = listEscalationOrder(at, plan, swaps)
+  if (person === undefined) return undefined
+
+  // The person can only change at these times. A swap can last beyond this week, and then into the person's own turn.
+  const swapTimes = swaps.flatMap(({ from, until }) => [from, until]).filter((time) => time > at)
+  const handoffs = rotation ? [at, ...swapTimes].map((time) => turnAt(time, rotation, tz).until) : []
+  const times = [...swapTimes, ...handoffs].sort((a, b) => a - b)
+  // In a rotation of one person, nobody else ever takes over.
+  return times.find((time) => listEscalationOrder(time, plan, swaps)[0] !== person) ?? times.at(-1)
+}
+
+/**
  * Sorts a cluster's `responders` by an escalation order. If they aren't in it, because nobody in the rotation can
  * respond, they keep their own order.
  */

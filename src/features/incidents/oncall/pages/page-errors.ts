@@ -20,7 +20,7 @@ export const pageErrors = defineTexts({
     },
     'nobody-on-call': {
       says: 'Nobody is on call: there is no rotation, or nobody can act on this cluster.',
-      hint: 'Page somebody by name. `team list` shows the team.',
+      hint: 'Page somebody by name. `page` shows whom you can page.',
     },
     'cannot-be-paged': {
       says: '{person} has no account in a connected chat, and no ntfy or Pushover contact.',
@@ -40,7 +40,7 @@ export const pageErrors = defineTexts({
     },
     'cannot-take-over': {
       says: '{person} has no chat account with the role operator in {cluster}, and so cannot take the incident over.',
-      hint: 'Choose another colleague. `team list` shows the roles.',
+      hint: 'Choose another colleague. `oncall who` shows who can take it.',
     },
     'cannot-act': {
       says: '{person} cannot acknowledge the incidents of {cluster}, and so was not paged about this one.',
@@ -48,7 +48,7 @@ export const pageErrors = defineTexts({
     },
     'handover-to-self': {
       says: 'You cannot hand an incident to yourself.',
-      hint: 'Choose a colleague. `team list` shows the team.',
+      hint: 'Choose a colleague. `oncall who` shows who can take it.',
     },
     'nothing-to-hand-over': {
       says: 'No incident is open, so there is nothing to hand over.',
@@ -68,7 +68,7 @@ export const pageErrors = defineTexts({
     },
     'nobody-on-call': {
       says: 'Nadie está de guardia: no hay rotación, o nadie puede actuar en este clúster.',
-      hint: 'Avisa a alguien por su nombre. `team list` muestra el equipo.',
+      hint: 'Avisa a alguien por su nombre. `page` muestra a quién puedes avisar.',
     },
     'cannot-be-paged': {
       says: '{person} no tiene cuenta en un chat conectado, ni contacto de ntfy o Pushover.',
@@ -88,11 +88,11 @@ export const pageErrors = defineTexts({
     },
     'cannot-take-over': {
       says: '{person} no tiene una cuenta de chat con el rol operator en {cluster}, así que no puede asumir el incidente.',
-      hint: 'Elige a otra persona. `team list` muestra los roles.',
+      hint: 'Elige a otra persona. `oncall who` muestra quién puede asumirlo.',
     },
     'handover-to-self': {
       says: 'No puedes traspasarte un incidente.',
-      hint: 'Elige a un colega. `team list` muestra el equipo.',
+      hint: 'Elige a un colega. `oncall who` muestra quién puede asumirlo.',
     },
     'cannot-act': '{person} no puede reconocer los incidentes de {cluster}, así que no se le avisó de este.',
     'nothing-to-hand-over': {
