@@ -9,6 +9,7 @@
  * timeline. An action whose ID is already there changes nothing.
  */
 import type { Identity } from '../../core/roles.ts'
+import { noteAnnouncedOutcomes } from './alerts.ts'
 import { findPendingHandover } from './handover.ts'
 import type { Act, ActionResult, Incident, IncidentHandover, Notification, PersonAction } from './incidents.ts'
 import { appendToTimeline, raiseVersion } from './timeline.ts'
@@ -78,7 +79,7 @@ export function applyAction(
   const until = new Date(now + (forMs ?? defaultAckDurationMs)).toISOString()
   // Record in the timeline from whom this user takes over the incident, if anyone.
   const from = outcome === 'accepted' ? pendingHandover?.from : colleague
-  const recorded = record({ kind: 'ack', until, from, handover: outcome })
+  const recorded = noteAnnouncedOutcomes(record({ kind: 'ack', until, from, handover: outcome }))
   const acknowledged: Incident = { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt }
   if (pendingHandover && outcome) acknowledged.handover = { ...pendingHandover, outcome }
   return { done: true, incident: acknowledged }

@@ -14,7 +14,8 @@ import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import type { GuestSignal, SignalledCondition } from '../../core/evidence/guest-condition.ts'
 import { quote } from '../../core/observed.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
-import type { AffectedGuest, Failover, Incident, Trouble } from './incidents.ts'
+import { isInGap, isSameGap, listProblemPeriods } from './faults/time-ranges.ts'
+import type { AffectedGuest, Failover, Incident, Period, Trouble } from './incidents.ts'
 
 /** A guest as the cluster shows it now. */
 export interface ObservedGuest {
@@ -114,7 +115,8 @@ const resetWithinMs = 70_000
  * Marks a guest as running and adds the outage to its total downtime. If it started before it went down, it was only
  * unreachable, so there is no downtime to add.
  */
-export function markRunning(before: AffectedGuest, startedAtMs: number, { openedAt }: Incident): AffectedGuest {
+export function markRunning(before: AffectedGuest, startedAtMs: number, incident: Incident): AffectedGuest {
+  const { openedAt } = incident
   // If HA has recovered the guest from a cut-off node, we may never have seen its old process end. Record that first.
   const hasEndedUnseen = before.state === 'down' && before.cutOff === 'runs' && isManagedState(before.haState)
   const isNewProcess = startedAtMs > Date.parse(before.downSince ?? openedAt)
@@ -123,13 +125,27 @@ export function markRunning(before: AffectedGuest, startedAtMs: number, { opened
   const running: AffectedGuest = {
     ...guest,
     state: 'running',
+    isAnnouncedDown: undefined,
     stopped: undefined,
     isSeenStopped: undefined,
     trouble: undefined,
   }
   const seconds = Math.round((startedAtMs - Date.parse(guest.downSince ?? openedAt)) / 1000)
-  if (guest.state !== 'down' || seconds <= 0) return running
-  return { ...running, downSeconds: (guest.downSeconds ?? 0) + seconds }
+  const startedAt = new Date(startedAtMs).toISOString()
+  if (guest.state === 'down' && seconds > 0) {
+    return addDowntime(running, seconds, { at: guest.downSince ?? openedAt, over: startedAt })
+  }
+
+  // A guest that started while nobody was watching may have been down since that gap began, although we measured no
+  // downtime. Record an empty one, which cards show as a range.
+  const isRecorded = guest.downtimes?.some(({ over = '' }) => over >= startedAt || isSameGap(over, startedAt, incident))
+  const mayHaveBeenDown = isInGap(startedAt, incident) && !isRecorded
+  return mayHaveBeenDown ? addDowntime(running, 0, { at: startedAt, over: startedAt }) : running
+}
+
+function addDowntime(guest: AffectedGuest, seconds: number, period: Period): AffectedGuest {
+  const { downSeconds = 0, downtimes = [] } = guest
+  return { ...guest, downSeconds: downSeconds + seconds, downtimes: [...downtimes, period] }
 }
 
 /** The guest's state after each kind of event. Other events don't change it. */
@@ -161,10 +177,14 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
   const observed = guests.find(({ guest }) => guest === sid)
   if (before && isFailureOver(before, event, observed)) return incident
 
+  // A guest that left a failed node while nobody was watching may have been down ever since that failure.
+  const nodeFailure =
+    event.cause === 'unwatched' ? listProblemPeriods(incident, `node ${event.from}`).at(-1) : undefined
+  const hasFailedWithNode = nodeFailure !== undefined && observed?.running === true
   const recorded = before ?? {
     guest: sid,
-    state: getInitialState(observed),
-    downSince: event.at,
+    state: hasFailedWithNode ? 'down' : getInitialState(observed),
+    downSince: nodeFailure?.at ?? event.at,
     createdAtMs: observed?.replacedAt,
   }
   const after = applyEvent(recorded, event, observed, incident)

@@ -13,9 +13,10 @@ import { clockSlackMs } from '../../core/time.ts'
 import { milderKinds } from '../watch/ceph/findings.ts'
 import { isWorse } from '../watch/severity.ts'
 import { isHarmless } from './effects.ts'
+import { findStoredRecovery } from './failovers.ts'
 import { activeFaultsOf, beginsFault, isAmongFaults, isDeath } from './faults/guest-fault.ts'
 import { dependsOnGuest } from './faults/urgency.ts'
-import { type Incident, isActive, type Problem } from './incidents.ts'
+import { type AffectedGuest, type Incident, isActive, type Problem } from './incidents.ts'
 import { isOutage } from './outage.ts'
 import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { appendToTimeline, msBetween } from './timeline.ts'
@@ -31,8 +32,9 @@ const hasValidAcknowledgement = ({ ack }: Incident, now: number): boolean =>
   ack !== undefined && Date.parse(ack.until) > now
 
 /**
- * Returns whether an event should make an existing incident alert again. Special cases come first: power cuts, a rise
- * in severity, expected Ceph events and guest faults. Otherwise it depends on the incident's state.
+ * Returns whether an event should make an existing incident alert again. Special cases come first: power cuts, an
+ * announced outcome, a rise in severity, expected Ceph events and guest faults.
+ * Otherwise it depends on the incident's state.
  *
  * @param incident The incident before the event. If it is resolved, the event reopens it.
  * @param problem The new problem that the event brings, if any.
@@ -46,6 +48,7 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
   // Otherwise a power cut only alerts again as a reminder, while nobody has acknowledged it.
   if (isPowerCut(incident)) return event.kind === 'ups.still-on-battery' && incident.state === 'open'
 
+  if (incident.state === 'acknowledged' && isAnnouncedOutcome(incident, event)) return false
   if (isWorse(event.severity, incident.severity)) return true
 
   const { state, problems, reopenedAt, node } = incident
@@ -86,7 +89,27 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
   }
 }
 
-/** Sets the incident back to `open` and increments `alerts`, which makes the on-call notifier alert users again. */
+/** Marks the guests that the card predicts to stay down. Call this when a user acknowledges the incident. */
+export function noteAnnouncedOutcomes(incident: Incident): Incident {
+  const note = (guest: AffectedGuest): AffectedGuest => {
+    const outcome = findStoredRecovery(guest)?.outcome
+    const staysDown = guest.state === 'down' && (outcome === 'down' || outcome === 'waits')
+    return staysDown ? { ...guest, isAnnouncedDown: true } : guest
+  }
+  return { ...incident, affected: incident.affected.map(note) }
+}
+
+/**
+ * Returns whether the event only shows how a guest stays down, as the card had announced. For example, HA finds no node
+ * for it, or tries one on which it can't start and then gives up.
+ */
+const isAnnouncedOutcome = ({ affected }: Incident, event: ClusterEvent): boolean =>
+  affected.some(({ guest, isAnnouncedDown }) => guest === event.guest && isAnnouncedDown)
+
+/**
+ * Sets the incident back to `open` and increments `alerts`, which makes the on-call notifier alert users again. The
+ * ended acknowledgement stays in the incident, so that its owner is alerted first.
+ */
 export function alertAgain(incident: Incident, now: number): Incident {
   const alertedAt = new Date(now).toISOString()
   // End the acknowledgement now, since it only covered the earlier problems.

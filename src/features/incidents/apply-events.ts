@@ -30,7 +30,7 @@ import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
 import { type Incident, isActive, isUnresolved, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
-import { beginsOutage, findHaObstacles, followsGuests, updateNodeList, updateOutage } from './outage.ts'
+import { beginsOutage, findHaObstacles, followsGuests, isOutage, updateNodeList, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { type AppendOptions, appendToTimeline, later, maxOwnLines, msBetween } from './timeline.ts'
 
@@ -140,7 +140,7 @@ function applyEvent(
   }
 
   // For the failure of a node or the whole cluster, add what other incidents and the cluster know about its guests.
-  if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, allIncidents)
+  if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, event, allIncidents)
   if (followsGuests(incident)) incident = addRecoveryFacts(incident, allIncidents, context, at)
   incidents.set(incident.id, incident)
 
@@ -264,11 +264,16 @@ function addProblem(
  * Copies the start of each guest's downtime from other unresolved incidents in which the guest is still down. For
  * example, if pve1 fails at 10:00 and quorum is lost at 10:02, both incidents show pve1's guests as down since 10:00.
  */
-function continueDowntimes(incident: Incident, allIncidents: readonly Incident[]): Incident {
+function continueDowntimes(incident: Incident, event: ClusterEvent, allIncidents: readonly Incident[]): Incident {
   const others = allIncidents.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
   const downElsewhere = new Map(others.flatMap(guestsStillDown).map((down) => [down.guest, down]))
+  const outageGuests = others.filter(isOutage).flatMap(({ affected }) => affected)
+  const runningInOutage = new Set(outageGuests.filter(({ state }) => state === 'running').map(({ guest }) => guest))
   const affected = incident.affected.map((entry) => {
     const other = downElsewhere.get(entry.guest)
+    // A node's loss can date back to the start of an outage, but not the downtime of a guest that has run since.
+    const hasRunSince = entry.state === 'down' && !other && runningInOutage.has(entry.guest)
+    if (hasRunSince && entry.downSince === event.since) return { ...entry, downSince: event.at }
     if (entry.state !== 'down' || other?.downSince === undefined) return entry
 
     const continued = { ...entry, downSince: other.downSince }

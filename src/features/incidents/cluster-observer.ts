@@ -26,7 +26,7 @@ export type ReadCluster = (options: ReadingOptions) => Promise<ClusterReading>
 
 export interface ObserverOptions {
   readCluster: ReadCluster
-  events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view'>
+  events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view' | 'recordLook'>
   /**
    * The cached reasons why HA couldn't start a guest elsewhere. They are read in advance, while its node is still up.
    */
@@ -78,12 +78,15 @@ export class ClusterObserver {
 
     const awaitedBoots = view.awaitedBoots ?? []
     // `unseen` means that no node responds, so there is no point in trying to read the guests.
-    const fresh = view.state === 'unseen' ? {} : await this.#readIfDue(incidents.filter(needsGuests))
+    const incidentsToRead = view.state === 'unseen' ? [] : incidents.filter(needsGuests)
+    const fresh = await this.#readIfDue(incidentsToRead)
+    const isLookComplete = !view.isCatchingUp && (incidentsToRead.length === 0 || fresh.guests !== undefined)
+    const lookedAt = isLookComplete ? polledAt : undefined
     const reading = this.#addFailovers({ ...fresh, awaitedBoots }, incidents)
     // Estimate Proxmox's current time. Uptimes are subtracted from it, so the time of the last poll won't do.
     const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
     const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
-    const observed = { ...observation, ...reading, seenAt }
+    const observed = { ...observation, ...reading, seenAt, lookedAt, gap: view.gap }
 
     if (view.state === 'fresh') return observed
     // The cluster is unreachable or has no quorum. Only mark the data as stale once that has lasted a while.

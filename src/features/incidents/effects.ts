@@ -28,6 +28,8 @@ interface Effect {
 // so each kind of fault has to keep its own.
 const guestFaults = ['died {guest}', 'frozen {guest}', 'halted {guest}']
 const silences = ['silent {guest}', 'agent-silent {guest}']
+/** The problems of a guest that HA can't start. They are over once HA is told to stop trying. */
+const haAttempts = ['guest {guest}', 'task {guest} qmstart', 'task {guest} vzstart']
 
 const effects: Readonly<Record<EventKind, Effect>> = {
   'quorum.lost': { subject: 'quorum', begins: 'quorum' },
@@ -38,7 +40,7 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'node.back': { subject: 'node {node}', ends: ['node {node}', 'margin'], endsNodeFailure: true },
   'node.boot-stalled': { subject: 'node {node}', begins: 'boot {node}' },
   'node.booted': { subject: 'node {node}', ends: ['boot {node}'] },
-  'node.removed': { subject: 'node {node}', ends: ['node {node}'], endsNodeFailure: true },
+  'node.removed': { subject: 'node {node}', ends: ['node {node}', 'margin'], endsNodeFailure: true },
   'node.fencing': { subject: 'node {node}', begins: 'node {node}' },
   'node.fenced': { subject: 'node {node}', begins: 'node {node}' },
   // What HA does with guests. `recovered` means assigned to a new node, and `running` that it has started there.
@@ -47,7 +49,7 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.moved': { subject: 'guest {guest}', ends: ['guest {guest}'] },
   'guest.move-failed': { subject: 'guests on {node}', begins: 'guest {guest}', isHarmless: true },
   'guest.error': { subject: 'guests on {node}', begins: 'guest {guest}' },
-  'guest.error-cleared': { subject: 'guest {guest}', ends: ['guest {guest}'] },
+  'guest.error-cleared': { subject: 'guest {guest}', ends: haAttempts },
   'guest.no-target': { subject: 'guests on {node}', begins: 'guest {guest}' },
   // HA freezes guests when their node reboots. Use the node as subject, so that its loss joins the same incident.
   'guest.frozen': { subject: 'node {node}', begins: 'guest {guest}' },
@@ -56,7 +58,7 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   // No problem is needed here, because the guest itself keeps the incident open until it runs or is deleted.
   'guest.left-off': { subject: 'guests on {node}' },
   'guest.restarted': { subject: 'guest {guest}' },
-  'guest.unmanaged': { subject: 'guest {guest}', ends: ['guest {guest}'] },
+  'guest.unmanaged': { subject: 'guest {guest}', ends: haAttempts },
   // Faults of a guest on a working node. Dying, freezing or halting ends the guest's previous fault.
   'guest.died': {
     subject: 'fault {guest}',

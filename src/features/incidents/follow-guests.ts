@@ -9,6 +9,7 @@
  * possible, we compute its downtime from its uptime and the node's predicted reset instead of from the time of the
  * reading.
  */
+import { isHaMoving } from '../../core/evidence/ha-protection.ts'
 import {
   adoptReportedDowntime,
   findTrouble,
@@ -140,6 +141,8 @@ function followGuest(recorded: AffectedGuest, observed: ObservedGuest, update: U
   }
 }
 
+const isWantedByHa = ({ haState = '' }: ObservedGuest): boolean => haState === 'started' || isHaMoving(haState)
+
 /** Returns the first finding that applies to the guest. */
 function judgeObservation(recorded: AffectedGuest, observed: ObservedGuest, update: Update): Finding {
   const sinceMs = Date.parse(recorded.downSince ?? update.incident.openedAt)
@@ -151,7 +154,9 @@ function judgeObservation(recorded: AffectedGuest, observed: ObservedGuest, upda
   if (isSettled(observed) || runsWhileFrozen) return 'running'
 
   const isStoppedByPerson = observed.haState === undefined && (observed.stopRequestedAt ?? 0) > sinceMs
-  if (recorded.state === 'off' || isStoppedByHa(observed) || isStoppedByPerson) return 'stopped-on-purpose'
+  // A guest that was stopped on purpose is down again once HA is asked to run it.
+  const staysOff = recorded.state === 'off' && !(observed.running === false && isWantedByHa(observed))
+  if (staysOff || isStoppedByHa(observed) || isStoppedByPerson) return 'stopped-on-purpose'
 
   if (observed.isUnreachable || isBootingWithoutApi(observed, update)) return 'unreachable'
   // A single unanswered request changes nothing, unless we last saw the guest on another node.

@@ -245,18 +245,28 @@ export class IncidentUpdater {
       // guests will restart.
       const obstacles = { cephOutage: findCephOutageEvent(open), ...findHaObstacles(open) }
       const observation = { ...(await this.#observer.observe(open)), ...obstacles, windows: await windows() }
+      let hasConflict = false
       // There is no need to retry on a conflict, because the next refresh computes the same change again.
       const refreshOne = async (incident: Incident): Promise<void> => {
         const after = refreshIncident(incident, observation)
-        if (after !== incident) await this.#commit([incident], [after])
+        if (after !== incident && (await this.#commit([incident], [after])) === 'conflict') hasConflict = true
       }
       for (const incident of open) await refreshOne(incident).catch(collectError)
+      if (!hasConflict && observation.lookedAt !== undefined) await this.#recordLook(observation.lookedAt)
     }
     for (const incident of await store.notShown()) {
       if (incident.cluster === cluster) await postIncident(incident, this.#options).catch(collectError)
     }
 
     if (errors.length > 0) throw errors[0]
+  }
+
+  /** Tells the on-call notifier that the incidents are up to date, unless events are waiting. See `FirstLook`. */
+  async #recordLook(polledAt: number): Promise<void> {
+    const { store, events, cluster } = this.#options
+    const { cursor } = await store.readPosition(cluster)
+    const waiting = await events.read(cursor, 1)
+    if (waiting.length === 0) await events.recordLook(polledAt)
   }
 
   /**

@@ -16,6 +16,7 @@ import type { GuestSignal } from '../../core/evidence/guest-condition.ts'
 import type { Target } from '../../core/message.ts'
 import type { Reason } from '../../core/observed.ts'
 import type { Identity } from '../../core/roles.ts'
+import type { Gap } from '../watch/unwatched.ts'
 import type { GuestFault } from './faults/guest-fault.ts'
 import type { PushProblem, PushService } from './oncall/push/push.ts'
 import type { PowerCut } from './power-cut.ts'
@@ -140,6 +141,8 @@ export interface AffectedGuest {
   /** When it last went down, on Proxmox's clock. If it isn't set, readers use the start of the incident. */
   downSince?: string | undefined
   failover?: Failover | undefined
+  /** Set if the card said that the guest stays down when a user acknowledged it. Cleared once the guest runs. */
+  isAnnouncedDown?: true | undefined
   /** Whether HA can't start the guest on another node. Only set in incidents from Quorum 0.5.0 or earlier. */
   isTied?: boolean | undefined
   /**
@@ -172,6 +175,14 @@ export interface AffectedGuest {
   node?: string | undefined
   /** The total of its downtimes, not counting one that is still going on. */
   downSeconds?: number | undefined
+  /** When its downtimes began and ended, so that we can tell whether Quorum was watching then. */
+  downtimes?: readonly Period[] | undefined
+}
+
+/** The time from `at` to `over`, on Proxmox's clock. */
+export interface Period {
+  at: string
+  over?: string | undefined
 }
 
 /** Whether a node responds. One that doesn't may be off, or running without a network. */
@@ -281,6 +292,8 @@ export interface Incident {
   resolved?: { at: string; by?: Identity } | undefined
   /** Since when we have been unable to read the cluster, so that the card may be out of date. */
   staleSince?: string | undefined
+  /** The periods in which nobody watched the cluster while the incident was open. */
+  gaps?: readonly Gap[] | undefined
   /** Why the incident's nodes went down, oldest first. Each verdict is added once its node is back. */
   verdicts?: IncidentVerdict[]
   /** Oldest first. */
@@ -289,7 +302,7 @@ export interface Incident {
   left?: number
 }
 
-export const isActive = ({ over }: Pick<Problem, 'over'>): boolean => over === undefined
+export const isActive = ({ over }: Pick<Period, 'over'>): boolean => over === undefined
 
 export const isUnresolved = ({ state }: Pick<Incident, 'state'>): boolean => state !== 'resolved'
 

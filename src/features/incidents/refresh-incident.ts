@@ -6,10 +6,12 @@
  * `overdue`. While the cluster can't be read, we mark the incident as stale and never resolve it, because missing data
  * doesn't prove a recovery.
  */
+import type { Gap } from '../watch/unwatched.ts'
 import { guestsStillDown, isSettled } from './affected.ts'
 import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
 import { resolveIfOver } from './apply-events.ts'
 import { isGuestProblem } from './effects.ts'
+import { noteGap } from './faults/time-ranges.ts'
 import { followGuests, forgetGuestStates } from './follow-guests.ts'
 import { type AffectedGuest, type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
@@ -27,6 +29,13 @@ export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'ce
   staleSince?: string | undefined
   /** The time of this observation, in ISO 8601 on Proxmox's clock. Only set while the cluster is being watched. */
   seenAt?: string | undefined
+  /**
+   * When the watcher's latest poll began, on the wall clock. Only set if the watcher has caught up after any gap, and
+   * this observation has all the guests that can be read.
+   */
+  lookedAt?: number | undefined
+  /** The latest period in which nobody watched the cluster. */
+  gap?: Gap | undefined
   /** Whether no node at all has responded for several seconds. */
   isUnseen?: boolean
   windows?: readonly OncallMaintenanceWindow[] | undefined
@@ -40,7 +49,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
   if (incident.state === 'resolved') return incident
 
   const { now, staleSince, seenAt, isUnseen, cephOutage, haGap, deadLrmNodes, windows = [] } = observation
-  let next = markStale(expireAcknowledgement(incident, now), staleSince)
+  let next = markStale(expireAcknowledgement(noteGap(incident, observation.gap), now), staleSince)
   // For a failed node or cluster, copy what the open incidents know about obstacles to recovering its guests.
   const haveObstaclesChanged =
     next.cephOutage?.key !== cephOutage?.key ||

@@ -89,7 +89,7 @@ export const incidentsEn = {
     others: '{line}, and {count} more',
     times: '{line}, {count} times',
   },
-  /** What happens next automatically and what the user should do, by the kind of event that opened the incident. */
+  /** What happens next automatically and what the user should do, by the kind of a problem's newest event. */
   advice: {
     'probes.silent': {
       next: 'Proxmox lists their guests as running. No further probe opens an incident until one answers again.',
@@ -110,7 +110,7 @@ export const incidentsEn = {
     },
     'guest.error': {
       next: 'HA does nothing for it until the error is cleared, not even if its node fails.',
-      action: 'Correct the cause, then `ha set {vmid} state:disabled` and `ha set {vmid} state:started`',
+      action: 'See the cause and its repair: `why {vmid}`',
     },
     'guest.no-target': {
       next: 'HA keeps trying, and starts it as soon as a node may run it.',
@@ -510,7 +510,7 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     },
     'guest.error': {
       next: 'HA no hace nada por este guest hasta que se quite el error, ni siquiera si falla su nodo.',
-      action: 'Corrige la causa; luego `ha set {vmid} state:disabled` y `ha set {vmid} state:started`',
+      action: 'Mira la causa y cómo repararla: `why {vmid}`',
     },
     'guest.no-target': {
       next: 'HA sigue intentando, y lo inicia en cuanto un nodo pueda ejecutarlo.',

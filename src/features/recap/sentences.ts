@@ -222,7 +222,11 @@ function describeProblem(incident: Incident, recap: Recap, context: RenderContex
     const end = describeTimeWithin(backMs, recap, context)
     return interpolate(strings.pastPowerCut, { when, title, end, time: timeWithoutPower })
   }
-  const time = formatSpan((overMs - openedMs) / 1000, { at: openedAt, over: new Date(overMs).toISOString() }, incident)
+  const time = formatSpan(
+    (overMs - openedMs) / 1000,
+    [{ at: openedAt, over: new Date(overMs).toISOString() }],
+    incident,
+  )
   return interpolate(strings.past, { when, title, time })
 }
 

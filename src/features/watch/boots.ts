@@ -18,6 +18,8 @@ import type { FollowedBoot, WatchedNode, WatchState } from './state.ts'
 
 /** How long corosync may take to notice that a node is gone. A node that resets itself is already booting by then. */
 const lossNoticedWithinMs = 20_000
+/** No node goes down and rejoins the cluster in less time than this, so a shorter gap can't hide a reboot. */
+const shortestRebootMs = 20_000
 
 /** Returns whether we are waiting for the node to boot. That includes an offline node, but not a reported stall. */
 export const isBootAwaited = (node: WatchedNode | undefined): boolean =>
@@ -53,7 +55,7 @@ export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode
     // Expect a boot if the node went offline, including in the middle of a boot, or if nobody was watching.
     // `votedSince` is when the node rejoined the cluster.
     const hasLeft = !isUp(member) && node.wasOnline && (!node.boot || node.boot.votedSince !== undefined)
-    const wasUnwatched = snapshot.followsUnwatchedTime && !node.boot
+    const wasUnwatched = snapshot.followsUnwatchedTime && snapshot.gapMs >= shortestRebootMs && !node.boot
     if (hasLeft || wasUnwatched) node.boot = expectBoot(node, previousPollAtMs)
 
     if (node.boot && isUp(member)) followBoot(member.name, node, node.boot, snapshot, collector)

@@ -36,7 +36,7 @@ import { newState, stateVersion, type WatchState } from './state.ts'
 import { compareStorages } from './storages.ts'
 import { reportStuckServices } from './stuck.ts'
 import { compareReplication, compareTasks } from './tasks.ts'
-import { findRestarts, markIfUnwatched, noteUnwatched } from './unwatched.ts'
+import { findRestarts, isCatchingUp, markIfUnwatched, noteUnwatched, toGap } from './unwatched.ts'
 import { compareVotes } from './votes.ts'
 
 /** Two clocks that differ by no more than this are treated as being in sync. */
@@ -93,6 +93,8 @@ export function compareSnapshot(
   // List the nodes that haven't finished booting. An incident stays open while one of its nodes is on this list.
   const awaitedBoots = listAwaitedBoots(next)
   if (awaitedBoots.length > 0) view.awaitedBoots = awaitedBoots
+  if (next.unwatched) view.gap = toGap(next.unwatched)
+  if (next.unwatched && isCatchingUp(next.unwatched, view, watchedMs)) view.isCatchingUp = true
 
   // Steps return the same object if nothing changed. `watchedMs` differs in every poll, so set it after this check.
   const keys = Object.keys(next) as (keyof WatchState)[]

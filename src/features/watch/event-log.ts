@@ -55,6 +55,8 @@ export interface LoggedEvent {
 const maxEvents = 20_000
 /** How long a shared snapshot, and a reader's request to share snapshots, stay in Redis. */
 const sharedSnapshotTtlMs = 20_000
+/** How long the time of a look stays in Redis. It only matters just after a start. */
+const lookedAtTtlMs = 60_000
 /**
  * The longest that `wait` blocks. Readers must check again this often, because a disconnect can lose a notification.
  */
@@ -123,6 +125,7 @@ function buildKeys({ prefix, cluster }: Options) {
     state: `${base}:kept`,
     stream: `${base}:stream`,
     lastPoll: `${base}:beat`,
+    lookedAt: `${base}:looked`,
     snapshot: `${base}:look`,
     snapshotWanted: `${base}:wanted`,
     eventChannel: `${base}:events`,
@@ -269,6 +272,13 @@ export class EventLog<S extends object = object> {
     return (await this.lastPoll())?.view
   }
 
+  /** Records that the open incidents reflect the poll that began at `polledAt`, and a reading of their guests. */
+  async recordLook(polledAt: number): Promise<void> {
+    const { redis, recordCrypto } = this.#options
+    const sealed = recordCrypto.wrap('watch-looked', this.#keys.base, { polledAt })
+    await redis.set(this.#keys.lookedAt, sealed, 'PX', lookedAtTtlMs)
+  }
+
   /** Asks the watcher to poll early, whichever process it runs in. Used after a webhook from Proxmox, for example. */
   async wake(): Promise<void> {
     await this.#options.redis.publish(this.#keys.wakeChannel, '')
@@ -315,6 +325,13 @@ export class EventLog<S extends object = object> {
 export async function readLastPoll(options: Options): Promise<Poll | undefined> {
   const keys = buildKeys(options)
   return options.recordCrypto.unwrap('watch-beat', keys.base, await options.redis.get(keys.lastPoll))
+}
+
+/** Returns the time that was last passed to `recordLook`, or `undefined` if there has been no recent look. */
+export async function readLookedAt(options: Options): Promise<number | undefined> {
+  const keys = buildKeys(options)
+  const sealed = await options.redis.get(keys.lookedAt)
+  return options.recordCrypto.unwrap<{ polledAt: number }>('watch-looked', keys.base, sealed)?.polledAt
 }
 
 /** Reads the watcher's stored state and verifies its signature. */

@@ -141,7 +141,10 @@ function reportNodeChange(
 
   const reason = explainNodeChange(change)
   if (reason === 'failed') report('guest.move-failed', { from: old.node, to: old.target })
-  if (reason === 'unwatched') report('guest.moved', { ...route, cause: 'unwatched' })
+  if (reason === 'unwatched') {
+    // Use the poll's time instead of the manager's, so that this comes after any loss of the old node.
+    collector.report('guest.moved', change.sid, { guest: change.sid, node: current.node, ...route, cause: 'unwatched' })
+  }
   if (reason === 'moved') {
     // HA also moves a guest that it couldn't start, and lists the nodes that it has tried in `failedNodes`.
     const hasFailedThere = old.node !== undefined && current.failedNodes?.includes(old.node)

@@ -31,7 +31,7 @@ export interface ClusterSnapshot {
   gapMs: number
   /** The same gap on a simulator's clock, which may run much faster. */
   simulatedGapMs?: number | undefined
-  /** True if the gap was so long that we have to tell users about it. */
+  /** True if no watcher ran for some of that gap, however briefly. A slow poll doesn't count. */
   followsUnwatchedTime?: boolean
   /** `GET /cluster/ha/status/current`. We only parse the `status` text for information that no other field has. */
   ha?: readonly (Partial<HaEntry> & Pick<HaEntry, 'type' | 'node' | 'status'>)[]

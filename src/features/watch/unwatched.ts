@@ -11,6 +11,7 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { getCachedSid } from './cached-sid.ts'
+import type { ClusterView } from './freshness.ts'
 import { listKnownGuests } from './inventory.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
@@ -23,6 +24,13 @@ export interface UnwatchedPeriod {
   since: number
   /** `pending`: we are waiting for the first guest list. `unknown`: it is overdue, so we notify users without it. */
   restarts: Restarts | 'pending' | 'unknown'
+}
+
+/** A time in which a change may have happened unnoticed, in milliseconds on Proxmox's clock. */
+export interface Gap {
+  fromMs: number
+  /** When the first polls after the period had read the cluster. What they noticed may date back to `fromMs`. */
+  untilMs: number
 }
 
 export interface Restarts {
@@ -48,8 +56,8 @@ export interface NameSample {
 const listOverdueAfterMs = 30_000
 /** How long after the first list we keep adding nodes. After a power cut, they come back one by one. */
 const lateNodesTimeoutMs = 15 * 60_000
-/** HA events are timestamped with the manager's last round, which can be up to this long before the snapshot. */
-const managerLagMs = 60_000
+/** How long the watcher needs to send each of its background requests once, and to see a round of the HA manager. */
+const catchUpMs = 12_000
 const maxNames = 12
 
 /** Returns the latest period, which is a new one if this snapshot is the first after a gap. */
@@ -129,6 +137,19 @@ function addNames({ names, count }: NameSample, guests: readonly { name?: string
   return { names: [...names, ...added].slice(0, maxNames), count: count + added.length }
 }
 
+/** Returns whether the watcher has yet to read every part of the cluster after the period. */
+export function isCatchingUp(period: UnwatchedPeriod, { state }: ClusterView, watchedMs: number): boolean {
+  // Without quorum, no list of guests is going to arrive.
+  const awaitsList = state === 'fresh' && period.restarts === 'pending'
+  return awaitsList || watchedMs - period.since < catchUpMs
+}
+
+export function toGap({ fromMs, untilMs, restarts }: UnwatchedPeriod): Gap {
+  // A list that is overdue can arrive hours later, but the polls in between have been watching the nodes.
+  const listedAtMs = typeof restarts === 'string' ? Number.POSITIVE_INFINITY : restarts.listedAtMs
+  return { fromMs, untilMs: Math.min(listedAtMs, untilMs + listOverdueAfterMs) }
+}
+
 /**
  * Marks an event from the first polls after the period, because it may have happened at any time during the period.
  * Events from tasks aren't marked, since they have the task's exact time.
@@ -136,9 +157,11 @@ function addNames({ names, count }: NameSample, guests: readonly { name?: string
 export function markIfUnwatched(event: ClusterEvent, period: UnwatchedPeriod | undefined): ClusterEvent {
   if (!period || event.upid !== undefined) return event
 
-  const { fromMs, untilMs, restarts } = period
-  const firstReadAtMs = typeof restarts === 'string' ? untilMs + listOverdueAfterMs : restarts.listedAtMs
+  const { fromMs, untilMs } = toGap(period)
+  // Every poll reads the nodes. The other parts of the cluster take turns, so their changes are noticed later.
+  const isReadByEveryPoll = /^(node|quorum|cluster)\./.test(event.kind)
+  const readAtMs = isReadByEveryPoll ? untilMs : Math.max(untilMs, period.untilMs + catchUpMs)
   const noticedAtMs = Date.parse(event.since ?? event.at)
-  if (noticedAtMs < untilMs - managerLagMs || noticedAtMs > firstReadAtMs) return event
+  if (noticedAtMs <= fromMs || noticedAtMs > readAtMs) return event
   return { ...event, values: { ...event.values, unwatchedSinceMs: fromMs } }
 }

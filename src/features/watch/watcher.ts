@@ -30,7 +30,7 @@ interface WatcherOptions {
   clock: Clock
   poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot>
   compare(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): Comparison
-  /** Reports a period in which no watcher ran. Omitted in the lab, whose simulated cluster pauses in the meantime. */
+  /** Reports a long period in which no watcher ran. Omitted in the lab, whose cluster pauses in the meantime. */
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
   /** Called to log that the state in Redis has an invalid signature. The watcher continues with a fresh state. */
   onForged(): void
@@ -42,14 +42,18 @@ const leaseMs = 10_000
 const leaseRetryMs = leaseMs / 3
 /** The minimum time between polls, however many webhooks wake the watcher. */
 const minPollIntervalMs = 1_000
-/** How late a poll must be before we report the gap. A restart or takeover is shorter and not worth a message. */
-const unwatchedAfterMs = 3 * 60_000
+/** How late a poll may begin before the time counts as unwatched. Events are this imprecise anyway. */
+const unwatchedAfterMs = 3_000
+/** How long such a gap must be before we report it. A restart or takeover is shorter and not worth a message. */
+const reportedAfterMs = 3 * 60_000
 
 /** The data that this process caches from Redis for as long as it holds the same lease. */
 interface Session {
   lease: Lease
   stored: StoredState<WatchState>
   templateVmids: readonly number[]
+  /** How long the last stored poll waited for the cluster. */
+  lastPollMs?: number
 }
 
 export class Watcher {
@@ -151,16 +155,21 @@ export class Watcher {
     const steadyAt = clock.steady()
     const time = this.#pollClock.measure(steadyAt)
     const { at, watchedMs, gapMs } = time
-    // After a long gap, tell `compare` to set `state.unwatched` and look for anything that restarted in the meantime.
-    if (onUnwatched && gapMs > pollMs + unwatchedAfterMs) time.followsUnwatchedTime = true
+    // After a gap, tell `compare` to set `state.unwatched` and look for anything that restarted in the meantime. We were
+    // watching while the last poll waited for slow nodes, so don't count that time.
+    const idleMs = gapMs - (session.lastPollMs ?? 0)
+    if (onUnwatched && idleMs > pollMs + unwatchedAfterMs) time.followsUnwatchedTime = true
 
     const snapshot = await poll(stored.state, time)
+    const pollDurationMs = clock.steady() - steadyAt
     const { state, events, view } = compare(stored.state, snapshot, stored.lastCursor)
 
     // Share the snapshot with any running drill, so that the drill doesn't have to send the same requests.
     await log.shareSnapshotIfWanted(snapshot)
     // Report the gap before `append`, so that a crash repeats the report instead of losing it.
-    if (state.unwatched && state.unwatched !== stored.state?.unwatched) await onUnwatched?.(state.unwatched)
+    const { unwatched } = state
+    const isLongGap = unwatched !== undefined && unwatched.untilMs - unwatched.fromMs > pollMs + reportedAfterMs
+    if (isLongGap && unwatched !== stored.state?.unwatched) await onUnwatched?.(unwatched)
 
     // Skip writing the large state if nothing changed, in which case `compare` returns the same object.
     if (state !== stored.state || events.length > 0) {
@@ -179,7 +188,10 @@ export class Watcher {
     // stale.
     const result = await log.recordPoll(lease, { at, watchedMs, view, lostStorages, templateVmids })
     // Only count the poll if it was stored. Otherwise nobody learned anything from it, so its time counts as unwatched.
-    if (result === 'stored') this.#pollClock.recordOwnPoll(at, steadyAt)
+    if (result !== 'stored') return result
+
+    this.#pollClock.recordOwnPoll(at, steadyAt)
+    session.lastPollMs = pollDurationMs
     return result
   }
 }

@@ -248,6 +248,56 @@ describe('people', () => {
     expect(cluster.only).toMatchObject({ state: 'open', alerts: 2 })
   })
 
+  test('an acknowledgement that a new alert has ended does not cover a return of the problem', () => {
+    const cluster = open()
+    cluster.act(5, { kind: 'ack', by: 'slack:ana' })
+    cluster.events(10, ['guest.error', { guest: 'vm:2', node: 'pve2' }])
+    cluster.events(20, ['guest.error-cleared', { guest: 'vm:1' }], ['guest.error-cleared', { guest: 'vm:2' }])
+    expect(cluster.only).toMatchObject({ state: 'resolved', alerts: 2 })
+    cluster.events(40, ['guest.error', { guest: 'vm:1', node: 'pve2' }])
+    expect(cluster.only).toMatchObject({ state: 'open', alerts: 3 })
+  })
+
+  describe('after a handover of a card that says that one guest stays down', () => {
+    function handOver() {
+      const cluster = new Cluster()
+      cluster.guests = [
+        guest(100, { failover: { node: 'pve1', recovery: { outcome: 'down', code: 'strict' } } }),
+        guest(102, { failover: { node: 'pve1', recovery: { outcome: 'moves', code: 'recovered' } } }),
+      ]
+      cluster.events(0, lost()).guests = []
+      cluster.act(10, { kind: 'offer', by: 'web:ana', page: 'p1', to: 'eva', accounts: ['web:eva'] })
+      cluster.act(20, { kind: 'accept', by: 'web:eva', page: 'p1' })
+      return cluster
+    }
+    const outcomes: [string, (sid: string) => Reported[]][] = [
+      ['HA finds no node', (guest) => [['guest.no-target', { guest, node: 'pve1' }]]],
+      [
+        'HA tries a node and gives up',
+        (guest) => [
+          ['guest.recovered', { guest, from: 'pve1', to: 'pve2' }],
+          ['task.failed', { guest, node: 'pve2', values: { type: 'qmstart' } }],
+          ['guest.error', { guest, node: 'pve2' }],
+        ],
+      ],
+    ]
+
+    test.each(outcomes)('it stays with its owner when %s for that guest', (_what, report) => {
+      const { only } = handOver().events(130, ...report('vm:100'))
+      expect(only).toMatchObject({ state: 'acknowledged', alerts: 1, ack: { by: 'web:eva' } })
+    })
+
+    test.each(outcomes)('it alerts again when %s for a guest that was to restart', (_what, report) => {
+      expect(handOver().events(130, ...report('vm:102')).only).toMatchObject({ state: 'open', alerts: 2 })
+    })
+
+    test('it alerts again when that guest has run in between', () => {
+      const cluster = handOver().events(130, ['guest.running', { guest: 'vm:100', node: 'pve2' }])
+      cluster.events(200, ['guest.error', { guest: 'vm:100', node: 'pve2' }])
+      expect(cluster.only).toMatchObject({ state: 'open', alerts: 2 })
+    })
+  })
+
   test('a resolved incident can be changed only by notes', () => {
     const cluster = open().events(5, ['guest.error-cleared', { guest: 'vm:1' }])
     expect(cluster.act(10, { kind: 'ack', by: 'slack:ana' })).toMatchObject({ done: false, why: 'resolved' })

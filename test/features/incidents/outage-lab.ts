@@ -15,11 +15,13 @@ import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-bloc
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Language } from '../../../src/core/language.ts'
 import type { Message } from '../../../src/core/message.ts'
+import { applyAction } from '../../../src/features/incidents/actions.ts'
 import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
 import type { CommittedEvents, IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
-import type { Incident } from '../../../src/features/incidents/incidents.ts'
+import type { Incident, PersonAction } from '../../../src/features/incidents/incidents.ts'
 import { isGuestAnnounced } from '../../../src/features/incidents/maintenance.ts'
+import { FirstLook } from '../../../src/features/incidents/oncall/first-look.ts'
 import type { OncallMaintenanceWindow } from '../../../src/features/incidents/oncall/oncall.ts'
 import { readCluster } from '../../../src/features/incidents/read-cluster.ts'
 import { ClusterPoller } from '../../../src/features/watch/cluster-poller.ts'
@@ -27,6 +29,7 @@ import { type Comparison, compareSnapshot } from '../../../src/features/watch/co
 import { SignalMonitor } from '../../../src/features/watch/signals/monitor.ts'
 import { turnMs } from '../../../src/features/watch/signals/schedule.ts'
 import type { ClusterSignals, SignalOutcome } from '../../../src/features/watch/signals/signals.ts'
+import type { PollTime } from '../../../src/features/watch/snapshot.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { createClock } from '../../../src/simulator/base/clock.ts'
 import { createRandom } from '../../../src/simulator/base/random.ts'
@@ -88,7 +91,11 @@ export class OutageLab {
   #cursor = 0
   /** The result of comparing the latest poll with the state before it. */
   #lastComparison: Comparison | undefined
-  #worker: { poller: ClusterPoller; updater: IncidentUpdater; monitor: SignalMonitor | undefined }
+  #worker: { poller: ClusterPoller; updater: IncidentUpdater; monitor: SignalMonitor | undefined; firstLook: FirstLook }
+  /** How long Quorum has been stopped, in total and since the last poll. */
+  #stoppedMs = { total: 0, sinceLastPoll: 0 }
+  #polledAt: number | undefined
+  #lookedAt: number | undefined
   readonly #probed: readonly number[] | undefined
   /** The results of the agent checks and probes, as the JSON that Redis would hold. */
   #storedSignals: string | undefined
@@ -99,7 +106,7 @@ export class OutageLab {
   windows: OncallMaintenanceWindow[] = []
   /** The guests that are exempt from agent checks and probes, by HA ID such as `vm:100`. */
   excluded: string[] = []
-  afterPoll = () => {}
+  afterPoll: () => unknown = () => {}
   /** The nodes that have to be powered on by hand. */
   manualPowerNodes: string[] = []
 
@@ -148,13 +155,27 @@ export class OutageLab {
     this.#worker = this.#createWorker()
   }
 
+  /** Lets time pass while Quorum isn't running. It starts again afterwards, and polls on the next call of `pass`. */
+  async passStopped(seconds: number) {
+    await this.sim.clock.advance(seconds)
+    this.#stoppedMs.total += seconds * 1000
+    this.#stoppedMs.sinceLastPoll += seconds * 1000
+    this.restartWorker()
+  }
+
+  /** Returns the incidents that the on-call notifier would escalate now, if a step is due. */
+  async listEscalating(): Promise<Incident[]> {
+    const { firstLook } = this.#worker
+    await firstLook.update()
+    return this.incidents.filter((incident) => incident.state === 'open' && !firstLook.isAwaitedFor(incident))
+  }
+
   /** Lets time pass. At each poll interval, polls the cluster, updates the incidents and calls `afterPoll`. */
   async pass(seconds: number) {
     for (let leftMs = seconds * 1000; leftMs > 0; leftMs -= this.#pollMs) {
       await this.#waitForPoll()
       const state = this.#lastComparison?.state
-      const time = { at: this.now(), watchedMs: this.now() + this.#clockLagMs - beganMs, gapMs: this.#pollMs }
-      const snapshot = await this.#worker.poller.poll(state, time)
+      const snapshot = await this.#worker.poller.poll(state, this.#timePoll())
       const signals = this.#worker.monitor?.observe(snapshot, state)
       this.#lastComparison = compareSnapshot('main', state, { ...snapshot, signals })
       this.events.push(...this.#lastComparison.events)
@@ -162,7 +183,19 @@ export class OutageLab {
       await this.#worker.updater.refresh()
       // Yield to the event loop so that the poller's slow requests, which it doesn't await, can finish.
       await nextTurn()
-      this.afterPoll()
+      await this.afterPoll()
+    }
+  }
+
+  #timePoll(): PollTime {
+    const { total, sinceLastPoll } = this.#stoppedMs
+    this.#stoppedMs.sinceLastPoll = 0
+    this.#polledAt = this.now()
+    return {
+      at: this.now(),
+      watchedMs: this.now() + this.#clockLagMs - beganMs - total,
+      gapMs: this.#pollMs + sinceLastPoll,
+      followsUnwatchedTime: sinceLastPoll > 0,
     }
   }
 
@@ -203,6 +236,13 @@ export class OutageLab {
     this.#incidents.set(id, { ...this.#incidents.get(id)!, state: 'acknowledged', ack })
   }
 
+  /** Applies a user's action, such as a handover, and returns the incident afterwards. */
+  act({ id }: Incident, action: PersonAction): Incident {
+    const result = applyAction(this.#incidents.get(id)!, action, { now: this.now(), samePerson: (a, b) => a === b })
+    if (result.done) this.#incidents.set(id, result.incident)
+    return this.#incidents.get(id)!
+  }
+
   /** The incidents without the notices, oldest first. */
   get incidents(): Incident[] {
     return [...this.#incidents.values()].filter(({ isNotice }) => !isNotice)
@@ -241,7 +281,10 @@ export class OutageLab {
         read: async (after) => this.events.slice(after).map((event, i) => ({ cursor: after + i + 1, event })),
         wait: async () => 'event',
         loadState: async () => ({ state: this.#lastComparison!.state, revision: 1, lastCursor: this.events.length }),
-        lastPolledAt: async () => this.now(),
+        lastPolledAt: async () => this.#polledAt,
+        recordLook: async (polledAt) => {
+          this.#lookedAt = polledAt
+        },
         view: async () => this.#lastComparison?.view,
       },
       pollMs: this.#pollMs,
@@ -265,7 +308,9 @@ export class OutageLab {
       },
     })
     const poller = new ClusterPoller({ proxmox: this.proxmox, onError: () => {} })
-    return { updater, poller, monitor: this.#probed && this.#createMonitor(this.#probed) }
+    const lookedAt = async () => this.#lookedAt
+    const firstLook = new FirstLook({ clusterNames: ['main'], lookedAt, now: this.now, incidentNow: this.now })
+    return { updater, poller, firstLook, monitor: this.#probed && this.#createMonitor(this.#probed) }
   }
 
   #createMonitor(probed: readonly number[]) {

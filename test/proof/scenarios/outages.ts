@@ -4,17 +4,21 @@
  * Each seed builds a simulated cluster of 2, 3 or 5 nodes, cuts and restores their power and network at random, and
  * finally repairs everything. No card may contradict what the simulator is doing, and every guest that the failures
  * left stopped must get a Start button.
+ *
+ * Every seed is played a second time, in which Quorum is also stopped for 10 s to 5 min and incidents are handed over.
+ * No stated duration may exclude the true one, and nobody may be alerted about a failure that was over.
  */
 import { createRandom, type Random } from '../../../src/simulator/base/random.ts'
 import type { SimNode } from '../../../src/simulator/model/model.ts'
 import { CardChecker } from '../../features/incidents/card-checker.ts'
+import { NightShift } from '../../features/incidents/night-shift.ts'
 import { type Fault, type LabGuest, OutageLab } from '../../features/incidents/outage-lab.ts'
 import type { Scenario } from '../scenario.ts'
 
-/** The `outages` scenario. Each case is a range of seeds, and each seed counts as one point in the results. */
+/** The `outages` scenario. Each case is a range of seeds, and each play of a seed counts as one point in the results. */
 export const outages: Scenario = {
   name: 'outages',
-  what: 'Nodes lose power or network at random',
+  what: 'Nodes lose power or network at random, and Quorum is stopped',
   // The short run includes four seeds for special situations. In 14 and 668, a node resets itself and rejoins the
   // quorum before any poll has seen it missing. In 35, a node fails a minute after quorum was lost. In 862, a guest
   // runs on a disconnected node between two downtimes.
@@ -25,8 +29,10 @@ export const outages: Scenario = {
   async run(name) {
     const [first = 0, last = 0] = name.match(/\d+/g)!.map(Number)
     const failures: string[] = []
-    for (let seed = first; seed <= last; seed++) failures.push(...(await runSequence(seed)))
-    return { points: last - first + 1, failures }
+    for (let seed = first; seed <= last; seed++) {
+      failures.push(...(await runSequence(seed, 'watching')), ...(await runSequence(seed, 'with-stops')))
+    }
+    return { points: 2 * (last - first + 1), failures }
   },
 }
 
@@ -36,13 +42,15 @@ export const outages: Scenario = {
  */
 const waitsSeconds = [10, 20, 45, 60, 70, 130, 200, 320]
 
+const stopsSeconds = [10, 20, 40, 90, 150, 210, 300]
+
 const pick = <T>(random: Random, items: readonly T[]) => items[random.int(items.length)]!
 
 /**
  * Plays the faults that `seed` determines. Returns the first failure with the steps that led to it, or an empty array
  * if all checks passed.
  */
-async function runSequence(seed: number): Promise<string[]> {
+async function runSequence(seed: number, mode: 'watching' | 'with-stops'): Promise<string[]> {
   const random = createRandom(seed)
   const nodeCount = [2, 3, 5][seed % 3]!
   const guests = Array.from({ length: 5 }, (_, i): LabGuest => {
@@ -52,8 +60,35 @@ async function runSequence(seed: number): Promise<string[]> {
   const pollSeconds = pick(random, [2, 4, 4, 4])
   const lab = await OutageLab.start({ nodeCount, guests, pollSeconds, reachesCutNodes: random.int(2) === 0 })
   const checker = new CardChecker(lab, guests)
-  lab.afterPoll = () => checker.check()
+  const shift = new NightShift(lab, checker)
   const steps: string[] = []
+  let startedAt = 0
+  lab.afterPoll = () => {
+    checker.check({ isCatchingUp: lab.now() - startedAt < 12_000 })
+    return shift.notify()
+  }
+
+  // Draw the stops separately, so that both plays of a seed have the same clusters and waits.
+  const stopRandom = createRandom(-seed)
+  /** May hand the open incidents over, and may stop Quorum. The next faults have been applied and not yet noticed. */
+  async function mayStop() {
+    if (mode === 'watching') return
+    if (stopRandom.int(3) === 0) {
+      shift.handOver()
+      steps.push('handover')
+    }
+    if (stopRandom.int(2) === 0) return
+
+    const seconds = pick(stopRandom, stopsSeconds)
+    steps.push(`stopped ${seconds} s`)
+    for (let left = seconds; left > 0; left -= 2) {
+      await lab.passStopped(2)
+      checker.observe()
+    }
+    startedAt = lab.now()
+    await shift.notify()
+  }
+
   // Play two to five rounds. Each changes the state of one to three nodes, may restart the worker, and then waits.
   for (let roundsLeft = 2 + random.int(4); roundsLeft > 0; roundsLeft--) {
     for (const node of random.shuffle(lab.sim.nodes).slice(0, pick(random, [1, 1, 2, 3]))) {
@@ -62,12 +97,19 @@ async function runSequence(seed: number): Promise<string[]> {
       steps.push(`${fault} ${node.name}`)
     }
     if (random.int(5) === 0) lab.restartWorker()
+    await mayStop()
     const seconds = pick(random, waitsSeconds)
     steps.push(`${seconds} s`)
     await lab.pass(seconds)
   }
-  const unresolved = await repair(lab, guests)
-  return [...checker.failures, ...unresolved]
+
+  const nodes = lab.sim.nodes.map(({ name }) => name)
+  lab.apply('healNetwork', ...nodes)
+  lab.apply('powerOn', ...nodes)
+  steps.push('repair')
+  await mayStop()
+  const unresolved = await startStoppedGuests(lab, guests)
+  return [...checker.failures, ...shift.failures, ...unresolved]
     .slice(0, 1)
     .map((failure) => `seed ${seed} (${steps.join(', ')}): ${failure}`)
 }
@@ -82,13 +124,10 @@ function nextFault({ power, network }: SimNode, random: Random): Fault {
 }
 
 /**
- * Repairs all nodes and starts each stopped guest for which a card has a Start button. Returns the guests that are
- * still stopped and the incidents that are still open after 15 simulated minutes.
+ * Starts each stopped guest for which a card has a Start button. Returns the guests that are still stopped and the
+ * incidents that are still open after 15 simulated minutes.
  */
-async function repair(lab: OutageLab, guests: readonly LabGuest[]): Promise<string[]> {
-  const nodes = lab.sim.nodes.map(({ name }) => name)
-  lab.apply('healNetwork', ...nodes)
-  lab.apply('powerOn', ...nodes)
+async function startStoppedGuests(lab: OutageLab, guests: readonly LabGuest[]): Promise<string[]> {
   const deadline = lab.now() + 15 * 60_000
   await lab.pass(60)
   for (;;) {

@@ -14,6 +14,7 @@ import { stopAll } from '../../../engine/loops/loops.ts'
 import { listBrokenLoops } from '../../../engine/loops/process-reports.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'
+import { FirstLook } from '../../../features/incidents/oncall/first-look.ts'
 import { Heartbeat, sendHeartbeat } from '../../../features/incidents/oncall/heartbeat.ts'
 import { OncallNotifier } from '../../../features/incidents/oncall/oncall-notifier.ts'
 import { OncallStore } from '../../../features/incidents/oncall/oncall-store.ts'
@@ -22,9 +23,10 @@ import { pagerClient } from '../../../features/incidents/oncall/pagerduty.ts'
 import { PageService } from '../../../features/incidents/oncall/pages/page-service.ts'
 import { PageStore } from '../../../features/incidents/oncall/pages/page-store.ts'
 import { readOncallContext } from '../../../features/incidents/oncall/paging.ts'
-import { readIncidentSubject } from '../../../features/incidents/oncall/push/incident-subject.ts'
+import { readEndSubject, readIncidentSubject } from '../../../features/incidents/oncall/push/incident-subject.ts'
 import { PushQueue } from '../../../features/incidents/oncall/push/push-queue.ts'
 import { Pushover } from '../../../features/incidents/oncall/push/pushover.ts'
+import { readLookedAt } from '../../../features/watch/event-log.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import type { openIncidents } from '../incidents/incidents.ts'
 import { openEventLog } from '../watch/watch.ts'
@@ -63,13 +65,22 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
   const pushQueue = openPushQueue(runtime, incidents, pages)
   const { directory, renderContextOf } = openRecipients(runtime)
 
+  const clusterNames = runtime.config.clusters.map(({ name }) => name)
+  const firstLook = new FirstLook({
+    clusterNames,
+    lookedAt: (cluster) => readLookedAt({ ...runtime, redis: runtime.queueRedis, cluster }),
+    now: Date.now,
+    incidentNow: () => oncall.now(),
+  })
+
   const notifier = new OncallNotifier({
     ...runtime,
     redis: runtime.queueRedis,
     incidents,
     oncall,
     posts,
-    clusterNames: runtime.config.clusters.map(({ name }) => name),
+    clusterNames,
+    firstLook,
     directory,
     pushQueue,
     renderContextOf,
@@ -114,10 +125,11 @@ function openPushQueue(runtime: Runtime, incidents: Incidents, pages: PageServic
   return new PushQueue({
     ...runtime,
     redis: runtime.queueRedis,
-    readSubject: (cause, person) =>
-      cause.kind === 'page'
-        ? pages.readSubject(cause.id, person)
-        : readIncidentSubject({ ...cause, person }, incidents, recipients, oncall),
+    readSubject(cause, person) {
+      if (cause.kind === 'incident') return readIncidentSubject({ ...cause, person }, incidents, recipients, oncall)
+      if (cause.kind === 'end') return readEndSubject({ id: cause.id, person }, incidents, recipients)
+      return pages.readSubject(cause.id, person)
+    },
     contactsOf: loadPushContacts(config),
     pushover: pushoverApp?.token && new Pushover({ url: pushoverApp.url, token: pushoverApp.token }),
     now: Date.now,

@@ -17,10 +17,11 @@ import { guestsStillDown } from '../affected.ts'
 import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'
 import { findStoredRecovery } from '../failovers.ts'
 import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
-import { type AffectedGuest, type Incident, mainEvent } from '../incidents.ts'
+import { type AffectedGuest, type Incident, type IncidentEvent, mainEvent } from '../incidents.ts'
 import { findResetNodes, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { readPowerCutCard } from '../power-cut.ts'
-import { adviseOnDownGuests, groupDownGuests, lastKnownNode } from './down-guests.ts'
+import { listCurrentEvents, listStillAffected } from './current-events.ts'
+import { adviseOnDownGuests, adviseOnGuest, groupDownGuests, lastKnownNode } from './down-guests.ts'
 import { failedBackupsOf } from './failed-backups.ts'
 import { describeGuests, findSighting, formatGuestSentence, getGuestName, joinSentences } from './guest-sentences.ts'
 import { getEventTemplateValues, plural, type RenderContext } from './incident-lines.ts'
@@ -279,24 +280,56 @@ function createButton(line: string, { affected }: Incident, { strings }: RenderC
   return [{ line, label: interpolate(start, { guest: getGuestName(guest) }) }]
 }
 
-/** Builds the outlook for any other incident, using the standard advice for the kind of its first event. */
+/** Builds the outlook for any other incident, using the standard advice for each kind of its current problems. */
 function describeStandardAdvice(incident: Incident, context: RenderContext): IncidentOutlook {
-  const event = mainEvent(incident)
-  // A lost QDevice has separate advice for each cause, such as `qdevice-ended`.
-  const topic = (event?.kind === 'qdevice.lost' && event.cause) || incident.kind
-  const advice = (context.strings.incidents.advice as Record<string, { next: string; action: string }>)[topic]
-  if (!event || !advice) return { broken: '', next: '', action: '', commands: [] }
+  const { backUp, affected } = context.strings.incidents
+  const groups = [...Map.groupBy(listEventsToAdviseOn(incident), findAdviceTopic).values()]
+  const advice = groups.flatMap((events) => {
+    // If the guests are in different states, say which of them the advice is for.
+    const guests = incident.affected.filter(({ guest }) => events.some((event) => event.guest === guest))
+    const names = groups.length > 1 ? joinInSentence(guests.map(getGuestName), context.language) : ''
+    return adviseOnEvent(events[0]!, names, incident, context) ?? []
+  })
+  if (advice.length === 0) {
+    const [down] = guestsStillDown(incident)
+    const action = down ? adviseOnGuest(down, context) : ''
+    return { broken: down ? describeGuests(incident, context) : '', next: '', action, commands: [] }
+  }
 
-  const values = getEventTemplateValues(event, incident, context)
   const commands = failedBackupsOf(incident).map((backup) => ({
     line: `backup run ${backup.guest.split(':')[1]}`,
-    label: interpolate(context.strings.incidents.backUp, { guest: getGuestName(backup) }),
+    label: interpolate(backUp, { guest: getGuestName(backup) }),
   }))
 
-  // List the guests if there are several, because the title only mentions the first.
+  // List the guests if there are several, because the title only mentions one.
   const isSeveral = incident.affected.length > 1 && commands.length === 0
-  const guests = isSeveral ? formatGuestSentence(context.strings.incidents.affected, incident.affected, context) : ''
-  const broken = describeStorageLoss(incident, context)?.text ?? guests
-  const next = event.cause === 'unfamiliar' ? '' : interpolateUnchecked(advice.next, values)
-  return { broken, next, action: interpolateUnchecked(advice.action, values), commands }
+  const guests = isSeveral ? formatGuestSentence(affected, listStillAffected(incident), context) : ''
+  return {
+    broken: describeStorageLoss(incident, context)?.text ?? guests,
+    next: joinLines(advice.map(({ next }) => next)),
+    action: joinLines(advice.map(({ action }) => action)),
+    commands,
+  }
+}
+
+const joinLines = (lines: readonly string[]): string => lines.filter(Boolean).join('\n')
+
+/** Returns the current events, or the first event if the incident never had a problem, as after a drill. */
+function listEventsToAdviseOn(incident: Incident): IncidentEvent[] {
+  const first = mainEvent(incident)
+  return incident.problems.length === 0 && first ? [first] : listCurrentEvents(incident)
+}
+
+/** Returns the key of an event's advice. A lost QDevice has separate advice for each cause, such as `qdevice-ended`. */
+const findAdviceTopic = ({ kind, cause }: IncidentEvent): string => (kind === 'qdevice.lost' && cause) || kind
+
+/** Returns the standard advice for an event, if there is any. Each part begins with `names`, unless that is empty. */
+function adviseOnEvent(event: IncidentEvent, names: string, incident: Incident, context: RenderContext) {
+  const adviceByTopic: Record<string, { next: string; action: string }> = context.strings.incidents.advice
+  const advice = adviceByTopic[findAdviceTopic(event)]
+  if (!advice) return undefined
+
+  const values = getEventTemplateValues(event, incident, context)
+  const fill = (text: string) => [names, interpolateUnchecked(text, values)].filter(Boolean).join(': ')
+  return { next: event.cause === 'unfamiliar' ? '' : fill(advice.next), action: fill(advice.action) }
 }

@@ -9,9 +9,11 @@ import { interpolate } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephTitle, isCephIncident } from '../ceph-card.ts'
 import { faultIncidentTitle, isFaultIncident } from '../faults/fault-card.ts'
-import { formatSpan } from '../faults/time-ranges.ts'
-import { type AffectedGuest, type Incident, isActive, mainEvent } from '../incidents.ts'
+import { formatSpan, listProblemPeriods } from '../faults/time-ranges.ts'
+import { type AffectedGuest, type Incident, isActive, mainEvent, type Period } from '../incidents.ts'
 import { cephOutageOf, findCurrentOutageEvent, isOutage } from '../outage.ts'
+import { msBetween } from '../timeline.ts'
+import { findLeadingEvent, listStillAffected } from './current-events.ts'
 import { failedBackupsOf } from './failed-backups.ts'
 import { affectedTitle, eventText, plural, type RenderContext } from './incident-lines.ts'
 import { describeFailedNode } from './incident-outlook.ts'
@@ -70,7 +72,11 @@ function buildTitle(incident: Incident, recoveredText: string, context: RenderCo
     const node = event?.node ?? context.strings.common.unknown
     return interpolate(more.backups, { guests: joinInSentence(backups.map(affectedTitle), context.language), node })
   }
-  return incident.affected.length > 1 ? `${line}: ${countGuests(incident.affected, context)}` : line
+
+  const leadingEvent = findLeadingEvent(incident)
+  const currentLine = leadingEvent && event?.guest !== undefined ? eventText(leadingEvent, incident, context) : line
+  const guests = listStillAffected(incident)
+  return guests.length > 1 ? `${currentLine}: ${countGuests(guests, context)}` : currentLine
 }
 
 function buildResolvedTitle(incident: Incident, line: string, context: RenderContext): string {
@@ -134,17 +140,17 @@ function buildNodeTitle(
  * Formats how long a problem lasted in total, over all the times that it occurred. Returns `undefined` if it never
  * occurred or is still active.
  */
-export function formatProblemDuration({ timeline, problems }: Incident, problemKey: string): string | undefined {
-  const periods = problems.filter(({ key }) => key === problemKey)
+export function formatProblemDuration(incident: Incident, problemKey: string): string | undefined {
+  const periods = listProblemPeriods(incident, problemKey)
   if (periods.length === 0 || periods.some(isActive)) return undefined
 
-  let totalMs = 0
-  for (const { kind, at, over = at } of periods) {
-    // Prefer the event's `since`, which is set if the problem began before it could be reported.
-    const since = timeline.find(({ event }) => event?.kind === kind && event.at === at)?.event?.since
-    totalMs += Date.parse(over) - Date.parse(since ?? at)
-  }
-  return formatSpan(totalMs / 1000, { at: periods[0]!.at, over: periods.at(-1)!.over }, { timeline })
+  // While no node responded, the cluster may have had no quorum either.
+  const isCounted = ({ at }: Period) => periods.some((period) => period.at <= at && at < period.over!)
+  const unseen = problemKey === 'quorum' ? listProblemPeriods(incident, 'unseen') : []
+  const doubtfulPeriods = unseen.filter((period) => !isCounted(period))
+
+  const totalMs = periods.reduce((sum, { at, over = at }) => sum + msBetween(at, over), 0)
+  return formatSpan(totalMs / 1000, periods, incident, doubtfulPeriods)
 }
 
 /** Formats a number of guests as `2 VMs`, `1 container` or, for a mix of both, `3 guests`. */

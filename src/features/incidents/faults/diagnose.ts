@@ -54,8 +54,10 @@ export async function diagnoseFaults(
 
   const diagnose = (problem: FaultProblem, config: GuestConfig | undefined): FaultDiagnosis => {
     const cause = getReportedCause(problem.fault)
-    if (cause) return { cause, onboot: problem.fault.silence?.isManagedByHa ? 'ha' : readOnboot(config) }
-    if (isDeath(problem)) return { cause: deathCauses.get(problem.key)!, onboot: readOnboot(config) }
+    const { isManagedByHa, silence } = problem.fault
+    const onboot = isManagedByHa || silence?.isManagedByHa ? 'ha' : readOnboot(config)
+    if (cause) return { cause, onboot }
+    if (isDeath(problem)) return { cause: deathCauses.get(problem.key)!, onboot }
     return { cause: config ? findFreezeCause(config, problem.node!, storages) : { code: 'storages-unread' } }
   }
   return new Map(problems.map((problem, index) => [problem.key, diagnose(problem, configs[index])]))

@@ -337,7 +337,7 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
     .map((problem) => ({ ...problem, at: findDowntimeStart(problem, incident) }))
     .map(
       ({ fault, at, over }) =>
-        `${getGuestName(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`,
+        `${getGuestName(fault)} ${formatSpan(msBetween(at, over!) / 1000, [{ at, over }], incident)}`,
     )
 
   return joinSentences([

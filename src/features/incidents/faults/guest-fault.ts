@@ -22,6 +22,8 @@ export interface GuestFault {
   startError?: string | undefined
   /** If the guest's probe fails, what else we knew about it at the time. */
   silence?: { cause: SilenceCause; isManagedByHa: boolean } | undefined
+  /** Set if a dead guest is under HA, which won't restart it. */
+  isManagedByHa?: true | undefined
   /** When a worker began to look for the cause, in milliseconds on the clock that incidents use. */
   claimedAtMs?: number | undefined
   /** Not set until we have looked for the cause. */
@@ -109,10 +111,11 @@ export function readFault({ kind, guest, cause, raw, values = {} }: ClusterEvent
     return { guest, name, silence: { cause: toProbeCause(values.agent), isManagedByHa: values.isManagedByHa === 1 } }
   }
 
-  if (cause === 'failed-start') return { guest, name, startError: raw ?? '' }
+  const isManagedByHa = values.isManagedByHa === 1 || undefined
+  if (cause === 'failed-start') return { guest, name, isManagedByHa, startError: raw ?? '' }
 
   const notBeforeMs = typeof values.notBeforeMs === 'number' ? values.notBeforeMs : undefined
-  return { guest, name, notBeforeMs }
+  return { guest, name, isManagedByHa, notBeforeMs }
 }
 
 /** We assume that guests that die within this time of each other have a common cause. */

@@ -7,7 +7,9 @@
  */
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
-import type { AffectedGuest, Incident } from '../incidents.ts'
+import type { Gap } from '../../watch/unwatched.ts'
+import type { AffectedGuest, Incident, Period } from '../incidents.ts'
+import { msBetween } from '../timeline.ts'
 
 const en = {
   between: 'some time between {from} and {until}',
@@ -21,19 +23,57 @@ const texts = defineTexts({
   },
 })
 
-type History = Pick<Incident, 'timeline'>
+type History = Pick<Incident, 'timeline' | 'gaps'>
+
+/** Records a gap in monitoring that overlaps the incident. Returns the same object if there is nothing new. */
+export function noteGap(incident: Incident, gap: Gap | undefined): Incident {
+  const { gaps = [], openedAt } = incident
+  if (!gap || gap.untilMs < Date.parse(openedAt)) return incident
+  if (gaps.some(({ fromMs, untilMs }) => fromMs === gap.fromMs && untilMs === gap.untilMs)) return incident
+
+  // The end of a gap changes while the watcher catches up, so replace an earlier version.
+  return { ...incident, gaps: [...gaps.filter(({ fromMs }) => fromMs !== gap.fromMs), gap] }
+}
+
+/** Returns the recorded gaps, and those that events tell of. An event can end an incident before any is recorded. */
+function listGaps({ timeline, gaps = [] }: History): Gap[] {
+  const eventGaps = timeline.flatMap(({ event }) => {
+    const fromMs = event?.values?.unwatchedSinceMs
+    return event && typeof fromMs === 'number' ? { fromMs, untilMs: Date.parse(event.at) } : []
+  })
+  return [...gaps, ...eventGaps]
+}
 
 /** Returns the earliest time, in milliseconds, at which something that we noticed at `at` may have happened. */
-function findEarliestMs(at: string, { timeline }: History): number {
-  for (const { event } of timeline) {
-    const sinceMs = event?.values?.unwatchedSinceMs
-    if (typeof sinceMs === 'number' && (event?.at === at || event?.since === at)) return sinceMs
-  }
-  return Date.parse(at)
+function findEarliestMs(at: string, incident: History): number {
+  const atMs = Date.parse(at)
+  const isTimeOfTask = incident.timeline.some(({ event }) => event?.at === at && event.upid !== undefined)
+  if (isTimeOfTask) return atMs
+
+  const gaps = listGaps(incident).filter(({ untilMs }) => atMs <= untilMs)
+  return Math.min(atMs, ...gaps.map(({ fromMs }) => fromMs))
 }
 
 const findUncertainSeconds = (at: string, incident: History): number =>
   (Date.parse(at) - findEarliestMs(at, incident)) / 1000
+
+/** Returns whether nobody was watching at this time, or it is when we first looked afterwards. */
+export const isInGap = (at: string, incident: History): boolean => findUncertainSeconds(at, incident) > 0
+
+/** Returns the times during which a problem occurred, such as `node pve1`. */
+export function listProblemPeriods({ timeline, problems }: Incident, problemKey: string): Period[] {
+  return problems
+    .filter(({ key }) => key === problemKey)
+    .map(({ kind, at, over }) => {
+      // Prefer the event's `since`, which is set if the problem began before it could be reported.
+      const since = timeline.find(({ event }) => event?.kind === kind && event.at === at)?.event?.since
+      return { at: since ?? at, over }
+    })
+}
+
+/** Returns whether two times lie in the same gap. */
+export const isSameGap = (a: string, b: string, incident: History): boolean =>
+  isInGap(a, incident) && findEarliestMs(a, incident) === findEarliestMs(b, incident)
 
 /** Formats a time, or the range in which it lies, for use after the word "since". */
 export function describeMoment(at: string, incident: History, locale: Locale): string {
@@ -53,16 +93,32 @@ export function describeUnseenBeginning(incident: Incident, locale: Locale): str
   return interpolate(texts[locale.language].began, { range: describeMoment(incident.openedAt, incident, locale) })
 }
 
-/** Formats the `seconds` measured from `at` to `over`, as `5 min` or, if either is uncertain, `5 min – 3 h 5 min`. */
+/**
+ * Formats the `seconds` that were measured in all of the periods together, as `5 min` or, if the beginning or end of
+ * any is uncertain, as `5 min – 3 h 5 min`.
+ * @param doubtfulPeriods Further periods that weren't measured, but may have been part of it.
+ */
 export function formatSpan(
   seconds: number,
-  { at, over }: { at: string; over?: string | undefined },
+  periods: readonly Period[],
   incident: History,
+  doubtfulPeriods: readonly Period[] = [],
 ): string {
-  const shortest = formatDuration(seconds - (over === undefined ? 0 : findUncertainSeconds(over, incident)))
-  const longest = formatDuration(seconds + findUncertainSeconds(at, incident))
+  let leastSeconds = seconds
+  let mostSeconds = seconds
+  for (const { at, over } of periods) {
+    mostSeconds += findUncertainSeconds(at, incident)
+    if (over !== undefined) leastSeconds -= Math.min(findUncertainSeconds(over, incident), msBetween(at, over) / 1000)
+  }
+  for (const { at, over = at } of doubtfulPeriods)
+    mostSeconds += (Date.parse(over) - findEarliestMs(at, incident)) / 1000
+
+  const shortest = formatDuration(leastSeconds)
+  const longest = formatDuration(mostSeconds)
   return shortest === longest ? shortest : `${shortest} – ${longest}`
 }
 
-export const formatGuestDowntime = ({ downSeconds = 0, downSince }: AffectedGuest, incident: Incident): string =>
-  formatSpan(downSeconds, { at: downSince ?? incident.openedAt }, incident)
+export function formatGuestDowntime(guest: AffectedGuest, incident: Incident): string {
+  const { downSeconds = 0, downSince = incident.openedAt, downtimes = [{ at: downSince }] } = guest
+  return formatSpan(downSeconds, downtimes, incident)
+}

@@ -6,7 +6,8 @@
  * time, so there are no timers that a crash could lose. We mark a page as sent only after queueing it. If we crash in
  * between, or two workers race, the page is queued again under the same key, and the queue ignores the duplicate.
  *
- * Only people who can acknowledge the incident are paged, or told what became of it: see `responders.ts`.
+ * Only people who can acknowledge the incident are paged, or told what became of it: see `responders.ts`. Everybody who
+ * was paged is told when the incident ends: see `alerted.ts`.
  *
  * A person can have several chat accounts, which we try in turn. For example, if Slack hasn't accepted the message
  * after 30 seconds, we try their Discord account. The result is recorded in the incident's timeline.
@@ -24,13 +25,16 @@ import { incidentCard } from '../cards/incident-card.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import { incidentTitle } from '../cards/incident-title.ts'
 import { cardKey, type IncidentChannel } from '../cards/post-incident.ts'
-import type { Incident, Incidents } from '../incidents.ts'
+import { type Incident, type Incidents, isOngoing } from '../incidents.ts'
 import { findButtonCluster } from '../power-cut.ts'
+import { type Alerted, addAlerted, readAlerted, writeEndMessage } from './alerted.ts'
+import type { FirstLook } from './first-look.ts'
 import type { Oncall } from './oncall.ts'
 import { addPageCard, keepPagesSeconds, type PageCard, readPageCards } from './page-cards.ts'
 import { type OncallContext, type Page, pagesDue, readOncallContext } from './paging.ts'
+import { isPushService } from './push/push.ts'
 import type { PushQueue } from './push/push-queue.ts'
-import { type Directory, findResponder, listResponders, mayBeAlerted, type Responder } from './responders.ts'
+import { type Directory, findOwner, findResponder, listResponders, mayBeAlerted, type Responder } from './responders.ts'
 import { listEscalationOrder } from './rotation.ts'
 
 interface Options extends Keyspace {
@@ -41,6 +45,8 @@ interface Options extends Keyspace {
   /** The configured clusters. If there are several, each message mentions its cluster in the title. */
   clusterNames?: readonly string[]
   directory: Directory
+  /** Holds back alerts after a start. If omitted, they are sent as soon as they are due. */
+  firstLook?: FirstLook
   /** Sends push notifications to phones. If omitted, people only get direct messages. */
   pushQueue?: PushQueue
   /** Returns the language and time zone in which to format messages for the person. */
@@ -95,7 +101,8 @@ export class OncallNotifier {
 
   /** Sends everything that is due now. Call it every second. */
   async notify(): Promise<void> {
-    const { oncall, updatePager, redis, directory } = this.#options
+    const { oncall, updatePager, redis, directory, firstLook } = this.#options
+    await firstLook?.update()
     await this.#readChanges()
     const context = await readOncallContext(oncall)
 
@@ -108,7 +115,12 @@ export class OncallNotifier {
       respondersByCluster.set(cluster, responders)
 
       const names = responders.map(({ person }) => person)
-      for (const page of pagesDue(incident, context, names)) await this.#send(page, id, responders)
+      const owner = await findOwner(incident, directory)
+      // Keep the rotation's name for the owner, which may be one of their accounts.
+      const isOwner = ({ accounts }: Responder) => accounts.some((account) => owner?.accounts.includes(account))
+      const ownerName = (responders.find(isOwner) ?? owner)?.person
+      const recipients = owner ? [...responders, owner] : responders
+      for (const page of pagesDue(incident, context, names, ownerName)) await this.#send(page, id, recipients)
     }
 
     // An error in one incident must not block the others, so remember the first error and throw it at the end.
@@ -117,6 +129,8 @@ export class OncallNotifier {
       try {
         if (this.#outdatedIds.has(incident.id)) await this.#updateMessages(incident)
         this.#outdatedIds.delete(incident.id)
+        if (incident.state === 'resolved') await this.#tellEnd(incident)
+        if (firstLook?.isAwaitedFor(incident)) continue
 
         const isPagerDone = !updatePager || (await updatePager(incident, context))
         if (incident.state === 'open') await sendDuePages(incident)
@@ -182,12 +196,46 @@ export class OncallNotifier {
     await outbox.put({ key, target, cluster, message, order: incident.version, language: context.language })
   }
 
+  /** Tells everybody who was alerted about a resolved incident, except whoever resolved it, that it has ended. */
+  async #tellEnd(incident: Incident): Promise<void> {
+    const { directory } = this.#options
+    const resolver = incident.resolved?.by
+    for (const alerted of await readAlerted(incident.id, this.#options)) {
+      const { page, person, way } = alerted
+      const endId = `${page}.end.${way.replace(':', '.')}`
+      const isResolver = resolver !== undefined && directory.access.accountsOf(person).includes(resolver)
+      if (isResolver || (await this.#isSent(endId, incident.id))) continue
+
+      await this.#sendEnd(endId, alerted, incident)
+      await this.#markSent(endId, incident.id)
+    }
+  }
+
+  async #sendEnd(key: string, { person, way }: Alerted, incident: Incident): Promise<void> {
+    const { pushQueue, directory, renderContextOf, outbox, clusterNames = [] } = this.#options
+    if (isPushService(way))
+      return pushQueue?.add({ cause: { kind: 'end', id: incident.id }, person, service: way }, key)
+    if (!(await mayBeAlerted(way, incident.cluster, directory))) return
+
+    const context = await renderContextOf(person, way)
+    const end = writeEndMessage(incident, context)
+    const message = { ...end, title: nameClusterInTitle(end.title, incident.cluster, clusterNames) }
+    await outbox.put({ key: `end.${key}`, target: directTargetOf(way), message, order: 0, language: context.language })
+  }
+
+  async #isSent(page: string, incidentId: string): Promise<boolean> {
+    return (await this.#options.redis.sismember(this.#key(`paged:${incidentId}`), page)) === 1
+  }
+
+  async #markSent(page: string, incidentId: string): Promise<void> {
+    const sentPagesKey = this.#key(`paged:${incidentId}`)
+    await this.#options.redis.multi().sadd(sentPagesKey, page).expire(sentPagesKey, keepPagesSeconds).exec()
+  }
+
   /** Sends a page to its person, or to the channels if it has no person. Skips a page that was already sent. */
   async #send({ id: page, person }: Page, incidentId: string, responders: readonly Responder[]): Promise<void> {
-    const { redis, incidents } = this.#options
-    const sentPagesKey = this.#key(`paged:${incidentId}`)
-    const isSent = (await redis.sismember(sentPagesKey, page)) === 1
-    if (isSent) return
+    const { incidents } = this.#options
+    if (await this.#isSent(page, incidentId)) return
 
     // Reload the incident, because someone may have acknowledged it a moment ago.
     const incident = await incidents.get(incidentId)
@@ -196,7 +244,7 @@ export class OncallNotifier {
     const responder = responders.find((candidate) => candidate.person === person)
     if (responder) await this.#notifyPerson(page, responder, incident)
     else await this.#notifyChannels(page, incident)
-    await redis.multi().sadd(sentPagesKey, page).expire(sentPagesKey, keepPagesSeconds).exec()
+    await this.#markSent(page, incidentId)
   }
 
   /** Queues a push notification for each of the person's services, and a direct message unless they only have push. */
@@ -204,7 +252,10 @@ export class OncallNotifier {
     const { pushQueue, oncall } = this.#options
     const { id, alerts } = incident
     const cause = { kind: 'incident', id, alerts } as const
-    for (const service of services) await pushQueue?.add({ cause, person, service }, page)
+    for (const service of services) {
+      await addAlerted(id, { person, way: service, page }, this.#options)
+      await pushQueue?.add({ cause, person, service }, page)
+    }
 
     const hasOnlyPush = accounts.length === 0 && services.length > 0
     const pending = { incident: id, page, person, at: oncall.now(), tried: 0 }
@@ -238,6 +289,7 @@ export class OncallNotifier {
 
     const card = { key: cardKey(page, identity), person, identity }
     await addPageCard(incident.id, card, this.#options)
+    await addAlerted(incident.id, { person, way: identity, page }, this.#options)
     await this.#putMessage(card, incident)
     await this.#storePending({ ...pending, tried: tried + 1 })
   }
@@ -261,7 +313,7 @@ export class OncallNotifier {
    * person's next account when the previous one has timed out: the second after 30 s, the third after 60 s, and so on.
    */
   async #checkPage(page: string, sealed: string): Promise<void> {
-    const { redis, recordCrypto, oncall, incidents, directory } = this.#options
+    const { redis, recordCrypto, oncall, incidents, directory, firstLook } = this.#options
     const pending = recordCrypto.unwrap<PendingPage>('oncall-pending', page, sealed)
     const waitedMs = oncall.now() - (pending?.at ?? 0)
     const isFinished = !pending || waitedMs > giveUpAfterMs || (await this.#recordIfDelivered(pending))
@@ -270,7 +322,7 @@ export class OncallNotifier {
       await redis.hdel(this.#key('pending'), page)
     } else if (!pending.failed && Math.abs(waitedMs) >= acceptTimeoutMs * pending.tried) {
       const incident = await incidents.get(pending.incident)
-      if (incident?.state !== 'open') return
+      if (incident?.state !== 'open' || !isOngoing(incident) || firstLook?.isAwaitedFor(incident)) return
 
       const responder = await findResponder(pending.person, incident.cluster, directory)
       await this.#tryNextAccount(pending, responder?.accounts ?? [], incident)

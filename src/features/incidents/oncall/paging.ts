@@ -5,11 +5,11 @@
  * The escalation policy lists steps for each severity. For example, with `person` immediately and `next` after 10
  * minutes, we page the person on call first and the next in the rotation 10 minutes later. We then page one more person
  * every 10 minutes until someone acknowledges. The steps start over with each new alert, that is, whenever
- * `Incident.alerts` goes up.
+ * `Incident.alerts` goes up. If somebody had acknowledged the incident, they then come before the person on call.
  */
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import { escalationSeverity, escalationSteps } from '../faults/urgency.ts'
-import type { Incident } from '../incidents.ts'
+import { type Incident, isOngoing } from '../incidents.ts'
 import { findMaintenance, listMaintenance } from '../maintenance.ts'
 import { isPowerCut, judgePowerCut } from '../power-cut.ts'
 import type { Oncall, OncallMaintenanceWindow, Swap } from './oncall.ts'
@@ -39,12 +39,14 @@ export async function readOncallContext(oncall: Oncall): Promise<OncallContext> 
 /**
  * Returns the time from which the delays of the escalation steps are counted, normally that of the latest alert.
  * Returns `undefined` while escalation is on hold: during a maintenance window, a brief power cut, or quiet hours
- * (unless the incident is critical).
+ * (unless the incident is critical). It is also on hold once the failure is over, since an incident can stay open for
+ * minutes after that, for example while HA moves guests back.
  *
  * If the alert was raised during a window or quiet hours, all steps count from the end of that period. If the period
  * began later, it only pauses the steps, and those that became due run when it ends.
  */
 export function escalationStart(incident: Incident, { now, plan, windows }: OncallContext): number | undefined {
+  if (!isOngoing(incident)) return undefined
   if (findMaintenance(incident, windows, now) || judgePowerCut(incident) === 'brief') return undefined
 
   let start = Date.parse(incident.alertedAt)
@@ -98,14 +100,21 @@ const minReminderIntervalMs = 5 * 60_000
  * Only the latest reminder is returned, so missed ones are skipped.
  * @param responders The people who may be alerted about the incident's cluster. The others have no turn, so skipping
  *   them delays nothing.
+ * @param owner The person who last acknowledged the incident, if they may be alerted. They needn't be in the rotation.
  */
-export function pagesDue(incident: Incident, context: OncallContext, responders: readonly string[]): Page[] {
+export function pagesDue(
+  incident: Incident,
+  context: OncallContext,
+  responders: readonly string[],
+  owner?: string,
+): Page[] {
   const { now, plan, swaps } = context
   const start = incident.state === 'open' ? escalationStart(incident, context) : undefined
   if (start === undefined) return []
 
   const steps = listSteps(incident, plan)
-  const people = sortResponders(responders, listEscalationOrder(start, plan, swaps))
+  const onCall = sortResponders(responders, listEscalationOrder(start, plan, swaps))
+  const people = owner === undefined ? onCall : [...new Set([owner, ...onCall])]
   const alertId = `${incident.id}.${incident.alerts}`
   const pages: Page[] = []
   const pagePerson = (step: number | string, index: number) => {

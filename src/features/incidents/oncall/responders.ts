@@ -10,6 +10,7 @@ import { isGroup } from '../../../config/people-kinds.ts'
 import { directTargetOf } from '../../../core/direct-messages.ts'
 import type { Target } from '../../../core/message.ts'
 import type { Access, Identity } from '../../../core/roles.ts'
+import type { Incident } from '../incidents.ts'
 import { isReachable, type Reach } from './pages/pages.ts'
 
 /** The roles, and the channels that receive each cluster's incidents. A command's `services` has this shape. */
@@ -131,6 +132,14 @@ export async function findResponder(
     ...accounts.map((account) => mayBeAlerted(account, cluster, directory)),
   ])
   return isAllowed ? { person, accounts: accounts.filter((_, i) => verdicts[i]), services } : undefined
+}
+
+/** Returns the person who last acknowledged the incident, or `undefined` if there is none whom we can alert. */
+export async function findOwner({ ack, cluster }: Incident, directory: Directory): Promise<Responder | undefined> {
+  if (!ack) return undefined
+
+  const owner = await findResponder(directory.access.person(ack.by)?.name ?? ack.by, cluster, directory)
+  return owner && isReachable(owner) ? owner : undefined
 }
 
 /**

@@ -8,9 +8,11 @@ import { AlarmMemory } from '../../../../src/app/store-alarm/memory.ts'
 import type { OncallPlan } from '../../../../src/cluster/access/oncall-plan.ts'
 import { RememberedGroups } from '../../../../src/cluster/access/remembered-groups.ts'
 import { type Grant, type Groups, type Membership, noGroups, type Person } from '../../../../src/core/roles.ts'
+import { alertAgain } from '../../../../src/features/incidents/alerts.ts'
 import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
 import { mayClick } from '../../../../src/features/incidents/cards/click-rights.ts'
 import { createRenderContext } from '../../../../src/features/incidents/cards/incident-lines.ts'
+import { FirstLook } from '../../../../src/features/incidents/oncall/first-look.ts'
 import { OncallNotifier } from '../../../../src/features/incidents/oncall/oncall-notifier.ts'
 import { OncallStore } from '../../../../src/features/incidents/oncall/oncall-store.ts'
 import type { PushQueue } from '../../../../src/features/incidents/oncall/push/push-queue.ts'
@@ -53,7 +55,7 @@ const plan: OncallPlan = {
 }
 
 /** Lets a node of `main` fail while ana is on call and luis is next. The test may change `grants` afterwards. */
-async function failNode(grants: Grant[], membership?: Membership) {
+async function failNode(grants: Grant[], membership?: Membership, firstLook?: FirstLook) {
   const directory = createDirectory(grants, people, membership)
   const renderContext = createRenderContext(strings, directory.access, { language: 'en', tz: 'UTC' })
   const installation = new Installation(redis, directory.access, [], nowMs)
@@ -69,6 +71,7 @@ async function failNode(grants: Grant[], membership?: Membership) {
     ...services,
     oncall: new OncallStore({ ...services, plan }),
     directory,
+    ...(firstLook && { firstLook }),
     pushQueue: { add: async ({ person }: { person: string }) => pushed.push(person) } as unknown as PushQueue,
     renderContextOf: async () => renderContext,
   })
@@ -81,7 +84,7 @@ async function failNode(grants: Grant[], membership?: Membership) {
   }
   const resolve = () =>
     services.incidents.act(incident!.id, { kind: 'resolve', by: 'slack:ULUIS' }, { target: 'slack:C-main' })
-  return { installation, pushed, notify, resolve }
+  return { installation, services, id: incident!.id, pushed, notify, resolve }
 }
 
 describe('an alert', () => {
@@ -137,6 +140,57 @@ describe('an alert', () => {
     const states = await notify()
     expect(states['slack:UANA']).toBe('failed')
     expect(states['slack:ULUIS']).not.toBe('failed')
+  })
+
+  const team: Grant[] = [{ role: 'operator', who: ['ana', 'luis', 'eva'] }]
+
+  test("about a worsening goes to the incident's owner first, and then to the person on call", async () => {
+    const { installation, services, id, pushed, notify } = await failNode(team)
+    await services.incidents.act(id, { kind: 'ack', by: 'slack:UEVA' }, {})
+    const before = (await services.incidents.get(id))!
+    await services.store.commit('main', [
+      { before, after: { ...alertAgain(before, nowMs), version: before.version + 1 } },
+    ])
+
+    expect(Object.keys(await notify())).toEqual(['slack:UEVA'])
+    installation.now += 300_000
+    await notify()
+    expect(pushed).toEqual(['eva', 'ana'])
+  })
+
+  test('is followed by one new message and push when somebody else ends the incident', async () => {
+    const { installation, pushed, notify, resolve } = await failNode(team)
+    await notify()
+    installation.now += 300_000
+    await notify()
+
+    await resolve()
+    await notify()
+    await notify()
+    const endKeys = (await installation.cardKeys()).filter((key) => key.startsWith('end.'))
+    const ends = await Promise.all(endKeys.map((key) => installation.cards.get(key)))
+    // Her first account didn't accept the alert, so her second one got it too.
+    expect(ends.map((card) => card!.target).sort()).toEqual(['discord:7', 'slack:UANA'])
+    expect(ends[0]!.message.title).toBe('Resolved: Node pve1 offline')
+    expect(pushed).toEqual(['ana', 'luis', 'ana'])
+  })
+
+  test.each([
+    ['until Quorum has looked at the cluster', { lookedAt: 1000, now: 2000 }],
+    ['for 30 s at most', { lookedAt: -1000, now: 30_000 }],
+  ])('about an older incident waits after a start %s', async (_until, later) => {
+    const clock = { lookedAt: -1000, now: 0 }
+    const firstLook = new FirstLook({
+      clusterNames: ['main'],
+      lookedAt: async () => clock.lookedAt,
+      now: () => clock.now,
+      incidentNow: () => nowMs + 1,
+    })
+    const { notify } = await failNode(team, undefined, firstLook)
+    expect(await notify()).toEqual({})
+
+    Object.assign(clock, later)
+    expect(Object.keys(await notify())).toEqual(['slack:UANA'])
   })
 
   test('does not ask the bot for the groups of somebody whom a role names', async () => {
@@ -246,6 +300,19 @@ describe('with an operator of annex on call', () => {
     expect(card.title).toBe('On call: ana (main), web:nico (annex)')
     expect(card.text).toContain(gap)
     expect(card.fields?.[0]?.value).toBe('ana (main)\nweb:nico → ana (annex)')
+  })
+
+  test('oncall who says that a turn ends with its swap', async () => {
+    const until = Date.now() + 60_000
+    await harness.oncall.addSwap({ person: 'ana', from: Date.now() - 1000, until, by: 'web:ana' })
+    const { fields = [] } = await harness.say('oncall who')
+
+    const swaps = fields.find(({ name }) => name === 'Swaps')!.value
+    expect(fields.find(({ name }) => name === 'Turn ends')?.value).toBe(swaps.split(' to ')[1])
+  })
+
+  test('an operator of a pool learns why a command about the whole cluster is refused', async () => {
+    expect(visibleText(await harness.say('why pve1', 'pia'))).toContain('limited to pools (web)')
   })
 
   test('oncall who shows a limited role nothing of the other cluster', async () => {

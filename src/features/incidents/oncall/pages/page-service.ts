@@ -22,6 +22,7 @@ import type { CardStore } from '../../../../engine/messaging/outbox.ts'
 import type { RenderContext } from '../../cards/incident-lines.ts'
 import { judgeHandover } from '../../handover.ts'
 import type { Incidents, Notification } from '../../incidents.ts'
+import type { Alerted } from '../alerted.ts'
 import { acceptTimeoutMs } from '../oncall-notifier.ts'
 import { type Recipients, receiptTarget } from '../push/incident-subject.ts'
 import type { PushQueue } from '../push/push-queue.ts'
@@ -74,8 +75,18 @@ export class PageService implements Pages {
   /** Stores the page and queues its first direct message, unless it is a duplicate or exceeds the rate limit. */
   async send(request: PageRequest): Promise<PageAdmission> {
     const admission = await this.#options.store.admit(request)
-    if (admission.kind === 'admitted') await this.#updateMessages(request.id)
+    if (admission.kind !== 'admitted') return admission
+
+    await this.#noteAlerted(request, [...request.accounts.slice(0, 1), ...request.services])
+    await this.#updateMessages(request.id)
     return admission
+  }
+
+  /** Has the recipient told when the page's incident ends, unless it has ended already. */
+  async #noteAlerted(request: PageRequest, ways: readonly Alerted['way'][]): Promise<void> {
+    const { store, incidents } = this.#options
+    const incident = request.incident && (await incidents.get(request.incident.id))
+    if (incident && incident.state !== 'resolved') await store.addAlerted(request, ways)
   }
 
   async acknowledge(id: string, ack: Omit<PageAck, 'atMs'>, target: Target): Promise<void> {
@@ -178,6 +189,7 @@ export class PageService implements Pages {
     // If the clock was set back, we can't tell how long the page has been waiting, so try every account now.
     const wasClockSetBack = atMs > now() + clockSlackMs
     const dueAccountCount = wasClockSetBack ? accounts.length : Math.floor((now() - atMs) / acceptTimeoutMs) + 1
+    if (dueAccountCount > 1) await this.#noteAlerted(page.request, accounts.slice(1, dueAccountCount))
     for (const account of accounts.slice(0, dueAccountCount)) await this.#putDirectMessage(page, account)
     if (dueAccountCount > accounts.length) await record('failed', personName)
   }

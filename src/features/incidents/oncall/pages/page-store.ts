@@ -11,6 +11,7 @@
 import type { Keyspace } from '../../../../engine/store/record-crypto.ts'
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
 import type { HandoverOutcome, Notification } from '../../incidents.ts'
+import { type Alerted, addAlerted } from '../alerted.ts'
 import { keepPagesSeconds } from '../page-cards.ts'
 import {
   countFacts,
@@ -122,6 +123,12 @@ export class PageStore {
       notification.once,
       recordCrypto.wrap('page-notification', id, notification),
     )
+  }
+
+  /** Records that a page about an incident went to these accounts or services, which are then told of its end. */
+  async addAlerted({ id, person, incident }: PageRequest, ways: readonly Alerted['way'][]): Promise<void> {
+    if (!incident) return
+    for (const way of ways) await addAlerted(incident.id, { person, way, page: id }, this.#options)
   }
 
   async addAck(id: string, ack: PageAck): Promise<void> {

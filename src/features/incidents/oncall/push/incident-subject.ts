@@ -10,8 +10,9 @@ import { timestampsAsText } from '../../../../core/time.ts'
 import { incidentCard } from '../../cards/incident-card.ts'
 import type { RenderContext } from '../../cards/incident-lines.ts'
 import { escalationSeverity } from '../../faults/urgency.ts'
-import type { Incident, Incidents } from '../../incidents.ts'
+import { type Incident, type Incidents, isOngoing } from '../../incidents.ts'
 import { findMaintenance } from '../../maintenance.ts'
+import { writeEndMessage } from '../alerted.ts'
 import type { Oncall } from '../oncall.ts'
 import { type Directory, isResponder } from '../responders.ts'
 import type { PushMessage } from './push.ts'
@@ -45,7 +46,7 @@ export async function readIncidentSubject(
   if (!incident) return undefined
 
   const isInMaintenance = findMaintenance(incident, await oncall.windows(), oncall.now()) !== undefined
-  const isCurrent = incident.state === 'open' && incident.alerts === alerts && !isInMaintenance
+  const isCurrent = incident.state === 'open' && incident.alerts === alerts && isOngoing(incident) && !isInMaintenance
   return {
     isWaiting: isCurrent && (await isResponder(person, incident.cluster, directory)),
     write: async () => writeAlert(incident, await renderContextOf(person)),
@@ -55,6 +56,27 @@ export async function readIncidentSubject(
       const once = `receipt.${alerts}.${person}`
       return incidents.act(id, { kind: 'ack', by: identityOf(person), once }, { target: receiptTarget })
     },
+  }
+}
+
+/** Returns the push subject for the end of an incident. It doesn't ring, and there is nothing to acknowledge. */
+export async function readEndSubject(
+  { id, person }: { id: string; person: string },
+  incidents: Incidents,
+  { renderContextOf, directory }: Recipients,
+): Promise<PushSubject | undefined> {
+  const incident = await incidents.get(id)
+  if (!incident) return undefined
+
+  return {
+    isWaiting: incident.state === 'resolved' && (await isResponder(person, incident.cluster, directory)),
+    async write() {
+      const { title, text = title } = writeEndMessage(incident, await renderContextOf(person))
+      return { title: toPlainText(`${incident.cluster}: ${title}`), text: toPlainText(text), severity: 'info' }
+    },
+    // The timeline records who was asked to respond. The push queue logs a failure to send this message.
+    record: async () => {},
+    acknowledge: async () => {},
   }
 }
 

@@ -22,8 +22,11 @@ import { type NtfyTopic, publishToNtfy } from './ntfy.ts'
 import { PushError, type PushMessage, type PushProblem, type PushService } from './push.ts'
 import { type Pushover, ringForSeconds } from './pushover.ts'
 
-/** Why a notification is sent: an incident's alert (numbered by `Incident.alerts`), or a user's `page` command. */
-export type PushCause = { kind: 'incident'; id: string; alerts: number } | { kind: 'page'; id: string }
+/**
+ * Why a notification is sent: an incident's alert (numbered by `Incident.alerts`), the end of that incident, or a
+ * user's `page` command.
+ */
+export type PushCause = { kind: 'incident'; id: string; alerts: number } | { kind: 'end' | 'page'; id: string }
 
 /** The stored state of one notification to one person through one service. */
 export interface Push {
@@ -46,7 +49,7 @@ export interface Push {
 
 /** The incident or page that a notification is about. */
 export interface PushSubject {
-  /** Whether the subject still needs to be acknowledged, and the notification's recipient may be alerted about it. */
+  /** Whether the notification is still needed, such as an alert that nobody has acknowledged, and may be sent. */
   isWaiting: boolean
   /** Builds the message for the recipient. */
   write(): Promise<Omit<PushMessage, 'id'>>
