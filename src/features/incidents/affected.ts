@@ -15,7 +15,7 @@ import type { GuestSignal, SignalledCondition } from '../../core/evidence/guest-
 import { quote } from '../../core/observed.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
 import { isInGap, isSameGap, listProblemPeriods } from './faults/time-ranges.ts'
-import type { AffectedGuest, Failover, Incident, Period, Trouble } from './incidents.ts'
+import type { AffectedGuest, Failover, Incident, TimeSpan, Trouble } from './incidents.ts'
 
 /** A guest as the cluster shows it now. */
 export interface ObservedGuest {
@@ -143,7 +143,7 @@ export function markRunning(before: AffectedGuest, startedAtMs: number, incident
   return mayHaveBeenDown ? addDowntime(running, 0, { at: startedAt, over: startedAt }) : running
 }
 
-function addDowntime(guest: AffectedGuest, seconds: number, period: Period): AffectedGuest {
+function addDowntime(guest: AffectedGuest, seconds: number, period: TimeSpan): AffectedGuest {
   const { downSeconds = 0, downtimes = [] } = guest
   return { ...guest, downSeconds: downSeconds + seconds, downtimes: [...downtimes, period] }
 }

@@ -16,7 +16,7 @@ import type { GuestSignal } from '../../core/evidence/guest-condition.ts'
 import type { Target } from '../../core/message.ts'
 import type { Reason } from '../../core/observed.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { Gap } from '../watch/unwatched.ts'
+import type { WatchGap } from '../watch/unwatched.ts'
 import type { GuestFault } from './faults/guest-fault.ts'
 import type { PushProblem, PushService } from './oncall/push/push.ts'
 import type { PowerCut } from './power-cut.ts'
@@ -176,11 +176,11 @@ export interface AffectedGuest {
   /** The total of its downtimes, not counting one that is still going on. */
   downSeconds?: number | undefined
   /** When its downtimes began and ended, so that we can tell whether Quorum was watching then. */
-  downtimes?: readonly Period[] | undefined
+  downtimes?: readonly TimeSpan[] | undefined
 }
 
 /** The time from `at` to `over`, on Proxmox's clock. */
-export interface Period {
+export interface TimeSpan {
   at: string
   over?: string | undefined
 }
@@ -293,7 +293,7 @@ export interface Incident {
   /** Since when we have been unable to read the cluster, so that the card may be out of date. */
   staleSince?: string | undefined
   /** The periods in which nobody watched the cluster while the incident was open. */
-  gaps?: readonly Gap[] | undefined
+  gaps?: readonly WatchGap[] | undefined
   /** Why the incident's nodes went down, oldest first. Each verdict is added once its node is back. */
   verdicts?: IncidentVerdict[]
   /** Oldest first. */
@@ -302,7 +302,7 @@ export interface Incident {
   left?: number
 }
 
-export const isActive = ({ over }: Pick<Period, 'over'>): boolean => over === undefined
+export const isActive = ({ over }: Pick<TimeSpan, 'over'>): boolean => over === undefined
 
 export const isUnresolved = ({ state }: Pick<Incident, 'state'>): boolean => state !== 'resolved'
 

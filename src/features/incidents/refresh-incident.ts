@@ -6,7 +6,7 @@
  * `overdue`. While the cluster can't be read, we mark the incident as stale and never resolve it, because missing data
  * doesn't prove a recovery.
  */
-import type { Gap } from '../watch/unwatched.ts'
+import type { WatchGap } from '../watch/unwatched.ts'
 import { guestsStillDown, isSettled } from './affected.ts'
 import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
 import { resolveIfOver } from './apply-events.ts'
@@ -35,7 +35,7 @@ export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'ce
    */
   lookedAt?: number | undefined
   /** The latest period in which nobody watched the cluster. */
-  gap?: Gap | undefined
+  gap?: WatchGap | undefined
   /** Whether no node at all has responded for several seconds. */
   isUnseen?: boolean
   windows?: readonly OncallMaintenanceWindow[] | undefined

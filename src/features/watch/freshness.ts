@@ -14,7 +14,7 @@ import { hasLeftCluster, isUp } from '../../core/evidence/node-liveness.ts'
 import { type EventCollector, preexistingCause, preexistingFaultAfterMs } from './event-collector.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import type { Freshness, WatchState } from './state.ts'
-import type { Gap } from './unwatched.ts'
+import type { WatchGap } from './unwatched.ts'
 
 /** Whether our data about a cluster is current. Messages that show the cluster's state must say so if it isn't. */
 export interface ClusterView {
@@ -31,7 +31,7 @@ export interface ClusterView {
   /** The nodes that are offline or still booting. Omitted if there are none. */
   awaitedBoots?: readonly string[]
   /** The latest period in which nobody watched the cluster, if there was one. */
-  gap?: Gap
+  gap?: WatchGap
   /** Set for the first polls after that period, which haven't read every part of the cluster yet. */
   isCatchingUp?: true
 }

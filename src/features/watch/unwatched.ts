@@ -27,7 +27,7 @@ export interface UnwatchedPeriod {
 }
 
 /** A time in which a change may have happened unnoticed, in milliseconds on Proxmox's clock. */
-export interface Gap {
+export interface WatchGap {
   fromMs: number
   /** When the first polls after the period had read the cluster. What they noticed may date back to `fromMs`. */
   untilMs: number
@@ -144,7 +144,7 @@ export function isCatchingUp(period: UnwatchedPeriod, { state }: ClusterView, wa
   return awaitsList || watchedMs - period.since < catchUpMs
 }
 
-export function toGap({ fromMs, untilMs, restarts }: UnwatchedPeriod): Gap {
+export function toGap({ fromMs, untilMs, restarts }: UnwatchedPeriod): WatchGap {
   // A list that is overdue can arrive hours later, but the polls in between have been watching the nodes.
   const listedAtMs = typeof restarts === 'string' ? Number.POSITIVE_INFINITY : restarts.listedAtMs
   return { fromMs, untilMs: Math.min(listedAtMs, untilMs + listOverdueAfterMs) }

@@ -155,8 +155,8 @@ export class Watcher {
     const steadyAt = clock.steady()
     const time = this.#pollClock.measure(steadyAt)
     const { at, watchedMs, gapMs } = time
-    // After a gap, tell `compare` to set `state.unwatched` and look for anything that restarted in the meantime. We were
-    // watching while the last poll waited for slow nodes, so don't count that time.
+    // After a gap, tell `compare` to set `state.unwatched` and look for anything that restarted in the meantime. We
+    // were watching while the last poll waited for slow nodes, so don't count that time.
     const idleMs = gapMs - (session.lastPollMs ?? 0)
     if (onUnwatched && idleMs > pollMs + unwatchedAfterMs) time.followsUnwatchedTime = true
 

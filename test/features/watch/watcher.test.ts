@@ -204,6 +204,24 @@ describe('what counts as an unwatched time', () => {
     expect(onUnwatched).toHaveBeenCalledTimes(2)
   })
 
+  test('a short one is not reported, but still makes the times uncertain, which a slow poll does not', async () => {
+    const { host, durationsMs, log, start, pollAfter } = open()
+    let pollTakesMs = 20_000
+    const watcher = start('only', {
+      async poll(_, time) {
+        host.steadyMs += pollTakesMs
+        return { ...time, ...host.answers }
+      },
+    })
+    await pollAfter(0, watcher)
+    pollTakesMs = 0
+    await pollAfter(0, watcher, withOffline('pve2'))
+    await pollAfter(10_000, watcher, withOffline(''))
+
+    const marks = (await log.read(0)).map(({ event }) => event.values?.unwatchedSinceMs)
+    expect([marks, durationsMs]).toEqual([[undefined, beganMs + 20_000], []])
+  })
+
   test('what is found after one is marked as possibly that old, except in a lab', async () => {
     const markedSince = async (more: { onUnwatched?: undefined }) => {
       const { start, pollAfter, log } = open()

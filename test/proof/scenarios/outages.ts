@@ -11,11 +11,11 @@
 import { createRandom, type Random } from '../../../src/simulator/base/random.ts'
 import type { SimNode } from '../../../src/simulator/model/model.ts'
 import { CardChecker } from '../../features/incidents/card-checker.ts'
-import { NightShift } from '../../features/incidents/night-shift.ts'
+import { NightShift } from '../../features/incidents/oncall/night-shift.ts'
 import { type Fault, type LabGuest, OutageLab } from '../../features/incidents/outage-lab.ts'
 import type { Scenario } from '../scenario.ts'
 
-/** The `outages` scenario. Each case is a range of seeds, and each play of a seed counts as one point in the results. */
+/** The `outages` scenario. Each case is a range of seeds, and each play of a seed counts as one point. */
 export const outages: Scenario = {
   name: 'outages',
   what: 'Nodes lose power or network at random, and Quorum is stopped',

@@ -10,7 +10,7 @@ import { guestsStillDown } from '../affected.ts'
 import { cephTitle, isCephIncident } from '../ceph-card.ts'
 import { faultIncidentTitle, isFaultIncident } from '../faults/fault-card.ts'
 import { formatSpan, listProblemPeriods } from '../faults/time-ranges.ts'
-import { type AffectedGuest, type Incident, isActive, mainEvent, type Period } from '../incidents.ts'
+import { type AffectedGuest, type Incident, isActive, mainEvent, type TimeSpan } from '../incidents.ts'
 import { cephOutageOf, findCurrentOutageEvent, isOutage } from '../outage.ts'
 import { msBetween } from '../timeline.ts'
 import { findLeadingEvent, listStillAffected } from './current-events.ts'
@@ -145,7 +145,7 @@ export function formatProblemDuration(incident: Incident, problemKey: string): s
   if (periods.length === 0 || periods.some(isActive)) return undefined
 
   // While no node responded, the cluster may have had no quorum either.
-  const isCounted = ({ at }: Period) => periods.some((period) => period.at <= at && at < period.over!)
+  const isCounted = ({ at }: TimeSpan) => periods.some((period) => period.at <= at && at < period.over!)
   const unseen = problemKey === 'quorum' ? listProblemPeriods(incident, 'unseen') : []
   const doubtfulPeriods = unseen.filter((period) => !isCounted(period))
 

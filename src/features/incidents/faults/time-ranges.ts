@@ -7,8 +7,8 @@
  */
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
-import type { Gap } from '../../watch/unwatched.ts'
-import type { AffectedGuest, Incident, Period } from '../incidents.ts'
+import type { WatchGap } from '../../watch/unwatched.ts'
+import type { AffectedGuest, Incident, TimeSpan } from '../incidents.ts'
 import { msBetween } from '../timeline.ts'
 
 const en = {
@@ -26,7 +26,7 @@ const texts = defineTexts({
 type History = Pick<Incident, 'timeline' | 'gaps'>
 
 /** Records a gap in monitoring that overlaps the incident. Returns the same object if there is nothing new. */
-export function noteGap(incident: Incident, gap: Gap | undefined): Incident {
+export function noteGap(incident: Incident, gap: WatchGap | undefined): Incident {
   const { gaps = [], openedAt } = incident
   if (!gap || gap.untilMs < Date.parse(openedAt)) return incident
   if (gaps.some(({ fromMs, untilMs }) => fromMs === gap.fromMs && untilMs === gap.untilMs)) return incident
@@ -36,7 +36,7 @@ export function noteGap(incident: Incident, gap: Gap | undefined): Incident {
 }
 
 /** Returns the recorded gaps, and those that events tell of. An event can end an incident before any is recorded. */
-function listGaps({ timeline, gaps = [] }: History): Gap[] {
+function listGaps({ timeline, gaps = [] }: History): WatchGap[] {
   const eventGaps = timeline.flatMap(({ event }) => {
     const fromMs = event?.values?.unwatchedSinceMs
     return event && typeof fromMs === 'number' ? { fromMs, untilMs: Date.parse(event.at) } : []
@@ -61,7 +61,7 @@ const findUncertainSeconds = (at: string, incident: History): number =>
 export const isInGap = (at: string, incident: History): boolean => findUncertainSeconds(at, incident) > 0
 
 /** Returns the times during which a problem occurred, such as `node pve1`. */
-export function listProblemPeriods({ timeline, problems }: Incident, problemKey: string): Period[] {
+export function listProblemPeriods({ timeline, problems }: Incident, problemKey: string): TimeSpan[] {
   return problems
     .filter(({ key }) => key === problemKey)
     .map(({ kind, at, over }) => {
@@ -100,9 +100,9 @@ export function describeUnseenBeginning(incident: Incident, locale: Locale): str
  */
 export function formatSpan(
   seconds: number,
-  periods: readonly Period[],
+  periods: readonly TimeSpan[],
   incident: History,
-  doubtfulPeriods: readonly Period[] = [],
+  doubtfulPeriods: readonly TimeSpan[] = [],
 ): string {
   let leastSeconds = seconds
   let mostSeconds = seconds

@@ -1,7 +1,9 @@
 /** Handovers through the real commands, buttons and page service. Only the incidents and the chat are in memory. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import type { Keyspace } from '../../../../src/engine/store/record-crypto.ts'
 import { incidentCard } from '../../../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../../src/features/incidents/cards/incident-lines.ts'
+import { readAlerted } from '../../../../src/features/incidents/oncall/alerted.ts'
 import { pageClicks } from '../../../../src/features/incidents/oncall/pages/page-clicks.ts'
 import { PageService } from '../../../../src/features/incidents/oncall/pages/page-service.ts'
 import { PageStore } from '../../../../src/features/incidents/oncall/pages/page-store.ts'
@@ -15,6 +17,7 @@ const channelCard = `${id}.web.general`
 let redis: TestRedis
 let site: CommandHarness
 let harness: CommandHarness
+let keyspace: Keyspace
 let pages: PageService
 let elapsedMs: number
 
@@ -30,8 +33,9 @@ beforeEach(async () => {
   harness = new CommandHarness(site.sim)
   const { services, incidents, outbox } = harness
   elapsedMs = 0
+  keyspace = redis.newKeyspace()
   pages = new PageService({
-    store: new PageStore(redis.newKeyspace()),
+    store: new PageStore(keyspace),
     incidents,
     outbox,
     cards: { get: async (key) => outbox.cards.get(key) as never },
@@ -70,6 +74,8 @@ test("an incident stays the first person's until the colleague accepts", async (
   )
   expect(listTitles('web:@admin')).toEqual(['operator asks you to take over an incident'])
   expect((await harness.click(channelCard, 'run.page.accept', 'ana')).reply?.error?.code).toBe('not-offered')
+
+  expect(await readAlerted(id, keyspace)).toMatchObject([{ way: 'web:admin' }])
 
   await acceptAsAdmin()
   expect((await acceptAsAdmin()).reply).toBeUndefined()

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { incidentCard } from '../../../../src/features/incidents/cards/incident-card.ts'
 import { en } from '../../../../src/text/en.ts'
 import { CardChecker } from '../card-checker.ts'
-import { NightShift } from '../night-shift.ts'
+import { NightShift } from '../oncall/night-shift.ts'
 import { Cluster, guest, lost, type Reported } from '../scripted-incidents.ts'
 import { field, guests, startLab } from './outage-site.ts'
 

@@ -4,12 +4,12 @@
  *
  * Nobody may be alerted about a failure that was over, and an incident that Eva has accepted must alert her first.
  */
-import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
-import type { Incident } from '../../../src/features/incidents/incidents.ts'
-import { pagesDue } from '../../../src/features/incidents/oncall/paging.ts'
-import { startingWith } from '../../../src/features/incidents/oncall/rotation.ts'
-import type { CardChecker } from './card-checker.ts'
-import type { OutageLab } from './outage-lab.ts'
+import type { OncallPlan } from '../../../../src/cluster/access/oncall-plan.ts'
+import type { Incident } from '../../../../src/features/incidents/incidents.ts'
+import { pagesDue } from '../../../../src/features/incidents/oncall/paging.ts'
+import { startingWith } from '../../../../src/features/incidents/oncall/rotation.ts'
+import type { CardChecker } from '../card-checker.ts'
+import type { OutageLab } from '../outage-lab.ts'
 
 const rotation = ['web:ana', 'web:luis']
 const colleague = 'web:eva'
