@@ -157,7 +157,7 @@ test('no button of a refused example loses an argument that its label does not n
 
 test('a VM that must be created on the node of its template keeps its memory and its VLAN', async () => {
   const card = await say('vm create d1 template:debian-12-template node:pve2 memory:8G vlan:20 tags:PROD', 'en')
-  const line = 'vm create d1 template:debian-12-template node:pve1 memory:8G vlan:20 tags:PROD'
+  const line = 'vm create d1 template:debian-12-template node:pve1 memory:8G vlan:20 tags:PROD storage:local-lvm'
   expect(card.error).toMatchObject({ hint: line, commands: [line] })
 
   const { order, hasRun } = await press(card, card.actions![0]!)
@@ -222,7 +222,12 @@ test('a refusal after a form keeps the values of the form', async () => {
   const form = await say('vm create vlan:10 --explain', 'en')
   const values = { name: 'd3', template: 'debian-12-template', node: 'pve2', vlan: '20' }
   const { reply } = await harness.click(form.key, 'form.submit', 'admin', values)
-  expect(read(reply!.actions![0]!.line!).values).toEqual({ ...values, node: 'pve1', explain: 'true' })
+  expect(read(reply!.actions![0]!.line!).values).toEqual({
+    ...values,
+    node: 'pve1',
+    storage: 'local-lvm',
+    explain: 'true',
+  })
 })
 
 test('each rule for a hint names an error that exists', () => {

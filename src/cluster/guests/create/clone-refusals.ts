@@ -10,7 +10,7 @@ import { UserError } from '../../../core/errors.ts'
 import { defineTexts } from '../../../core/language.ts'
 import type { ValuesOf } from '../../../core/placeholders.ts'
 import { type DiskArgument, GiB, MiB } from '../../../core/values/args.ts'
-import type { StorageConfig } from '../../../proxmox/port.ts'
+import type { StorageConfig, StorageOnNode } from '../../../proxmox/port.ts'
 import type { Disk } from '../config/drives.ts'
 import { parseConfig, storagesInUse } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked, refuseRunning } from '../guest.ts'
@@ -110,19 +110,31 @@ export async function refuseUnfitRoute(context: CloneContext, source: GuestFacts
   const local = listStoragesToShare(source, isTypedFit ? wanted.storage : undefined).find((name) => !isShared(name))
   if (local === undefined && isTypedFit) return
 
-  // Work out the storage of the full clone (`first`), and the one on the target node that its disk ends up on (`last`).
-  const { systemDisk } = parseConfig(source.config)
-  const bytes = systemDisk?.bytes ?? 0
-  const suggestOn = (node: string) =>
-    suggestStorage(storagesFor(storages, node, diskContent(guest.kind)), guest.kind, bytes)?.storage ?? 'STORAGE'
-  const first = (isTypedFit ? typed?.storage : undefined) ?? systemDisk?.storage ?? suggestOn(from)
-  const last = typed?.storage ?? findStorageOnNode(storages, wanted.node, first)?.storage ?? suggestOn(wanted.node)
+  const { first, last } = chooseDetour(source, { node: wanted.node, typed, migrates: local !== undefined })
   // A typed `disk:ssd:32G` names a storage too, so the suggested line must replace it with the size alone.
   const disk = wanted.disk?.storage === undefined ? '' : ` disk:${toSizeArgument(wanted.disk.bytes)}`
 
   const values = { source: source.called, from, new: wanted.name, node: wanted.node, first, last, disk }
   if (local !== undefined) throw context.userError('source-is-local', { ...values, storage: local })
   throw context.userError('clone-to-local-storage', { ...values, storage: last })
+}
+
+/** Returns the storage for the full clone (`first`), and the one on `node` that its disk ends up on (`last`). */
+function chooseDetour(
+  { guest, config, storages }: GuestFacts,
+  { node, typed, migrates }: { node: string; typed: StorageOnNode | undefined; migrates: boolean },
+): { first: string; last: string } {
+  const { storage: own = '', bytes = 0 } = parseConfig(config).systemDisk ?? {}
+  const listUsable = (name: string) => storagesFor(storages, name, diskContent(guest.kind))
+  const last = typed ?? findStorageOnNode(storages, node, own) ?? suggestStorage(listUsable(node), guest.kind, bytes)
+  if (!last) throw new UserError('no-images-storage', { node })
+
+  // A stopped guest's disks can't migrate between some types of storage, such as ZFS and LVM, so keep the type.
+  const sameType = listUsable(guest.node).filter(({ type, shared }) => type === last.type && shared === last.shared)
+  const match = sameType.find(({ storage }) => storage === last.storage) ?? (last.shared ? undefined : sameType[0])
+  const first = (migrates ? match?.storage : undefined) ?? (own || listUsable(guest.node)[0]?.storage)
+  if (first === undefined) throw new UserError('no-images-storage', { node: guest.node })
+  return { first, last: last.storage }
 }
 
 const toSizeArgument = (bytes: number): string => (bytes % GiB === 0 ? `${bytes / GiB}G` : `${Math.ceil(bytes / MiB)}M`)

@@ -20,26 +20,42 @@ async function openWithTemplate(storage: string): Promise<Site> {
   return site
 }
 
+/** Types a line that is refused, presses the card's button, and then types the line that its text names. */
+async function followAdvice(site: Site, line: string): Promise<void> {
+  const { error, actions = [] } = await site.harness.say(line)
+  const secondStep = /`(.+)`/.exec(error!.says)![1]!
+  for (const step of [actions[0]!.line!, secondStep]) {
+    await done(site.harness, step)
+    await site.wait(30)
+  }
+}
+
 test.each([
   ['tank', 'vm create z1 template:gold node:pve2', 'Storage'],
   ['tank', 'vm create z1 template:gold node:pve2 storage:ssd', 'ssd'],
   ['tank', 'vm create z1 template:gold node:pve2 disk:ssd:2G', 'ssd'],
   ['tank', 'vm create z1 template:gold node:pve2 storage:Storage', 'Storage'],
   ['tank', 'vm clone gold z1 node:pve2 storage:ssd', 'ssd'],
+  ['tank', 'vm clone gold z1 node:pve2 storage:local-lvm', 'local-lvm'],
+  ['tank', 'vm create z1 template:gold node:pve2 start:false', 'Storage'],
   ['Storage', 'vm create z1 template:gold node:pve2 storage:ssd', 'ssd'],
   ['Storage', 'vm clone gold z1 node:pve2 storage:ssd', 'ssd'],
 ])('with a template on %s, the advice for "%s" brings the VM to %s on pve2', async (storage, line, finalStorage) => {
   const site = await openWithTemplate(storage)
-  const { error, actions = [] } = await site.harness.say(line)
 
-  const secondStep = /`(.+)`/.exec(error!.says)![1]!
-  for (const step of [actions[0]!.line!, secondStep]) {
-    await done(site.harness, step)
-    await site.wait(30)
-  }
+  await followAdvice(site, line)
 
   const created = [...site.config.guests.values()].find(({ keys }) => keys.name === 'z1')
   expect(created).toMatchObject({ node: 'pve2', keys: { scsi0: expect.stringMatching(`^${finalStorage}:vm-`) } })
+})
+
+test('the advice for a container on a local pool brings it to the other node too', async () => {
+  const site = await openWithTemplate('tank')
+  site.addVm({ vmid: 310, name: 'wiki', node: 'pve1', keys: { rootfs: 'tank:subvol-310-disk-0,size=1G' } })
+
+  await followAdvice(site, 'ct clone wiki z1 node:pve2 storage:ssd vmid:311')
+
+  expect(site.config.guests.get(311)).toMatchObject({ node: 'pve2', keys: { rootfs: expect.stringMatching('^ssd:') } })
 })
 
 test("a container's local disk is cloned to another node if the copy is on shared storage", async () => {
