@@ -7,6 +7,7 @@
  * process starts with all requests due.
  */
 import { type QdeviceRequests, sampleQdevice } from '../../cluster/hosts/voters.ts'
+import { listClockOffsets } from '../../core/evidence/node-clocks.ts'
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -143,8 +144,10 @@ export class BackgroundPoller {
     // `follow` also fetches tasks that newer ones have pushed out of the list. Its position is part of the stored
     // state, so if a response is lost in a crash, those tasks are requested again.
     const seenAtMs = snapshot.at - snapshot.gapMs + state.clockSkewMs
+    // A node dates its tasks by its own clock, which may be wrong.
+    const clockOffsets = listClockOffsets(snapshot.ha)
     const follow = {
-      endedSince: (node: string) => findTasksNeededSince(state, node, seenAtMs),
+      endedSince: (node: string) => findTasksNeededSince(state, node, seenAtMs) + (clockOffsets.get(node) ?? 0),
       onlineNodes: listUpNodes(snapshot.status?.members ?? []),
     }
     const tasks = await proxmox.clusterTasks({ ...options, follow })

@@ -22,14 +22,16 @@ import type { Task } from '../../proxmox/port.ts'
 import { getCachedSid } from './cached-sid.ts'
 import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
-import { type HaRestart, isManagedByHa, judgeHaRestart } from './ha-restarts.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import { getTaskError, type StartErrors } from './start-errors.ts'
 import type { FaultsState, KnownGuest, PendingStop, ServiceState, WatchedGuest, WatchState } from './state.ts'
 import {
   findDeletedGuests,
+  type HaRestart,
+  isManagedByHa,
   isSuccessfulStart,
+  judgeHaRestart,
   listLagMs,
   rememberLongTasks,
   StopReasons,

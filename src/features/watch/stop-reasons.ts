@@ -1,10 +1,10 @@
 /**
  * When a guest is suddenly listed as stopped, this file uses the cluster's task list to decide whether someone asked
- * for that or the guest died.
+ * for that or the guest died. It also decides whether HA takes care of the guest.
  *
  * Proxmox records every requested operation as a task, such as `qmshutdown` for a VM, `vzstop` for a container or
- * `vzdump` for a backup. If no task explains a stop, the guest has died. A bulk task such as `stopall` explains nothing,
- * because it may only cover some guests, and it starts a separate task for each of them.
+ * `vzdump` for a backup. If no task explains a stop, the guest has died. A bulk task such as `stopall` explains
+ * nothing, because it may only cover some guests, and it starts a separate task for each of them.
  *
  * Proxmox only lists about 25 tasks per node, so the poller adds all others that could explain a stop (see
  * `findTasksNeededSince`). If some may be missing because the node's task history couldn't be read, we postpone the
@@ -12,11 +12,12 @@
  */
 
 import { findFailedStarts, isFailedStart } from '../../core/evidence/failed-start.ts'
+import { type HaVerdict, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { RecentTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { Draft } from './copy-on-write.ts'
-import type { PendingStop, WatchState } from './state.ts'
+import type { PendingStop, ServiceState, WatchState } from './state.ts'
 import { findReadUntil } from './tasks.ts'
 
 /**
@@ -214,4 +215,41 @@ function mayLackTasks(nodeTasks: readonly RecentTask[], { notBeforeMs }: Pending
   // Look at end times. An early start time proves nothing, because a long task stays listed due to its late end.
   const reachesBack = nodeTasks.some((task) => getEndMs(task) <= notBeforeMs)
   return nodeTasks.some(({ followsGap }) => followsGap) && !reachesBack
+}
+
+/**
+ * - `none`: HA doesn't manage the guest, or won't restart it.
+ * - `expected`: HA should restart the guest, as far as we know. A dead LRM only shows after half a minute.
+ * - `handled`: HA is stopping, moving or recovering the guest, or has failed to restart it. Other events cover those.
+ */
+export type HaRestart = 'none' | 'expected' | 'handled'
+
+interface HaFacts {
+  /** The guest's HA state in the guest list, which lags behind the manager's status in `service`. */
+  haState: string | undefined
+  service: ServiceState | undefined
+  /** Returns `undefined` if this poll couldn't read the HA status. */
+  readVerdict(): HaVerdict | undefined
+  /** The guest was still running at this time, on the watcher's `watchedMs` clock. */
+  ranAtMs: number
+}
+
+export const isManagedByHa = ({ haState, service }: Pick<HaFacts, 'haState' | 'service'>): boolean =>
+  [haState, service?.state].some((state) => state !== undefined && state !== 'ignored')
+
+/**
+ * Decides whether a stopped guest can be left to HA, or must be reported like a guest without HA. Being listed in HA
+ * isn't enough: HA restarts nothing while it is disarmed, has frozen the guest, has given up on it, or lacks a working
+ * manager or LRM.
+ */
+export function judgeHaRestart(sid: string, { haState, service, readVerdict, ranAtMs }: HaFacts): HaRestart {
+  if (!isManagedByHa({ haState, service })) return 'none'
+
+  // HA leaves a guest running if it fails to stop it, so the error can be older than the stop.
+  if (service?.state === 'error') return service.since < ranAtMs ? 'none' : 'handled'
+
+  const verdict = readVerdict()
+  if (!verdict) return 'expected'
+  if (protectionOf(verdict, sid).verdict === 'unprotected') return 'none'
+  return service?.state === 'started' ? 'expected' : 'handled'
 }

@@ -7,7 +7,7 @@
  * ignore tasks that ended before we began watching, and backups that Quorum stopped at a user's request.
  *
  * A node only lists 25 tasks. So we also store the time up to which we have seen each node's tasks, and the poller
- * requests all that have ended since (see `proxmox/calls/recent-tasks.ts`).
+ * includes all that have ended since (see `proxmox/calls/recent-tasks.ts`).
  */
 import { hasSucceeded, withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import type { RecentTask } from '../../proxmox/calls/recent-tasks.ts'
@@ -111,8 +111,8 @@ export function compareTasks(
 }
 
 /**
- * Returns the time up to which we have seen a node's finished tasks, in seconds on its clock. A state from an earlier
- * release doesn't record that, so we return infinity and only use the current list.
+ * Returns the time up to which we have seen a node's finished tasks, in seconds on the cluster's clock. A state from an
+ * earlier release doesn't record that, so we return infinity and only use the current list.
  */
 export function findReadUntil({ tasks: { readUntil }, startedAt }: WatchState, node: string): number {
   return readUntil ? (readUntil[node] ?? startedAt) : Number.POSITIVE_INFINITY

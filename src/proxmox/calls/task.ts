@@ -10,8 +10,8 @@ import { maxHistoryTasks, type RecentTask, type RecentTaskOptions, RecentTasks }
 
 export const taskReads = ({ api, read }: Client) => ({
   /**
-   * Lists a node's tasks, newest first. `until` is a time like `since`, and `errors` selects only the tasks that failed.
-   * Without a `limit` it lists all that match, whereas Proxmox would stop at 50.
+   * Lists a node's tasks, newest first. `until` is a time like `since`, and `errors` selects only the tasks that
+   * failed. Without a `limit` it lists all that match, whereas Proxmox would stop at 50.
    */
   tasks: (node: string, filter?: TaskFilter & { until?: number; errors?: boolean }, options?: CallOptions) =>
     read(

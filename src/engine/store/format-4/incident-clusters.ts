@@ -1,6 +1,6 @@
 /**
- * Lists the clusters that have incidents in the set `incidents:clusters`, which format 4 didn't have. The incident store
- * needs that set to find the open incidents of all clusters.
+ * Lists the clusters that have incidents in the set `incidents:clusters`, which format 4 didn't have. The incident
+ * store needs that set to find the open incidents of all clusters.
  */
 import type { Conversion, StoreContext } from '../migration.ts'
 import { scanKeys } from '../scan.ts'

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { fail } from '../../src/simulator/base/fault.ts'
 import { startTask } from '../../src/simulator/system/tasks.ts'
 import { visibleText } from '../card-text.ts'
-import { addSoundVm, makeHealthy } from '../features/health/healthy-cluster.ts'
-import { CommandHarness } from './fixtures/harness.ts'
+import { CommandHarness } from '../commands/fixtures/harness.ts'
+import { addSoundVm, makeHealthy } from './health/healthy-cluster.ts'
 
 let harness: CommandHarness
 beforeEach(async () => {

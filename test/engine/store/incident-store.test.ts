@@ -7,8 +7,8 @@ import { applyConversions } from '../../../src/engine/store/migration.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { Installation } from '../../features/incidents/installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
-import { Installation } from './installation.ts'
 
 let testRedis: TestRedis
 beforeAll(async () => {
