@@ -333,6 +333,7 @@ export const incidentsEn = {
   },
   mayHang: ['{guests} is started, but hangs if it uses Ceph.', '{guests} are started, but hang if they use Ceph.'],
   hiddenGuests: 'Guests that are hidden from Quorum may be down: {reason}',
+  moveFiles: 'Node {node} was removed from the cluster, so the files of its guests need moving. See: `why {node}`',
   askWhy: '`why {vmid}` shows what holds up {guest}.',
   checkToken: 'Check with `doctor` that the token may see all guests. If it may, resolve the incident.',
   /** `{place}` is a node such as `pve2` or, for a single guest, `pve2 (downtime 2 min)`. */
@@ -734,6 +735,8 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     '{guests} se iniciaron, pero se bloquean si usan Ceph.',
   ],
   hiddenGuests: 'Puede haber guests caídos que están ocultos para Quorum: {reason}',
+  moveFiles:
+    'El nodo {node} se quitó del clúster, así que hay que mover los archivos de sus guests. Mira: `why {node}`',
   askWhy: '`why {vmid}` muestra qué pasa con {guest}.',
   checkToken: 'Comprueba con `doctor` que el token puede ver todos los guests. Si es así, resuelve el incidente.',
   runningNow: {

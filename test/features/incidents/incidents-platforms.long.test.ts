@@ -166,7 +166,9 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
   const whole = JSON.parse(exported.message.log!.join('\n')) as { mtta: number; mttr: number; timeline: object[] }
   expect(whole).toMatchObject({ id, state: 'resolved', mtta: expect.any(Number), mttr: expect.any(Number) })
   expect(whole.timeline).toHaveLength(9)
-  expect([slack.messages(dm).length, discord.messages('dm-luis').length]).toEqual([1, 2])
+  // Ana is told of the end in a new message. Luis isn't, since he has resolved it.
+  await slack.until(() => read(slack.messages(dm)[1]).includes('resuelto por luis'))
+  expect([slack.messages(dm).length, discord.messages('dm-luis').length]).toEqual([2, 2])
   const roots = slack.messages('ops').filter(({ threadTs }) => !threadTs)
   expect(roots).toHaveLength(1)
   expect([discord.violations, slack.violations]).toEqual([[], []])

@@ -8,6 +8,7 @@
  * nothing, and the nodes that run HA guests reset themselves.
  */
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
+import { lacksDiskOn } from '../../../cluster/guests/stranded/stranded.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
 import { joinInSentence } from '../../../core/cards/name-list.ts'
@@ -71,6 +72,12 @@ function listGuestsToLookAt(incident: Incident): AffectedGuest[] {
 function describeFailure(incident: Incident, context: RenderContext): IncidentOutlook {
   // Don't give the advice for a lost node if it has been removed from the cluster, since it can't be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
+  const { node } = incident
+  if (isRemoved && node !== undefined && guestsStillDown(incident).some((guest) => lastKnownNode(guest) === node)) {
+    const action = interpolate(context.strings.incidents.moveFiles, { node })
+    return { broken: describeGuests(incident, context), next: '', action, commands: [] }
+  }
+
   const isNodeLost = mainEvent(incident)?.kind === 'node.lost' && !isRemoved
   return isNodeLost
     ? withCeph(describeNodeFailure(incident, context), incident, context)
@@ -181,6 +188,7 @@ function describeNodes(
         ...guest,
         running: false,
         recovery: findStoredRecovery(guest),
+        isStranded: !offlineNode && lacksDiskOn(guest.failover?.startBlockers ?? [], name),
         protection: isManagedState(guest.haState) ? protection : undefined,
       }))
     return describeOutlook(

@@ -56,6 +56,9 @@ export async function explainFault(
   const recorded = incident && activeFaultsOf(incident).find(isOfGuest)
   // A stopped guest is explained by its incident. Without one, the result is `undefined`.
   if (!isFrozen) {
+    // The general reply says what keeps HA from restarting the guest, and how to repair that.
+    if (recorded?.fault.isManagedByHa) return undefined
+
     const card =
       recorded && describeFault(recorded, describeGuestFaults([recorded], incident, context), incident, context)
     return card && isInBackup ? postponeStart(card, context) : card

@@ -257,7 +257,8 @@ function describeActions(faults: readonly FaultProblem[], context: RenderContext
   const { actions } = faultTexts[context.language]
   const groups = groupFaults(faults, (problem) => {
     const code = getCause(problem)?.code
-    const action = (code && actionsByCause[code]) ?? (isFreeze(problem) ? 'checkStorage' : 'startOrResolve')
+    const usualAction = (code && actionsByCause[code]) ?? (isFreeze(problem) ? 'checkStorage' : 'startOrResolve')
+    const action = problem.fault.isManagedByHa ? 'repairHa' : usualAction
     // Leave the `{guests}` placeholder in place for now, so that guests with the same advice end up in one group.
     return interpolateUnchecked(actions[action], { ...getTemplateValues(problem), guests: '{guests}' })
   })
@@ -282,7 +283,8 @@ function listCommands(
       const verb = type === 'vm' ? 'reset' : 'reboot'
       return { line: `${type} ${verb} ${vmid}`, label: interpolate(texts[verb], { guest }) }
     }
-    if (isHalt(problem)) return { line: `why ${vmid}`, label: interpolate(texts.examine, { guest }) }
+    const needsDiagnosis = isHalt(problem) || problem.fault.isManagedByHa
+    if (needsDiagnosis) return { line: `why ${vmid}`, label: interpolate(texts.examine, { guest }) }
     if (isFreeze(problem)) return { line: `vm resume ${vmid}`, label: interpolate(texts.resume, { guest }) }
     return { line: `${type} start ${vmid}`, label: interpolate(strings.incidents.start, { guest }) }
   }

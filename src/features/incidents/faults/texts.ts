@@ -117,6 +117,7 @@ const en = {
     stopAndStart: 'Stop and then start {guests}. `node log {node}` may show the cause.',
     checkConsole: 'Check the console of {guests}. If nothing responds, a stop and a start may help.',
     startOrResolve: 'Start {guests}. If the stop was meant, resolve the incident.',
+    repairHa: 'Find out what keeps HA from starting {guests}.',
     freeMemory: 'Free memory on {node} (`top {node}`), then start {guests}.',
     raiseLimit: 'Start {guests}, and raise the memory limit so that it does not happen again.',
     makeRoom: 'First make room on {storage}, then resume {guests}. Without room, the next write fails again.',
@@ -259,6 +260,7 @@ const es = defineTranslation(en, {
     stopAndStart: 'Detén y después inicia {guests}. `node log {node}` puede mostrar la causa.',
     checkConsole: 'Revisa la consola de {guests}. Si nada responde, puede servir detener e iniciar.',
     startOrResolve: 'Inicia {guests}. Si la detención fue a propósito, resuelve el incidente.',
+    repairHa: 'Averigua qué impide que HA inicie {guests}.',
     freeMemory: 'Libera memoria en {node} (`top {node}`) y después inicia {guests}.',
     raiseLimit: 'Inicia {guests} y sube el límite de memoria para que no se repita.',
     makeRoom:

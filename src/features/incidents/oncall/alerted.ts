@@ -7,7 +7,7 @@
 import type { Message } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { Keyspace } from '../../../engine/store/record-crypto.ts'
-import { wholeIncidentCard } from '../cards/incident-card.ts'
+import { describeState, wholeIncidentCard } from '../cards/incident-card.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import type { Incident } from '../incidents.ts'
 import { keepPagesSeconds } from './page-cards.ts'
@@ -44,7 +44,8 @@ export async function readAlerted(incidentId: string, store: Keyspace): Promise<
 /** Builds the message that a resolved incident has ended. It has the result from the card, without its details. */
 export function writeEndMessage(incident: Incident, context: RenderContext): Message {
   const { title, state, text } = wholeIncidentCard(incident, context)
-  const message: Message = { title, state }
+  const status = { name: context.strings.incidents.fields.state, value: describeState(incident, context) }
+  const message: Message = { title, state, fields: [status] }
   if (text) message.text = text
   return message
 }

@@ -59,6 +59,11 @@ describe('a guest that HA cannot start', () => {
   })
 })
 
+test('the guests of a node that was removed from the cluster need their files moved', () => {
+  const card = render(new Cluster().events(0, lost()).events(60, ['node.removed', { node: 'pve1' }]))
+  expect(field(card, 'What to do')).toMatch(/removed from the cluster.*`why pve1`/)
+})
+
 describe('a node that returns while Quorum is stopped', () => {
   async function missReturn(stoppedSeconds: number) {
     const lab = await startLab({ guests: guests.filter(({ start }) => start === 'never') })

@@ -5,6 +5,8 @@
  * With Pushover, a user can acknowledge the notification on their phone, which we learn by polling its "receipt". That
  * also acknowledges the incident. If the user has lost their role, the phone stops ringing and the receipt is ignored.
  */
+import type { Severity } from '../../../../core/cluster-events.ts'
+import type { Message } from '../../../../core/message.ts'
 import type { Identity } from '../../../../core/roles.ts'
 import { timestampsAsText } from '../../../../core/time.ts'
 import { incidentCard } from '../../cards/incident-card.ts'
@@ -49,7 +51,10 @@ export async function readIncidentSubject(
   const isCurrent = incident.state === 'open' && incident.alerts === alerts && isOngoing(incident) && !isInMaintenance
   return {
     isWaiting: isCurrent && (await isResponder(person, incident.cluster, directory)),
-    write: async () => writeAlert(incident, await renderContextOf(person)),
+    async write() {
+      const card = incidentCard(incident, await renderContextOf(person))
+      return toPushMessage(card, incident, escalationSeverity(incident))
+    },
     record: (notification) => incidents.recordNotification(id, notification),
     acknowledge() {
       // `once` is a deduplication key, so that handling this receipt again after a crash records nothing new.
@@ -70,25 +75,22 @@ export async function readEndSubject(
 
   return {
     isWaiting: incident.state === 'resolved' && (await isResponder(person, incident.cluster, directory)),
-    async write() {
-      const { title, text = title } = writeEndMessage(incident, await renderContextOf(person))
-      return { title: toPlainText(`${incident.cluster}: ${title}`), text: toPlainText(text), severity: 'info' }
-    },
+    write: async () => toPushMessage(writeEndMessage(incident, await renderContextOf(person)), incident, 'info'),
     // The timeline records who was asked to respond. The push queue logs a failure to send this message.
     record: async () => {},
     acknowledge: async () => {},
   }
 }
 
-/** Converts the incident's chat message to plain text, leaving out the detail fields. */
-function writeAlert(incident: Incident, context: RenderContext): Omit<PushMessage, 'id'> {
-  const { title, text = title, fields = [] } = incidentCard(incident, context)
+/** Converts a chat message about the incident to plain text, leaving out the detail fields. */
+function toPushMessage(card: Message, incident: Incident, severity: Severity): Omit<PushMessage, 'id'> {
+  const { title, text = title, fields = [] } = card
   const lines = fields.filter(({ weight }) => weight !== 'detail').map(({ name, value }) => `${name}: ${value}`)
 
   return {
     title: toPlainText(`${incident.cluster}: ${title}`),
     text: toPlainText([text, ...lines].join('\n')),
-    severity: escalationSeverity(incident),
+    severity,
   }
 }
 
