@@ -89,7 +89,7 @@ const impossible = codes(`
   gateway-without-address guest-and-filter guest-names-unknown guest-names-unknown-near ha-bad-group-nodes ha-bad-name
   guest-on-former-node ha-name-taken ha-since-nine has-name in-other-state incident-elsewhere installer-too-old is-a-group is-container
   ambiguous-image image-elsewhere image-unread is-packed no-such-image-near not-a-disk-image
-  is-disarmed is-halted is-html is-paused is-starting iso-elsewhere join-bad-name join-no-answer join-offline-member
+  is-disarmed is-halted is-html is-paused is-starting is-stranded iso-elsewhere join-bad-name join-no-answer join-offline-member
   join-unknown-name key-lost key-paused migrate-unknown
   linked-stays name-taken network-from-snippet network-no-port network-other-type network-so-already
   no-drive no-place which-drive

@@ -22,6 +22,12 @@ export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a', ...recorde
 export const wrongAnswers: (AcceptedDifference & { wrongBecause: string })[] = [
   {
     until: 'v0.6.0',
+    commands: ['vm clone'],
+    difference: /^button run\.vm\.clone\.\w+ is missing/,
+    wrongBecause: 'The button makes a linked clone, which cannot always migrate to the node that the user asked for.',
+  },
+  {
+    until: 'v0.6.0',
     commands: ['page'],
     difference: /^(?:code: "none" is now "cannot-act"|button run\.page\.person_luis\.\w+ is missing)/,
     wrongBecause: 'It pages a person without a role, who cannot acknowledge the page or its incident.',
