@@ -31,14 +31,13 @@ const reportQemuState = (qmpstatus: string): void =>
   rewriteReplies<object>(/\d\/status\/current$/, (state) => ({ ...state, qmpstatus }))
 
 /** Makes all tasks fail, and takes away the traffic that would show that the guests have booted anyway. */
-const failTasks = (more: object = {}): void =>
-  rewriteReplies<object[]>(/^\/nodes\/\w+\/tasks$|^\/cluster\/resources$/, (rows) =>
-    rows.map((row) =>
-      'upid' in row
-        ? { ...row, status: 'start failed: QEMU exited with code 1', ...more }
-        : { ...row, diskread: 0, netin: 0, netout: 0 },
-    ),
+function failTasks(more: object = {}): void {
+  const silence = (row: object) => ({ ...row, diskread: 0, netin: 0, netout: 0 })
+  const fail = (task: object) => ({ ...task, status: 'start failed: QEMU exited with code 1', ...more })
+  rewriteReplies<object>(/^\/nodes\/\w+\/tasks$|\d\/status\/current$/, (data) =>
+    Array.isArray(data) ? data.map(fail) : silence(data),
   )
+}
 
 describe('vm start', () => {
   test('offers a stop and a start for a halted VM', async () => {
@@ -52,6 +51,12 @@ describe('vm start', () => {
   test('does not call a VM running whose start has failed', async () => {
     failTasks()
     expect((await harness.say('vm start web')).error?.code).toBe('start-left-process')
+  })
+
+  test('calls a VM running that has traffic although its start has failed', async () => {
+    rewriteReplies<object[]>(/^\/nodes\/\w+\/tasks$/, (tasks) => tasks.map((task) => ({ ...task, status: 'no FDB' })))
+    await harness.sim.cluster.clock.advance(2)
+    expect((await harness.say('vm start web')).error?.code).toBe('already-running')
   })
 
   test('ignores a failed start that is older than the process', async () => {

@@ -72,22 +72,18 @@ export const judgeState = ({ status, lock }: Pick<ConditionFacts, 'status' | 'lo
   condition: judgeGuest({ status, lock }),
 })
 
-/**
- * Reads the condition of a guest that something else started, such as HA, a migration or an earlier job.
- * @param guest pass the guest's entry from the cluster-wide list if you have it, because its counters show whether it
- *   booted after a start that timed out
- */
+/** Reads the condition of a guest that something else started, such as HA, a migration or an earlier job. */
 export async function readCondition(proxmox: Proxmox, guest: GuestRef): Promise<ConditionReading> {
   const { node, vmid } = guest
-  const { status, uptime } = await proxmox.guestState(guest)
+  const { status, uptime, counters } = await proxmox.guestState(guest)
   const readingFromState = judgeState({ status })
   if (readingFromState.condition !== 'works') return readingFromState
 
   // The guest seems to work. Check whether its latest start task has failed or is still running.
   const startTasks = await proxmox.tasks(node, { source: 'all', vmid, typefilter: taskType(guest, 'start') })
-  // Assesses the guest given these start tasks. `openStart` is cleared so that only they count.
+  // Assesses the guest given these start tasks. Its `counters` show whether it has booted despite a failed start.
   const judgeWith = (tasks: typeof startTasks): GuestCondition =>
-    judgeGuest(markOpenStarts([{ ...guest, status, openStart: undefined }], tasks)[0]!)
+    judgeGuest(markOpenStarts([{ vmid, node, status, counters }], tasks)[0]!)
   if (judgeWith(startTasks) === 'works') return readingFromState
 
   // Ignore start tasks that finished before the current process began. A rollback starts a VM without a start task, so

@@ -114,8 +114,8 @@ export function correctMeasurement(
 }
 
 /**
- * Converts a task's times to the cluster's clock, which times the drill. Of the failed node's tasks it only converts the
- * stops, because that node corrects its clock when it boots.
+ * Converts a task's times to the cluster's clock, which times the drill. Of the failed node's tasks it only converts
+ * the stops, because that node corrects its clock when it boots.
  */
 export function toDrillClock(
   task: ClusterTask,

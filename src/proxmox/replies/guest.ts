@@ -43,6 +43,8 @@ export interface GuestState {
   name: string
   lock?: string
   haManaged: boolean
+  /** The bytes transferred since the process started. A VM's disk reads are 0 unless QEMU has responded. */
+  counters?: { diskread: number; netin: number; netout: number }
   /** The machine type with which a VM is running, such as `pc-q35-9.2+pve1`. */
   machine?: string
 }
@@ -59,13 +61,17 @@ export const GuestStateReply: z.ZodType<GuestState> = z
     name: Text.default(''),
     lock: z.string().optional(),
     ha: z.object({ managed: Flag }).optional(),
+    diskread: Num.default(0),
+    netin: Num.optional(),
+    netout: Num.default(0),
     'running-machine': z.string().optional(),
   })
-  .transform(({ status, qmpstatus, ha, 'running-machine': machine, ...row }) =>
+  .transform(({ status, qmpstatus, ha, diskread, netin, netout, 'running-machine': machine, ...row }) =>
     omitUndefined({
       ...row,
       status: refineStatus(status, qmpstatus),
       haManaged: ha?.managed ?? false,
+      counters: netin === undefined ? undefined : { diskread, netin, netout },
       machine,
     }),
   )

@@ -219,13 +219,13 @@ export class DrillObserver {
     const node = this.#findNode(sid, view)
     const request = this.#context.proxmox.guestState({ node, kind, vmid }, this.#requestOptions())
     const since = await this.#readStartTime(request, view)
-    const { status } = await request
+    const { status, counters } = await request
     // `judgeGuest` turns the status into a condition, such as `works`, `stopped` or `halted`.
     if (!isWorking({ status })) return judgeGuest({ status })
 
     // A process exists even if its start task has failed or is still running, so check the tasks. Fetch them now,
     // because an older list may not include that task.
-    const [guest] = markOpenStarts([{ vmid, node, status }], await this.#queryTasks())
+    const [guest] = markOpenStarts([{ vmid, node, status, counters }], await this.#queryTasks())
     if (isWorking(guest!)) this.#running.set(sid, { node, since, seenAt: this.clock.now() })
     return judgeGuest(guest!)
   }
