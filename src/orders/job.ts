@@ -38,9 +38,8 @@ export async function visibleJobs(lookup: Lookup, jobs: readonly JobView[]): Pro
 }
 
 /** Lists the newest jobs that the caller may see, however many newer ones are hidden from them. */
-export async function listVisibleJobs(lookup: Lookup, filter: JobFilter): Promise<JobView[]> {
-  return visibleJobs(lookup, await lookup.services.jobs.list({ ...filter, isVisible: createVisibilityCheck(lookup) }))
-}
+export const listVisibleJobs = (lookup: Lookup, filter: JobFilter): Promise<JobView[]> =>
+  lookup.services.jobs.list({ ...filter, isVisible: createVisibilityCheck(lookup) })
 
 /**
  * Lists all scheduled jobs, soonest first. There is no limit, because users who may only see some of the jobs must

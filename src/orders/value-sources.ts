@@ -38,7 +38,8 @@ export async function openValueSources(
   const sources: ValueSources = {
     cluster: rights.cluster,
     proxmox: command.cluster === false ? undefined : clusters.open(rights),
-    listJobs: async (filter) => keepVisible(await jobs.list(filter), (job) => toRoleScope(job, target)),
+    listJobs: (filter) =>
+      jobs.list({ ...filter, isVisible: (job) => access.may(identity, 'viewer', toRoleScope(job, target)) }),
     listIncidents: async (filter) =>
       keepVisible(await incidents.list(filter), (incident) => ({ cluster: incident.cluster, channel: target })),
   }

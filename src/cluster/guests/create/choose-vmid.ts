@@ -43,8 +43,6 @@ const texts = defineTexts({
 const safetyGap = 100
 /** Proxmox's default for the end of the `next-id` range, which is exclusive. */
 const defaultVmidLimit = 1_000_000
-/** A limit high enough to search a node's entire task index. */
-const taskLimit = 10_000
 
 type ClaimedVmid = Omit<ChosenGuest, 'node'>
 
@@ -131,7 +129,7 @@ async function readDeletedVmids(proxmox: Proxmox, { nodes }: Resources): Promise
   const searches = listUpNodes(nodes).flatMap((node) => ['qmdestroy', 'vzdestroy'].map((type) => ({ node, type })))
   const lists = await requestEach(searches, ({ node, type }) =>
     bestEffort(
-      proxmox.tasks(node, { source: 'all', typefilter: type, limit: taskLimit }, { wait: 'routine' }),
+      proxmox.tasks(node, { source: 'all', typefilter: type }, { wait: 'routine' }),
       'as for an offline node, the gap covers the guests that were deleted there',
       [],
     ),

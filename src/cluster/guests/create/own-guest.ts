@@ -32,7 +32,6 @@ type Context = Pick<WithSteps<never, NewGuestPayload>, 'payload' | 'proxmox' | '
  * because the attempts to create a guest use iterations 1 and up.
  */
 const findEarlierGuest = defineStep('choose', 0).returning<GuestRef | null>()
-const maxListedTasks = 500
 
 export const jobMarker = (job: string): string => `Quorum job ${job}`
 
@@ -138,7 +137,7 @@ async function readCandidates({ payload, proxmox, job }: Context) {
  */
 export async function listOwnTasks(proxmox: Proxmox, node: string, filter: TaskFilter): Promise<Task[]> {
   const { user, tokenid } = proxmox.identity
-  const tasks = await proxmox.tasks(node, { source: 'all', limit: maxListedTasks, ...filter })
+  const tasks = await proxmox.tasks(node, { source: 'all', ...filter })
   return tasks.filter((task) => task.user === user && (tokenid === undefined || task.tokenid === tokenid))
 }
 

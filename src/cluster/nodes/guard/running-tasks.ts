@@ -31,8 +31,6 @@ const transferTask = /migrate|clone/
 /** Matches the line with which a migration's log names its target. */
 const migrationStart = /starting migration of (?:VM|CT) \d+ to node '([^']+)'/
 const migrationLogLines = 20
-/** Proxmox lists only 50 tasks by default, and open consoles could fill those. */
-const allTasks = 1_000_000
 
 export const isBreakable = (task: Task): boolean =>
   task.exit === undefined && !isConsoleTask(task) && !powerTask.test(task.type)
@@ -53,7 +51,7 @@ export async function readBreakableTasks(
   if (leaving.length === 0) return []
 
   const [lists, incoming, replications] = await Promise.all([
-    requestEach(leaving, (node) => proxmox.tasks(node, { source: 'active', limit: allTasks }, options)),
+    requestEach(leaving, (node) => proxmox.tasks(node, { source: 'active' }, options)),
     readIncomingTasks(proxmox, { staying, storages }, options),
     // Without quorum, a node can neither begin a replication nor list its state.
     hasQuorum(status) ? readRunningReplications(proxmox, { leaving, staying }, options) : [],

@@ -33,7 +33,6 @@ interface CurrentCluster {
 
 /** Incidents that began up to this long before the latest one count as the same failure, such as a staged power cut. */
 const sameEventSeconds = 24 * 3600
-const taskLimit = 5000
 
 /**
  * Limits the failback to one incident or one home node. By default, we use the latest incident whose guests are still
@@ -93,7 +92,7 @@ async function readLastMigrations(
     .filter((node) => !hasLeftCluster(node))
     .flatMap(({ name }) => ['qmigrate', 'vzmigrate'].map((typefilter) => ({ node: name, typefilter })))
   const lists = await requestEach(searches, ({ node, typefilter }) =>
-    proxmox.tasks(node, { source: 'all', since, typefilter, limit: taskLimit }, { signal }),
+    proxmox.tasks(node, { source: 'all', since, typefilter }, { signal }),
   )
 
   const lastByVmid = new Map<number, number>()
