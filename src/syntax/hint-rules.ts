@@ -56,6 +56,9 @@ export const hintRules: Readonly<Record<string, HintRule>> = {
   'not-a-vm-template': { replacement: 'vm clone' },
   'snapshots-unsupported': { replacement: 'backup run' },
 
+  // The target is too small, so let the user choose another.
+  'migrate-threads': { removes: ['node'] },
+
   // High availability.
   'ha-already': { replacement: 'ha set' },
   'ha-bad-nodes': { opens: 'confirmation' },

@@ -61,7 +61,7 @@ const results = codes(`
 
 /** Codes that protect permissions, secrets and the identity of a host. */
 const rights = codes(`
-  access-no-role access-role access-wish access-wish-elsewhere decide-again fingerprint-of-listed-host
+  access-no-role access-role access-wish access-wish-elsewhere fingerprint-of-listed-host
   join-certificate-changed join-foreign-certificate join-local-address join-name-reserved join-not-proxmox
   join-not-simulated join-other-fingerprint last-admin no-access-token not-allowed private-key realm-changed
   realm-other realm-ours realm-taken restore-needs-root restore-second-factor root-password root-second-factor
