@@ -58,7 +58,7 @@ export const knownStartErrors: readonly [message: RegExp, code: SharedErrorCode,
   [
     /could not get migration ip|failed to get ip for node/,
     'migration-no-network',
-    "failed to get ip for node 'pve2' in network '10.1.0.0/24'",
+    "could not get migration ip: no IP address configured on local node for network '10.1.0.0/24'",
   ],
   [
     /can't migrate (?:local|VM which uses local|')|cannot migrate (?:local|from storage type)|can't live migrate|not live migratable|missing mapped devices|not supported aliased volumes|not a replication target|job is marked for removal|VFIO migration is not supported/,

@@ -59,6 +59,8 @@ const outsideOfChat: Record<string, string[]> = {
     'src/cluster/ceph/noout.ts kept',
     'src/features/power/start/texts.ts nooutKept',
   ],
+  'no API repairs the SSH keys between nodes': ['migration-no-ssh'],
+  'only root may remove shared memory from a VM': ['migrate-shared-memory'],
   'Quorum does not manage CephFS': ['src/cluster/ceph/texts.ts pve-ceph-fs-'],
   'Quorum stops nothing on a layout of Ceph that it does not understand': ['src/cluster/ceph/texts.ts'],
   'no API moves an OSD into a CRUSH bucket': ['placeOsdLine'],
