@@ -165,13 +165,16 @@ describe('guests that die or freeze on a watched cluster', () => {
     expect((await awaitResolved()).title).toBe('Resolved: VM 103 (web1) was frozen by an I/O error')
   })
 
-  test.each(['ignore', 'freeze'])('a VM that crashes while HA is disarmed with %s has an incident', async (mode) => {
+  test.each(['ignore', 'freeze'])('a VM that crashes while HA is disarmed with %s is urgent', async (mode) => {
     await cluster.call('POST', '/cluster/ha/status/disarm-ha', { 'resource-mode': mode })
     await cluster.pass(60)
     crashGuest(sim, 103)
     await cluster.pass(80)
     const incident = (await listOpen()).find(({ problems }) => problems.some(({ key }) => key === 'died vm:103'))
-    expect(incident?.state).toBe('open')
+    expect(escalationSeverity(incident!)).toBe('critical')
+    const card = (await cluster.cards()).find(({ title }) => title === 'VM 103 (web1) stopped: QEMU crashed')
+    expect(listButtons(card!)).toContain(runAction('why 103'))
+    expect(visibleText(await harness.say('why web1'))).toMatch(/disarmed/)
 
     await cluster.call('POST', '/cluster/ha/status/arm-ha')
     await awaitResolved()

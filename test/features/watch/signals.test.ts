@@ -66,7 +66,7 @@ test.each<[Partial<ListedGuest>, string[]]>([
   [{ haState: 'ignored' }, ['guest.off']],
   [{ haState: 'started' }, []],
   [{ haState: 'stopped', lock: 'backup' }, []],
-])('a silent guest that is then listed as stopped with %j gives %j', (listed, expected) => {
+])('a silent guest that is then shut down and listed with %j gives %j', (listed, expected) => {
   const { poll } = watch()
   const row = { vmid: 100, kind: 'qemu', node: 'pve2', status: 'running', uptime: 900, haState: 'started' } as const
   const verdicts = { 'vm:100': { signal: 'silent', atMs: t0 * 1000 } as SignalVerdict }
@@ -74,5 +74,9 @@ test.each<[Partial<ListedGuest>, string[]]>([
   expect(kinds(poll(silent, 3))).toEqual(['guest.silent'])
 
   const guests = [{ ...row, status: 'stopped', uptime: 0, ...listed } as const]
-  expect(kinds(poll({ resources: { guests, storages: [] } }, 3))).toEqual(expected)
+  const times = { starttime: t0, endtime: t0 + 3 }
+  const tasks = [
+    { upid: 'UPID:1', type: 'qmshutdown', id: '100', node: 'pve2', user: 'root@pam', exit: 'OK', ...times },
+  ]
+  expect(kinds(poll({ resources: { guests, storages: [] }, tasks }, 3))).toEqual(expected)
 })
