@@ -3,10 +3,14 @@ import { test } from 'vitest'
 import type { ReasonCode } from '../../src/cluster/ha/why/reason.ts'
 import { reasonsEn } from '../../src/cluster/ha/why/texts.ts'
 import { verdictTexts } from '../../src/cluster/nodes/logs/texts.ts'
+import { openSite } from '../guards/guard-case.ts'
+import { migrateRefusals } from '../refusals/migrate-cases.ts'
+import { startRefusals } from '../refusals/start-cases.ts'
 import { casesByReason } from './cases.ts'
-import { followAdvice, toPattern } from './follow.ts'
+import { followAdvice, followRefusal, toPattern } from './follow.ts'
 import { nodeStateCases, outageCases } from './node-cases.ts'
 import { refusalCases } from './refusal-cases.ts'
+import { AdviceSite } from './site.ts'
 
 for (const [code, text] of Object.entries(reasonsEn)) {
   for (const advice of [casesByReason[code as ReasonCode]].flat())
@@ -20,3 +24,13 @@ for (const [cause, advice] of Object.entries(outageCases)) {
 
 for (const [says, advice] of [...nodeStateCases, ...refusalCases])
   test(`${advice.ask}: ${says.source} ${advice.name ?? ''}`, () => followAdvice(says, advice))
+
+for (const refusal of [...startRefusals, ...migrateRefusals]) {
+  if (!('line' in refusal) || refusal.code === undefined) continue
+
+  test(`${refusal.line}: ${refusal.rule}`, async () => {
+    const site = await openSite(refusal.scenario ?? 'cluster', refusal.pve ? { pve: refusal.pve } : {})
+    await refusal.given?.(site)
+    await followRefusal(new AdviceSite(site.harness), refusal.line)
+  })
+}

@@ -135,3 +135,25 @@ export async function followAdvice(diagnosis: RegExp, advice: AdviceCase): Promi
   expect(after, `after ${steps.join('; ')}`).not.toMatch(diagnosis)
   if (ends === 'runs') expect(site.process?.qmpstatus, `${text}\n\nand then\n\n${after}`).toBe('running')
 }
+
+/**
+ * Runs the commands that a refusal of the line suggests, and checks that the refusal is gone. A suggestion that opens a
+ * form is left there, because the choice is the user's.
+ */
+export async function followRefusal(site: AdviceSite, line: string): Promise<void> {
+  const card = await site.say(line)
+  // These two commands only show a node's networks and updates.
+  const steps = listSteps(card, /^/, undefined).filter((step) => !/^node (?:network|update-check) \S+$/.test(step))
+  // The card says to wait for the job's last run, which the simulator doesn't have.
+  if (card.error?.code === 'migrate-replication-removal') site.config.replication?.clear()
+
+  const { node } = site.guest ?? {}
+  for (const step of steps) {
+    if (!isShellLine(step) && (await site.say(`${step} --explain`)).form) return
+    await carryOut(site, step, card)
+  }
+
+  const hasMigrated = site.guest?.node !== node
+  if (steps.length > 0 && !hasMigrated)
+    expect((await site.say(line)).error?.says, `after ${steps.join('; ')}`).not.toBe(card.error?.says)
+}

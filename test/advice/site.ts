@@ -24,10 +24,7 @@ export class AdviceSite {
 
   constructor(harness: CommandHarness) {
     this.harness = harness
-  }
 
-  static async open(options: TestSimOptions = {}): Promise<AdviceSite> {
-    const harness = await CommandHarness.open(options)
     const { cluster } = harness.sim
     cluster.clock.setSpeed(0)
     // As in the lab, `node wake` falls back on the simulator's own power switch.
@@ -35,7 +32,10 @@ export class AdviceSite {
     Object.assign(harness.powerDevices, { switchPower })
     // The admin works alone, so no command waits for a second person.
     Object.assign(harness.services, { approvals: () => 0 })
-    return new AdviceSite(harness)
+  }
+
+  static async open(options: TestSimOptions = {}): Promise<AdviceSite> {
+    return new AdviceSite(await CommandHarness.open(options))
   }
 
   get sim() {
