@@ -48,6 +48,7 @@ test('HA repeats the move of a stranded VM without a task, and no card calls tha
   expect(site.node('pve1').tasks.filter(({ type }) => type === 'qmigrate')).toEqual([])
   expect(visibleText(await site.say('status'))).toContain('Stopped, but should be running: app (`why 100`)')
   expect((await site.say('vm start 100')).error).toMatchObject({ code: 'is-stranded', commands: ['why 100'] })
+  expect((await site.say('vm migrate 100 pve2')).error).toMatchObject({ code: 'migrate-stranded' })
   for (const line of ['why 100', 'why pve1', 'status', 'ha status']) {
     const card = await site.say(line)
     expect(visibleText(card), line).not.toMatch(/Nothing to do|It is migrating|migrating live/)
