@@ -282,7 +282,10 @@ function continueDowntimes(incident: Incident, event: ClusterEvent, allIncidents
     // The guest kept running for a while on a node that was cut off, so count any downtime before that separately.
     return { ...continued, downSeconds: markRunning(entry, Date.parse(other.cutOffSince), incident).downSeconds }
   })
-  return { ...incident, affected }
+
+  // These times are as uncertain here as they are in the other incidents, so copy the gaps in monitoring too.
+  const gaps = new Map([...others, incident].flatMap(({ gaps = [] }) => gaps).map((gap) => [gap.fromMs, gap]))
+  return gaps.size === 0 ? { ...incident, affected } : { ...incident, affected, gaps: [...gaps.values()] }
 }
 
 /** Marks the problems that the event ends as over, in all incidents. Returns the IDs of the incidents that changed. */

@@ -292,7 +292,7 @@ export interface Incident {
   resolved?: { at: string; by?: Identity } | undefined
   /** Since when we have been unable to read the cluster, so that the card may be out of date. */
   staleSince?: string | undefined
-  /** The periods in which nobody watched the cluster while the incident was open. */
+  /** The periods in which nobody watched the cluster during this failure. */
   gaps?: readonly WatchGap[] | undefined
   /** Why the incident's nodes went down, oldest first. Each verdict is added once its node is back. */
   verdicts?: IncidentVerdict[]

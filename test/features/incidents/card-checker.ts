@@ -16,6 +16,9 @@ import type { LabGuest, OutageLab } from './outage-lab.ts'
  */
 const lagMs = 24_000
 
+/** Matches the kinds of incidents that are about a node, quorum or the whole cluster. */
+const nodeFailureKinds = /^(node\.|quorum\.lost|cluster\.)/
+
 /** The real state of the guests after one poll, according to the simulator. */
 interface GuestSnapshot {
   at: number
@@ -51,8 +54,10 @@ export class CardChecker {
     this.#history.push(this.#readTruth())
   }
 
-  /** Returns whether the incident's nodes and guests have all been working for longer than a card may lag. */
-  isOver({ node, affected }: Incident): boolean {
+  /** Returns whether the failed nodes and their guests have all been working for longer than a card may lag. */
+  isOver({ kind, node, affected }: Incident): boolean {
+    if (!nodeFailureKinds.test(kind)) return false
+
     const isWorking = ({ offline, unavailable }: GuestSnapshot) =>
       (node === undefined ? offline.size === 0 : !offline.has(node)) &&
       affected.every(({ name = '' }) => !unavailable.has(name))
@@ -124,7 +129,7 @@ export class CardChecker {
     const { sim } = this.#lab
     if (incident.kind === 'guest.restarted') yield 'no guest has crashed'
     // The remaining checks only apply to incidents about a node, quorum or the whole cluster.
-    if (!/^(node\.|quorum\.lost|cluster\.)/.test(incident.kind)) return
+    if (!nodeFailureKinds.test(incident.kind)) return
     if (!sim.nodes.some((node) => isRunning(node) && isQuorate(sim, node))) yield 'no node has quorum'
     if (incident.node && !nodeByName(sim, incident.node)!.member) yield `${incident.node} is offline`
     const { since = incident.openedAt, values } = incident.timeline[0]!.event!
