@@ -32,7 +32,6 @@ import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-c
 import { isHaMoving, mayHaStart } from '../../src/core/evidence/ha-protection.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
-import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker, type OutcomeWith, type RunContext, type TaskEnd } from '../../src/core/worker.ts'
 import type { Guest, GuestRef } from '../../src/proxmox/port.ts'
 
@@ -152,7 +151,7 @@ interface InitialState {
 
 export default defineWorker({
   payload: GuestPowerPayload,
-  permissions: [readPermissions.cluster, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   interrupts({ vmid, action }) {
     if (action === 'start' || action === 'resume') return []
     return [{ vmid, effect: action === 'reboot' || action === 'reset' ? 'restarts' : 'stops' }]

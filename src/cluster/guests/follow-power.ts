@@ -5,7 +5,7 @@
 import { isHaMoving, mayHaStart } from '../../core/evidence/ha-protection.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { RunContext } from '../../core/worker.ts'
-import type { Guest, GuestRef, Proxmox } from '../../proxmox/port.ts'
+import type { Guest, GuestRef, ManagerStatus, Proxmox } from '../../proxmox/port.ts'
 import { readStartError } from '../../proxmox/tasks/task-error.ts'
 import { disarmedState, sidOf } from './ha-state.ts'
 import { type PowerAction, stateAfter } from './power-actions.ts'
@@ -47,6 +47,10 @@ type RebootEnd =
   | { kind: 'start-failed'; startError: string }
   | { kind: 'timed-out' }
 
+/** Reads the HA manager's status, which needs a privilege that a token for power commands may not have. */
+const readManager = (proxmox: Pick<Proxmox, 'managerStatus'>): Promise<ManagerStatus | undefined> =>
+  bestEffort(proxmox.managerStatus(), 'a move that keeps failing then ends with the timeout')
+
 /**
  * Waits until HA is no longer moving the guest, or until the timeout. The HA manager accepts a stop during a move, but
  * forgets it when the move ends, and leaves the guest running on its new node. Returns `fails` if HA keeps repeating
@@ -60,7 +64,7 @@ export async function waitForHaMove(
   const findEnd = async () => {
     const guest = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
     if (!guest || !isHaMoving(guest.haState)) return 'ended'
-    return retries.isRetrying(sidOf(guest), await proxmox.managerStatus()) ? 'fails' : undefined
+    return retries.isRetrying(sidOf(guest), await readManager(proxmox)) ? 'fails' : undefined
   }
   return (await pollUntil(findEnd, { intervalMs: 2000, timeoutMs: haTimeoutMs })) ?? 'late'
 }
@@ -121,7 +125,7 @@ class HaRequestWatch {
     if (this.startError !== undefined && guest.haState === 'error')
       return { kind: 'given-up', startError: this.startError }
 
-    if (isHaMoving(guest.haState) && this.#retries.isRetrying(sidOf(guest), await this.#proxmox.managerStatus()))
+    if (isHaMoving(guest.haState) && this.#retries.isRetrying(sidOf(guest), await readManager(this.#proxmox)))
       return { kind: 'move-fails', node: guest.node }
 
     // Stop waiting if HA is disarmed, because it only starts the guest after `ha arm`. That command is queued behind

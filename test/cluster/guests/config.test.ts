@@ -49,7 +49,7 @@ test('a linked clone owns its disk, and the name of a LUN tells no owner', () =>
   expect(volids.map(ownerInName)).toEqual([120, 120, undefined])
 })
 
-const section = { content: [], disabled: false, options: {} }
+const section = { content: ['images', 'iso'], disabled: false, options: {} }
 const facts: StartFacts = {
   storages: [
     { ...section, storage: 'nas', type: 'nfs', shared: true, nodes: ['a', 'b'] },

@@ -48,7 +48,7 @@ test('a drill sends nothing if the service has ended since its checks', async ()
     runStep: (_name: string, run: () => unknown) => run(),
     userError: (code: string, { checks }: { checks: string }) => new Error(`${code}: ${checks}`),
   }
-  const drill = { context, clockNode: 'pve2', nooutOwner: 'nobody', mustRecountVotes: true }
+  const drill = { context, baseline: {}, clockNode: 'pve2', nooutOwner: 'nobody', mustRecountVotes: true }
   await expect(injectFault(drill as never)).rejects.toThrow(/checks-failed.*corosync-qdevice: pve2/)
 })
 
