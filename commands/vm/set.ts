@@ -21,7 +21,8 @@ import {
   settingErrors,
   settingKeys,
 } from '../../src/cluster/guests/settings.ts'
-import { defineCommand } from '../../src/core/command.ts'
+import { readFailoverRisk } from '../../src/cluster/ha/failover/config-risk.ts'
+import { type CommonPlanContext, defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import { parseSize, writeSize } from '../../src/core/values/size.ts'
@@ -197,7 +198,7 @@ export default defineCommand({
       return `${page}: ${translate(setting)} ${after}`
     })
 
-    const warnings = collectWarnings(context, facts)
+    const warnings = [...collectWarnings(context, facts), ...(await warnOfTooManyCores(context, facts))]
     const needsConfirmation = warnings.length > 0 || args.protection === false
     const plan = await planConfigChanges(context, facts, guestConfig, {
       values: { places: places.join('; ') },
@@ -212,6 +213,15 @@ export default defineCommand({
     return warnOfNamesakes(plan, { name: args.name, guests }, strings)
   },
 })
+
+/** Returns a warning if an HA VM would get more vCPUs than another node has threads. */
+async function warnOfTooManyCores(context: CommonPlanContext<Settings>, facts: GuestFacts): Promise<readonly string[]> {
+  const { cores } = context.args
+  if (cores === undefined || facts.guest.kind === 'lxc') return []
+
+  const changed = { cores: String(cores), sockets: facts.config.sockets ?? '1' }
+  return (await readFailoverRisk(context, facts, changed)).warnings ?? []
+}
 
 function collectWarnings(
   { args, translate, strings }: WithStrings<'lessMemory', never, Settings>,

@@ -61,6 +61,22 @@ test.each<[title: string, given: Change, line: string, shows: RegExp]>([
     /8 vCPU, more than the threads of pve1/,
   ],
   [
+    'vm set asks before it gives an HA VM more cores than another node has threads',
+    inTurn(changeHardware(1, { cpus: 4 }), vm('ha')),
+    'vm set web cores:6',
+    /6 vCPU, more than the threads of pve1.*\[Confirm/s,
+  ],
+  [
+    'vm start names the disk that a recovered VM has left behind',
+    inTurn(
+      vm('ha', { scsi0: 'local-lvm:vm-100-disk-0,size=1G' }),
+      (site) => site.powerOff(3),
+      (site) => site.wait(400),
+    ),
+    'vm start web',
+    /which does not have its disk scsi0.*\(why 100\)/s,
+  ],
+  [
     'a stopped VM may go to a node with too few threads, after a warning',
     inTurn(changeHardware(1, { cpus: 4 }), vm('stopped', { cores: 8 })),
     'vm migrate web pve1',

@@ -13,8 +13,8 @@ import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { chooseDiskSlot } from '../../../src/cluster/guests/disks/disk-slot.ts'
-import { readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { readFailoverRisk } from '../../../src/cluster/ha/failover/config-risk.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { arg, formatSize, GiB } from '../../../src/core/values/args.ts'
@@ -99,7 +99,7 @@ export default defineCommand({
     // The empty key is the leading value without a name, such as `local-lvm:50`.
     const value = printOptions({ '': `${storage.storage}:${sizeGiB}`, ...options })
     const after = [storage.storage, formatSize(sizeGiB * GiB), options.mp].filter(Boolean).join(', ')
-    const { warnings = [], risk } = await readFailoverRisk(context, facts, { key, value })
+    const { warnings = [], risk } = await readFailoverRisk(context, facts, { [key]: value })
     return planConfigChanges(context, facts, guestConfig, {
       changes: [{ key, value, isNewDevice: true, label: key, before: '-', after }],
       defaults: { storage: storage.storage },

@@ -11,9 +11,10 @@ import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { type ConfigChange, planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
 import { chooseDiskSlot, diskBuses } from '../../../src/cluster/guests/disks/disk-slot.ts'
-import { findUnusedDisk, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
+import { findUnusedDisk } from '../../../src/cluster/guests/disks/disks.ts'
 import type { GuestFacts } from '../../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { readFailoverRisk } from '../../../src/cluster/ha/failover/config-risk.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
@@ -78,7 +79,7 @@ export default defineCommand({
     const value = printOptions({ '': disk.volid, ...options })
     const after = [disk.volid, options.mp].filter(Boolean).join(', ')
     // Ask for a confirmation if the disk would stop HA from starting the guest on other nodes.
-    const { warnings = [], risk } = await readFailoverRisk(context, facts, { key, value })
+    const { warnings = [], risk } = await readFailoverRisk(context, facts, { [key]: value })
     return planConfigChanges(context, facts, guestConfig, {
       values: { disk: disk.key },
       defaults: { disk: disk.key },

@@ -12,12 +12,13 @@ import { formatOf, type VolumeDrive } from '../../../src/cluster/guests/config/d
 import { isOn, printOptions } from '../../../src/cluster/guests/config/grammar.ts'
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
-import { findVolumeDrive, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
+import { findVolumeDrive } from '../../../src/cluster/guests/disks/disks.ts'
 import { withEraseGuard } from '../../../src/cluster/guests/guards/erase-guard.ts'
 import { type GuestFacts, refuseRunning } from '../../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { hasGuest } from '../../../src/cluster/guests/storage-users.ts'
+import { readFailoverRisk } from '../../../src/cluster/ha/failover/config-risk.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
 import { defineCommand, type PlanContext } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
@@ -139,7 +140,7 @@ export default defineCommand({
 
     // Check whether HA could still start the guest on other nodes once the disk is on the new storage.
     const movedValue = printOptions({ '': storage + volid.slice(oldStorage.length), ...drive.options })
-    const { warnings = [], risk } = await readFailoverRisk(context, facts, { key: disk, value: movedValue })
+    const { warnings = [], risk } = await readFailoverRisk(context, facts, { [disk]: movedValue })
 
     const changesFormat = format !== undefined && format !== oldFormat
     const shellCommand = kind === 'qemu' ? 'qm disk move' : 'pct move-volume'

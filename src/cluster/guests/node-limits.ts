@@ -13,7 +13,7 @@ import type { Node, Proxmox } from '../../proxmox/port.ts'
 export type NewestMachines = ReadonlyMap<string, string>
 
 /** Returns the `9.2` of `pc-q35-9.2+pve1`, or `undefined` for a machine type without a version, such as `q35`. */
-export const parseMachineVersion = (machine: string): string | undefined => /\d+\.\d+/.exec(machine)?.[0]
+export const parseMachineVersion = (machine: string): string | undefined => /\d{1,3}\.\d{1,3}/.exec(machine)?.[0]
 
 export const compareMachineVersions: (a: string, b: string) => number = new Intl.Collator('en', { numeric: true })
   .compare

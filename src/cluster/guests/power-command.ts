@@ -55,7 +55,7 @@ import {
   selectionArgs,
   singleGuest,
 } from './selection.ts'
-import { readMissingStorage } from './stranded/stranded.ts'
+import { readStranding } from './stranded/stranded.ts'
 import { guestsEn, guestsEs } from './texts.ts'
 
 interface PowerPayload {
@@ -185,15 +185,25 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
 }
 
 /**
- * Throws if HA has given up on the guest or is moving it, on a node that lacks one of its storages. The usual advice
- * for those states would only make HA fail again.
+ * Throws if HA has given up on the guest or is moving it, on a node that lacks one of its disks. The usual advice for
+ * those states would only make HA fail again.
  */
-async function refuseStranded({ proxmox, signal }: PowerContext, { guest }: GuestFacts): Promise<void> {
+async function refuseStranded({ proxmox, services, cluster, signal }: PowerContext, facts: GuestFacts): Promise<void> {
+  const { guest } = facts
   if (guest.haState !== 'error' && !isHaMoving(guest.haState)) return
 
-  const missing = await readMissingStorage(proxmox, guest, signal)
-  const { name, vmid, node } = guest
-  if (missing) throw powerError('is-stranded', { name, vmid, node, storage: missing.storage })
+  const sources = { volumeReader: services.volumes(cluster), resources: facts, mayLackVolume: true, signal }
+  const stranding = await readStranding(proxmox, guest, sources)
+  if (!stranding) return
+
+  const values = {
+    name: guest.name,
+    vmid: guest.vmid,
+    node: guest.node,
+    key: stranding.key,
+    storage: stranding.storage,
+  }
+  throw powerError(stranding.lacks === 'storage' ? 'is-stranded' : 'lacks-disk', values).withCode('is-stranded')
 }
 
 /**

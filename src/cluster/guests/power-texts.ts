@@ -23,6 +23,7 @@ export const powerEn = {
     },
     'is-template': { says: '{name} is a template, and templates cannot run.', hint: 'vm clone {called} name:NEW' },
     'is-stranded': { says: '{name} cannot start on {node}, which lacks the storage {storage}.', hint: 'why {vmid}' },
+    'lacks-disk': { says: '{name} cannot start on {node}, which does not have its disk {key}.', hint: 'why {vmid}' },
     'is-paused': { says: '{name} is paused.', hint: 'vm resume {vmid}' },
     'is-halted': {
       says: 'QEMU has halted {name} ({status}). Only a stop and a start bring it back.',
@@ -59,6 +60,7 @@ export const powerEs = defineTranslation(powerEn, {
     'frozen-in-ha': 'HA no detiene {name} mientras está desarmada o el nodo se reinicia.',
     'is-template': '{name} es una plantilla, y las plantillas no se pueden iniciar.',
     'is-stranded': '{name} no puede iniciar en {node}, que no tiene el almacenamiento {storage}.',
+    'lacks-disk': '{name} no puede iniciar en {node}, que no tiene su disco {key}.',
     'is-paused': '{name} está en pausa.',
     'is-halted': {
       says: 'QEMU interrumpió la ejecución de {name} ({status}). Solo se recupera si la detienes y la inicias.',

@@ -65,10 +65,12 @@ export type VolumeDrive = Disk | UnusedDisk | CloudInitDrive
 export type Drive = VolumeDrive | HostPath | CdromDrive
 
 const driveKeyPattern = /^(?:(?:ide|sata|scsi|virtio|mp|unused)\d+|efidisk0|tpmstate0|rootfs)$/
-const mountKeyPattern = /^(?:mp\d+|rootfs)$/
 /** Matches `local-lvm:cloudinit`, `local-lvm:vm-100-cloudinit` and `local:100/vm-100-cloudinit.qcow2`. */
 const cloudInitVolumePattern = /(?::cloudinit|[:/]vm-\d+-cloudinit(?:\.(?:raw|qcow2|vmdk))?)$/
 const firmwareKinds: Record<string, Disk['kind']> = { efidisk0: 'efi', tpmstate0: 'tpm' }
+
+/** Returns whether the key is that of a container's drive. */
+export const isMountKey = (key: string): boolean => /^(?:mp\d+|rootfs)$/.test(key)
 
 export const parseDrives = (config: GuestConfig): Drive[] =>
   entriesMatching(config, driveKeyPattern).map(([key, value]) => parseDrive(key, value))
@@ -105,7 +107,7 @@ function parseDrive(key: string, value: string): Drive {
 function parseHostPath(drive: BaseDrive, path: string): HostPath {
   const { key, options } = drive
   const common = { ...drive, path, isMarkedShared: isOn(options.shared) }
-  if (!mountKeyPattern.test(key)) return { ...common, kind: 'physical-disk', isBackedUp: !isOff(options.backup) }
+  if (!isMountKey(key)) return { ...common, kind: 'physical-disk', isBackedUp: !isOff(options.backup) }
 
   // A container backup includes a host path only if it is the root file system, regardless of the `backup` option.
   return { ...common, kind: path.startsWith('/dev/') ? 'physical-disk' : 'bind-mount', isBackedUp: key === 'rootfs' }

@@ -100,7 +100,7 @@ export function countVcpus(config: GuestConfig): number {
   return cores === 'all' || isContainerConfig(config) ? 0 : cores * sockets
 }
 
-export const isContainerConfig = ({ rootfs }: GuestConfig): boolean => rootfs !== undefined
+const isContainerConfig = ({ rootfs }: GuestConfig): boolean => rootfs !== undefined
 
 function parseValues(config: GuestConfig): ParsedConfig {
   const drives = parseDrives(config)

@@ -1,20 +1,11 @@
-/**
- * Helpers for the commands that work on a guest's disks: finding the disk that the user means, such as `scsi0`, growing
- * a disk, and warning if a new drive would stop high availability (HA) from starting the guest on another node.
- */
-import type { CommonPlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
-import { interpolate } from '../../../core/language.ts'
 import { formatSize, MiB } from '../../../core/values/args.ts'
 import type { ChangeEffect } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { type Drive, type HostPath, sourceOf, type UnusedDisk, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import type { GuestFacts } from '../guest.ts'
-import type { GuestPlan } from '../guest-command.ts'
 import { runTask, type WithSteps } from '../guest-job.ts'
-import { findStartBlockers } from '../start-blockers.ts'
-import { readStartFacts } from '../start-facts.ts'
 
 /**
  * Returns the drive with this key or, if the user gave no key, the guest's only regular disk. Unused, UEFI, TPM and
@@ -83,24 +74,4 @@ export async function growDisk(
   else await applyOnce('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
   if (!(await isDone())) throw new UserError('not-there-after', { what: `${disk}: ${formatSize(bytes)}` })
   return bytes
-}
-
-/** Returns a warning that the user must confirm if this drive value would stop HA from starting the guest elsewhere. */
-export async function readFailoverRisk(
-  { proxmox, signal, strings }: CommonPlanContext,
-  { guest, state, nodes }: GuestFacts,
-  { key, value }: { key: string; value: string },
-): Promise<Pick<GuestPlan, 'warnings' | 'risk'>> {
-  if (!state.haManaged) return {}
-
-  // Check a configuration with only the new drive, so that the guest's existing problems aren't reported.
-  const config = { [key]: value }
-  const startFacts = await readStartFacts(proxmox, [config], signal)
-  const nodeNames = nodes.map(({ name }) => name)
-  const [blocker] = findStartBlockers(guest, config, startFacts, nodeNames)
-  if (!blocker) return {}
-
-  const { guests, errors } = strings
-  const text = blocker.code === 'ha-local-disk' ? guests.notShared : errors[blocker.code].says
-  return { warnings: [interpolate(text, { ...blocker.values, name: guest.name })], risk: 'endangers' }
 }

@@ -159,7 +159,7 @@ export async function readStranding(proxmox: Proxmox, guest: Guest, sources: Sou
 
 /** Compares the storage and the last part of the name, because a linked clone's ID may or may not include its base. */
 function isSameVolume(a: string, b: string): boolean {
-  const shorten = (volid: string): string => volid.replace(/:.*\//, ':')
+  const shorten = (volid: string): string => volid.replace(/^([^:]*):.*\//, '$1:')
   return shorten(a) === shorten(b)
 }
 

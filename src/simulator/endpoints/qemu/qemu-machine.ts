@@ -4,7 +4,7 @@ import { parseProperties } from '../../base/properties.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
 import { isPve9, type NodeContext } from '../../model/model.ts'
 
-const findVersion = (machine: string): string | undefined => /\d+\.\d+/.exec(machine)?.[0]
+const findVersion = (machine: string): string | undefined => /\d{1,3}\.\d{1,3}/.exec(machine)?.[0]
 
 /** Compares two machine types or bare versions. */
 export const isOlderMachine = (machine: string, other: string): boolean =>
