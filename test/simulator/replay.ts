@@ -324,7 +324,8 @@ export function compareAnswers(recorded: Recording, answer: Answer, rules: Rules
     return differences
   }
   const volatile = new Set([...VOLATILE, ...(rules.volatile ?? [])])
-  const optional = new Set(rules.optional ?? [])
+  // Most recordings have none of the fields that come from QEMU's monitor, such as the running machine type.
+  const optional = new Set(['running-machine', ...(rules.optional ?? [])])
   const ignore = new Set(rules.ignore ?? [])
   compareValues(recorded.body, answer.body, {
     path: 'body',

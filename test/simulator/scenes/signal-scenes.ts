@@ -154,8 +154,7 @@ async function playAgent(scene: Scene): Promise<void> {
 
   scene.pve1.processes.get(110)!.trouble = 'panic'
   await scene.play('agent-info.kernel-panic')
-  // This recording has none of the fields from QEMU's monitor.
-  await scene.play('status-current.kernel-panic', { volatile: pressures, ignore: ['running-machine'] })
+  await scene.play('status-current.kernel-panic', { volatile: pressures })
 }
 
 /** Cuts and restores the power of pve3, which VM 100 prefers, and then of pve1, which runs the HA manager. */
