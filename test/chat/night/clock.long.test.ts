@@ -37,7 +37,9 @@ describe.concurrent('quorum start', () => {
     powerOn(cluster, pve3)
     for (const read of readers) await waitFor(read, /resolved/i)
 
-    context.expect(readers.map((read) => read().length)).toEqual([1, 1])
+    // The channel's card is edited. The person on call also gets a new message about the end.
+    const countMessages = () => readers.map((read) => read().length)
+    await context.expect.poll(countMessages, { timeout: 40_000 }).toEqual([1, 2])
     context.expect(await readReadiness()).toMatchObject({ ok: true })
     context.expect(chat.violations).toEqual([])
   })
