@@ -125,6 +125,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'watch-event': { schema: event },
   'guest-signals': defineRecord({ savedAtMs: number, clockOffsetMs: number, guests: object, coverage: object }),
   'watch-look': { schema: object },
+  'watch-looked': defineRecord({ polledAt: number }),
   incident: {
     schema: z.object({
       id: text,
@@ -152,6 +153,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'oncall-pending': defineRecord({ page: text, incident: text, person: text, at: number }),
   'oncall-shift': defineRecord({ person: text, sinceMs: number, seenAtMs: number }),
   groups: { schema: z.array(text) },
+  'oncall-alerted': defineRecord({ person: text, way: text, page: text }),
   'oncall-shown': defineRecord({ person: text, identity: text }),
   pager: defineRecord({ state: text, alerts: number }),
   push: defineRecord({ id: text, cause: object, person: text, service: text, state: text, notBeforeMs: number }),

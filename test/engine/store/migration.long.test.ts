@@ -104,9 +104,9 @@ test('a migration that is killed halfway is finished by the next start', async (
   expect(commandCount).toBeGreaterThan(50)
 })
 
-/** Leaves out the keys that format 5 rewrites: the mark, the web chat and the cards. */
+/** Leaves out the keys that format 5 rewrites: the mark, the web chat, the cards and the incidents' index. */
 const withoutChat = (keys: object) =>
-  Object.entries(keys).filter(([key]) => !/^quorum:(?:format$|chan|card:(?!c-planted))/.test(key))
+  Object.entries(keys).filter(([key]) => !/^quorum:(?:format$|incidents:clusters$|chan|card:(?!c-planted))/.test(key))
 
 test('data of format 2 only gets the mark and the audiences of its messages', async () => {
   await load('format-2')
