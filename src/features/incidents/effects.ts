@@ -28,8 +28,11 @@ interface Effect {
 // so each kind of fault has to keep its own.
 const guestFaults = ['died {guest}', 'frozen {guest}', 'halted {guest}']
 const silences = ['silent {guest}', 'agent-silent {guest}']
-/** The problems of a guest that HA can't start. They are over once HA is told to stop trying. */
-const haAttempts = ['guest {guest}', 'task {guest} qmstart', 'task {guest} vzstart']
+/** The problems of a guest that HA can't start or relocate. They are over once HA is told to stop trying. */
+const haAttempts = [
+  'guest {guest}',
+  ...['qmstart', 'vzstart', 'qmigrate', 'vzmigrate'].map((type) => `task {guest} ${type}`),
+]
 
 const effects: Readonly<Record<EventKind, Effect>> = {
   'quorum.lost': { subject: 'quorum', begins: 'quorum' },

@@ -93,7 +93,7 @@ test('a lost array is one incident with its nodes and guests, which commands kno
     'storage contents node:pve2': 'Cannot be read now',
     'node status pve2': 'Storage: unknown',
     'node drain pve2': 'No guest on pve2 can be migrated',
-    'impact pve2 kind:migrate': 'web1 would stay down',
+    'impact pve2 kind:migrate': 'web1 would block the shutdown',
     'vm migrate web1 pve1': 'which pve1 cannot use now',
     'vm migrate web1 pve3': 'its own node has lost Storage',
     'drill run pve2 kind:power': 'unavailable: Storage (pve2)',

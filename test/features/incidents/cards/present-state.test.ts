@@ -28,6 +28,12 @@ describe('a guest that HA cannot start', () => {
     expect(cluster.events(60, ['guest.error-cleared', { guest: 'vm:7' }]).only.state).toBe('resolved')
   })
 
+  test('leaves no failed relocation open once its error is cleared', () => {
+    const failedMove: Reported = ['task.failed', { guest: 'ct:7', node: 'pve2', values: { type: 'vzmigrate' } }]
+    const cluster = new Cluster().events(0, failedMove, givenUp('ct:7'))
+    expect(cluster.events(60, ['guest.error-cleared', { guest: 'ct:7' }]).only.state).toBe('resolved')
+  })
+
   test('has its own advice beside a guest in another state', () => {
     const card = render(new Cluster().events(0, givenUp('vm:7'), failedStart('vm:8')))
     expect(field(card, 'What happens next')).toMatch(/^VM 7: HA does nothing .*\nVM 8: HA tries again/)
