@@ -3,8 +3,8 @@ import { defineTranslation } from '../core/language.ts'
 
 export const startErrorsEn = {
   'too-many-vcpus': {
-    says: 'The VM has more vCPUs than the {threads} threads of the node.',
-    hint: 'vm set {vmid} cores:{threads}',
+    says: 'The VM has more vCPUs than the {threads} threads of the node. Give it fewer cores, or use a larger node.',
+    hint: 'vm show {vmid}',
   },
   'node-too-old': {
     says: 'The node runs a version of Proxmox VE or QEMU that is too old for this guest.',
@@ -50,7 +50,8 @@ export const startErrorsEn = {
 } as const
 
 export const startErrorsEs = defineTranslation(startErrorsEn, {
-  'too-many-vcpus': 'La VM tiene más vCPU que los {threads} hilos del nodo.',
+  'too-many-vcpus':
+    'La VM tiene más vCPU que los {threads} hilos del nodo. Dale menos núcleos, o usa un nodo más grande.',
   'node-too-old': 'El nodo tiene una versión de Proxmox VE o de QEMU muy antigua para este guest.',
   'no-kvm': {
     says: 'El nodo no tiene virtualización por hardware.',

@@ -3,28 +3,27 @@
  * the target, so the reasons of `start-cases.ts` apply to it too.
  */
 import { inTurn } from '../guards/guard-case.ts'
+import { storageRefusals } from './migrate-storage-cases.ts'
 import type { Refusal } from './refusal.ts'
-import { changeStorage, container, localStorage, mapUsb, replicate, snapshot, vm } from './situations.ts'
+import {
+  changeStorage,
+  container,
+  mapUsb,
+  migrateVm,
+  ofVm,
+  onTank,
+  onThinLvm,
+  replicate,
+  snapshot,
+  tank,
+  vm,
+} from './situations.ts'
 
-const migrateVm = (params = {}): [string, string, Record<string, unknown>] => [
-  'POST',
-  '/nodes/pve3/qemu/100/migrate',
-  { target: 'pve1', online: 1, 'with-local-disks': 1, ...params },
-]
-
-/** The common part of the rows that `vm migrate` predicts. */
-const ofVm = { verdict: 'predicted', line: 'vm migrate web pve1 local:true', request: migrateVm() } as const
 const ofContainer = {
   verdict: 'predicted',
   line: 'ct migrate web pve1',
   request: ['POST', '/nodes/pve3/lxc/100/migrate', { target: 'pve1', restart: 1 }] as ReturnType<typeof migrateVm>,
 } as const
-
-const tank = localStorage('tank', 'zfspool')
-const folder = localStorage('folder', 'dir')
-const onTank = { scsi0: 'tank:vm-100-disk-0,size=1G' }
-const onThinLvm = { scsi0: 'local-lvm:vm-100-disk-0,size=1G' }
-const localIso = 'local:iso/debian.iso,media=cdrom'
 
 const requestRefusals: Refusal[] = [
   {
@@ -118,194 +117,6 @@ const requestRefusals: Refusal[] = [
     because: 'We send one name, from the list of storages.',
   },
   { verdict: 'unreachable', rule: 'the limits of a migration to another cluster', because: 'We have no such command.' },
-]
-
-const storageRefusals: Refusal[] = [
-  {
-    ...ofVm,
-    rule: 'the target lacks the storage of a disk',
-    given: changeStorage('Storage', { nodes: ['pve2', 'pve3'] }),
-    code: 'migrate-storage',
-    shows: /scsi0 is on Storage, which pve1 does not have/,
-    proxmoxSays: /not available on node 'pve1'/,
-  },
-  {
-    ...ofVm,
-    rule: "the guest's own node lacks the storage of a disk",
-    given: changeStorage('Storage', { nodes: ['pve1', 'pve2'] }),
-    code: 'migrate-stranded',
-    shows: /cannot leave its node/,
-    proxmoxSays: /not available on node 'pve3'/,
-  },
-  {
-    ...ofVm,
-    rule: 'the target lacks the shared storage of an unused disk',
-    given: inTurn(
-      vm('stopped', { ...onThinLvm, unused0: 'Storage:vm-100-disk-1' }),
-      changeStorage('Storage', { nodes: ['pve3'] }),
-    ),
-    code: 'migrate-storage',
-    shows: /unused0 is on Storage/,
-    proxmoxSays: /not available on node 'pve1'/,
-  },
-  {
-    ...ofVm,
-    rule: 'the storage no longer allows disk images',
-    given: inTurn(vm('running'), changeStorage('Storage', { content: ['rootdir'] })),
-    code: 'migrate-content',
-    shows: /does not allow that content/,
-    proxmoxSays: /content type 'images' is not available/,
-  },
-  {
-    ...ofVm,
-    rule: 'the chosen target storage does not allow disk images',
-    given: vm('stopped', onThinLvm),
-    line: 'vm migrate web pve1 storage:NASAccess',
-    code: 'not-for-images',
-    shows: /NASAccess/,
-    request: migrateVm({ targetstorage: 'NASAccess' }),
-    proxmoxSays: /content type 'images' is not available/,
-  },
-  {
-    ...ofVm,
-    rule: 'a running VM has a local disk, and copying was not asked for',
-    given: vm('running', onThinLvm),
-    line: 'vm migrate web pve1',
-    code: 'migrate-local-disk',
-    shows: /has to be copied/,
-    request: migrateVm({ 'with-local-disks': 0 }),
-    proxmoxSays: /without with-local-disks/,
-  },
-  {
-    ...ofVm,
-    rule: 'a local disk is marked as shared, which only counts for a path',
-    given: vm('running', { scsi0: `${onThinLvm.scsi0},shared=1` }),
-    line: 'vm migrate web pve1',
-    code: 'migrate-local-disk',
-    shows: /has to be copied/,
-    request: migrateVm({ 'with-local-disks': 0 }),
-    proxmoxSays: /without with-local-disks/,
-  },
-  {
-    ...ofVm,
-    rule: 'a disk is a device of the node',
-    given: vm('stopped', { scsi1: '/dev/sdz' }),
-    code: 'migrate-host-file',
-    shows: /scsi1 is \/dev\/sdz/,
-    proxmoxSays: /local file\/device/,
-  },
-  {
-    ...ofVm,
-    rule: 'a local ISO image is inserted',
-    given: vm('stopped', { ide2: localIso }),
-    code: 'migrate-cdrom',
-    shows: /disc in ide2/,
-    proxmoxSays: /local cdrom image/,
-  },
-  {
-    ...ofVm,
-    rule: "the node's physical CD-ROM drive is used",
-    given: vm('stopped', { ide2: 'cdrom,media=cdrom' }),
-    code: 'migrate-cdrom',
-    shows: /disc in ide2/,
-    proxmoxSays: /local cdrom drive/,
-  },
-  {
-    ...ofVm,
-    rule: 'a snapshot holds a local ISO image that has been ejected since',
-    given: inTurn(vm('running', { ide2: 'none,media=cdrom' }), snapshot({ ide2: localIso })),
-    code: 'migrate-snapshot-volume',
-    shows: /Snapshot before still holds local:iso\/debian.iso/,
-    proxmoxSays: /local cdrom image/,
-  },
-  {
-    ...ofVm,
-    rule: "the target lacks the storage of a snapshot's memory",
-    given: inTurn(tank, snapshot({ vmstate: 'tank:vm-100-state-before' }), changeStorage('tank', { nodes: ['pve3'] })),
-    code: 'migrate-snapshot-volume',
-    shows: /tank:vm-100-state-before/,
-    proxmoxSays: /storage 'tank' is not available on node 'pve1'/,
-  },
-  {
-    ...ofVm,
-    rule: 'a running VM has a local disk with snapshots that is not replicated to the target',
-    given: inTurn(tank, vm('running', onTank), snapshot()),
-    code: 'migrate-snapshots',
-    shows: /has snapshots/,
-    proxmoxSays: /non-replicated snapshot exists/,
-  },
-  {
-    ...ofVm,
-    rule: 'a local disk has snapshots that its storage cannot export',
-    given: inTurn(vm('stopped', onThinLvm), snapshot()),
-    code: 'migrate-snapshots',
-    shows: /has snapshots/,
-    proxmoxSays: /non-migratable snapshot/,
-  },
-  {
-    ...ofVm,
-    rule: 'a local disk is named after another guest',
-    given: vm('stopped', { scsi0: 'local-lvm:vm-777-disk-0,size=1G' }),
-    code: 'migrate-foreign-disk',
-    shows: /named after another guest/,
-    proxmoxSays: /owned by other VM \(owner = VM 777\)/,
-  },
-  {
-    ...ofVm,
-    rule: 'a local disk is a linked clone whose name includes its base',
-    given: inTurn(tank, vm('running', { scsi0: 'tank:base-900-disk-0/vm-100-disk-0,size=1G' })),
-    code: 'migrate-linked-clone',
-    shows: /linked clone/,
-    proxmoxSays: /it's a clone of 'base-900-disk-0'/,
-  },
-  {
-    ...ofVm,
-    rule: "a template's local disk is the base of linked clones",
-    given: inTurn(tank, vm('template', { scsi0: 'tank:base-100-disk-0,size=1G' }), (site) =>
-      site.addVm({ vmid: 101, name: 'child', keys: { scsi0: 'tank:base-100-disk-0/vm-101-disk-0,size=1G' } }),
-    ),
-    code: 'migrate-has-clones',
-    shows: /Linked clones .*: 101/,
-    proxmoxSays: /referenced by linked clone/,
-  },
-  {
-    ...ofVm,
-    rule: 'a stopped VM moves from ZFS to another kind of storage',
-    given: inTurn(tank, vm('stopped', onTank)),
-    line: 'vm migrate web pve1 storage:local-lvm',
-    code: 'migrate-format',
-    shows: /cannot convert scsi0/,
-    request: migrateVm({ targetstorage: 'local-lvm' }),
-    proxmoxSays: /cannot migrate from storage type 'zfspool' to 'lvmthin'/,
-  },
-  {
-    ...ofVm,
-    rule: 'an unused qcow2 disk of a running VM moves to block storage',
-    given: inTurn(folder, vm('running', { unused0: 'folder:100/vm-100-disk-1.qcow2' })),
-    line: 'vm migrate web pve1 storage:local-lvm',
-    code: 'migrate-format',
-    shows: /cannot convert unused0/,
-    request: migrateVm({ targetstorage: 'local-lvm' }),
-    proxmoxSays: /cannot migrate from storage type 'dir' to 'lvmthin'/,
-  },
-  {
-    verdict: 'explained',
-    rule: 'a local disk is on a storage plugin that cannot export',
-    message: "can't migrate 'other:vm-100-disk-0' - storage type 'custom' not supported",
-    code: 'migration-blocked',
-  },
-  {
-    verdict: 'explained',
-    rule: 'two volumes of the guest are the same file, through two storages',
-    message: "detected not supported aliased volumes: 'a:vm-100-disk-0', 'b:vm-100-disk-0'",
-    code: 'migration-blocked',
-  },
-  {
-    verdict: 'explained',
-    rule: 'the target storage fills up during the copy',
-    message: "storage migration for 'local:100/vm-100-disk-0.raw' to storage 'local' failed - No space left on device",
-    code: 'no-space',
-  },
 ]
 
 const replicationRefusals: Refusal[] = [

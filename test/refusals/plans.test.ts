@@ -5,10 +5,8 @@ import { expect, test } from 'vitest'
 import { visibleText } from '../card-text.ts'
 import { type Change, inTurn, openSite } from '../guards/guard-case.ts'
 import { Caller } from '../simulator/calls.ts'
-import { changeHardware, changeStorage, container, localStorage, replicate, snapshot, vm } from './situations.ts'
+import { changeHardware, changeStorage, container, onTank, replicate, snapshot, tank, vm } from './situations.ts'
 
-const tank = localStorage('tank', 'zfspool')
-const onTank = { scsi0: 'tank:vm-100-disk-0,size=1G' }
 const withIsoInSnapshot = inTurn(vm('ha'), snapshot({ ide2: 'local:iso/debian.iso,media=cdrom' }))
 
 test.each<[title: string, given: Change, line: string, shows: RegExp]>([

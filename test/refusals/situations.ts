@@ -1,4 +1,4 @@
-/** Building blocks for the rows of `start-cases.ts` and `migrate-cases.ts`. They are about the guest 100 on pve3. */
+/** Building blocks for the rows on starts and migrations. They are about the guest 100 on pve3. */
 import { GIB } from '../../src/simulator/base/sizes.ts'
 import type { ConfigKeys } from '../../src/simulator/model/guests.ts'
 import type { ReplicationJob } from '../../src/simulator/model/replication.ts'
@@ -75,3 +75,16 @@ export function addBridge(site: Site): void {
   const { interfaces } = site.node(3)
   interfaces.push({ ...interfaces.find(({ iface }) => iface === 'vmbr0')!, iface: 'vmbr9' })
 }
+
+export const migrateVm = (params = {}): [string, string, Record<string, unknown>] => [
+  'POST',
+  '/nodes/pve3/qemu/100/migrate',
+  { target: 'pve1', online: 1, 'with-local-disks': 1, ...params },
+]
+
+/** The common part of the rows that `vm migrate` predicts. */
+export const ofVm = { verdict: 'predicted', line: 'vm migrate web pve1 local:true', request: migrateVm() } as const
+
+export const tank = localStorage('tank', 'zfspool')
+export const onTank = { scsi0: 'tank:vm-100-disk-0,size=1G' }
+export const onThinLvm = { scsi0: 'local-lvm:vm-100-disk-0,size=1G' }
