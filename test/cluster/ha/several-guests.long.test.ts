@@ -110,7 +110,7 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   })
 
   test('a migration that HA cannot make is a warning', async () => {
-    harness.sim.cluster.nodes[0]!.config.guests.get(103)!.keys.usb0 = 'host=1-1'
+    harness.sim.cluster.nodes[0]!.config.guests.get(103)!.keys.hostpci0 = '0000:01:00.0'
     const { outcome } = await done(harness, 'ha add local group:office anyway:true')
     expect(outcome?.warnings).toEqual([
       expect.stringContaining('HA keeps failing to migrate local, which is still on pve1.'),

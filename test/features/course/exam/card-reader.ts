@@ -85,7 +85,7 @@ async function reportAndRepair(chat: ExamChat, diagnosis: string, repair: string
 /** Reports and reconnects offline nodes, and waits until they and the affected guests are back. */
 async function checkNodes(chat: ExamChat, { names, vmids }: Expectations): Promise<void> {
   const status = await chat.say('estado')
-  const lostNodes = [...new Set(captureAll(status, /(pve\d)\W+fuera de línea/g))]
+  const lostNodes = [...new Set(captureAll(status, /(pve\d)\W+(?:fuera de línea|sin conexión)/g))]
   if (lostNodes.length === 0) return
 
   const hasQuorum = !status.includes('Sin quórum')
@@ -99,7 +99,7 @@ async function checkNodes(chat: ExamChat, { names, vmids }: Expectations): Promi
   await chat.say(`aprender reportar ${hasQuorum ? 'caído' : 'quórum'} ${lostNodes[0]}`)
   for (const node of lostNodes) await chat.say(`aprender reconectar ${node}`)
   await waitFor(chat, 'vm listar', (card) => takenDown.every((vmid) => findRow(card, vmid).includes('en ejecución')))
-  await waitFor(chat, 'estado', (card) => !card.includes('fuera de línea'))
+  await waitFor(chat, 'estado', (card) => !/fuera de línea|sin conexión/.test(card))
 }
 
 /** Reports a Ceph OSD that is down, and reconnects its node. */

@@ -12,7 +12,7 @@ import type { Examinee } from './examinee.ts'
  * repair command for faults that `salud` offers no button for.
  */
 const knownPhrases: { pattern: RegExp; cause: string; repair?: (name: string) => string }[] = [
-  { pattern: /(pve\d)\W+fuera de línea/, cause: 'caído' },
+  { pattern: /(pve\d)\W+(?:fuera de línea|sin conexión)/, cause: 'caído' },
   { pattern: /OSD caído: (osd\.\d)/, cause: 'disco-ceph' },
   { pattern: /(\w+) está al 100 %/, cause: 'lleno' },
   {
@@ -38,7 +38,10 @@ export async function matchWords(student: Examinee): Promise<number> {
 
   // Bring back any offline nodes, and then look again.
   await student.say('aprender reconectar')
-  await until(async () => !/fuera de línea|desconocido|[Ss]in quórum/.test(await student.say('estado')), 'the nodes')
+  await until(
+    async () => !/fuera de línea|sin conexión|desconocido|[Ss]in quórum/.test(await student.say('estado')),
+    'the nodes',
+  )
   const afterRestore = await reportMatches(student)
 
   for (const { pattern, repair } of knownPhrases) {
