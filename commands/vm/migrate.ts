@@ -39,6 +39,7 @@ import {
   readMigrationFacts,
 } from '../../src/cluster/ha/migration.ts'
 import { findObstacles, type MigratedGuest } from '../../src/cluster/ha/obstacles/find-obstacles.ts'
+import { readDetailsAhead } from '../../src/cluster/ha/obstacles/migration-details.ts'
 import type { Obstacle, Route } from '../../src/cluster/ha/obstacles/obstacle.ts'
 import { obstacleErrors } from '../../src/cluster/ha/obstacles/texts.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -158,6 +159,7 @@ export default defineCommand({
     const { args, proxmox, cluster, translate, strings, services, caller, signal, userError } = context
     // Start fetching the data that `readMigrationFacts` needs below.
     readPlacementAhead(proxmox, signal)
+    readDetailsAhead(proxmox, ({ vmid, name }) => [String(vmid), name].includes(args.guest), signal)
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, state, sid, nodes } = facts
     const { vmid, kind } = guest

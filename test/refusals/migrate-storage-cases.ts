@@ -50,7 +50,7 @@ export const storageRefusals: Refusal[] = [
     code: 'not-for-images',
     shows: /NASAccess/,
     request: migrateVm({ targetstorage: 'NASAccess' }),
-    proxmoxSays: /content type 'images' is not available/,
+    proxmoxSays: /does not support vm images/,
   },
   {
     ...ofVm,

@@ -124,7 +124,7 @@ export const drillEn = {
     acpi: '{about} may ignore the shutdown, and would then be stopped hard. By default, that takes one minute under HA and three otherwise.',
     storages: 'Guests need a storage that is unavailable: {about}. Bring it back first.',
     drives:
-      '{about} cannot start on the other nodes, which cannot reach a disk or CD image. First: vm cdrom GUEST eject, or use a shared storage or a replication that has run',
+      '{about} cannot start on the other nodes, which lack something that it needs, such as a disk. For the cause and its repair: why GUEST',
     cpu: 'HA would migrate {about} live to a CPU that lacks features, which can crash it. First shut it down, or change its CPU type from host in Proxmox.',
     memory: 'The other nodes may not have enough memory for {about}.',
     lives: 'Quorum or its Redis runs on {node}. Move it to another host first.',
@@ -410,7 +410,7 @@ export const drillEs = defineTranslation(drillEn, {
     acpi: 'Si no hay respuesta de {about}, su apagado se fuerza. Por defecto, eso tarda un minuto con HA y tres sin HA.',
     storages: 'Hay guests que necesitan un almacenamiento no disponible: {about}. Recupéralo primero.',
     drives:
-      'No se puede iniciar {about} en los otros nodos, que no llegan a un disco o a una imagen de CD. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido o una replicación ya ejecutada',
+      'No se puede iniciar {about} en los otros nodos, a los que les falta algo que necesita, como un disco. Para ver la causa y su reparación: why GUEST',
     cpu: 'HA migraría {about} en caliente a una CPU a la que le faltan funciones, y eso puede colgarla. Primero apágala, o cambia su tipo de CPU host en Proxmox.',
     memory: 'Los otros nodos quizás no tengan memoria suficiente para {about}.',
     lives: 'Quorum o su Redis están en {node}. Primero muévelos a otro equipo.',

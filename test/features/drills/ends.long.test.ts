@@ -47,12 +47,12 @@ test('a HA guest with a local disk: the drill is refused with what to do first, 
   for (const [language, says, hint] of [
     [
       'en',
-      'rooted (vm:107) cannot start on the other nodes, which cannot reach a disk or CD image. First: vm cdrom GUEST eject, or use a shared storage or a replication that has run',
+      'rooted (vm:107) cannot start on the other nodes, which lack something that it needs, such as a disk. For the cause and its repair: why GUEST',
       'drill plan pve1 kind:shutdown',
     ],
     [
       'es',
-      'rooted (vm:107) en los otros nodos, que no llegan a un disco o a una imagen de CD. Primero: vm cdrom GUEST expulsar, o usa un almacenamiento compartido o una replicación ya ejecutada',
+      'rooted (vm:107) en los otros nodos, a los que les falta algo que necesita, como un disco. Para ver la causa y su reparación: porqué GUEST',
       'simulacro plan pve1 tipo:apagado',
     ],
   ] as const) {

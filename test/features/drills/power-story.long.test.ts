@@ -64,16 +64,17 @@ test('a node is not shut down if its BMC would not power it on', async () => {
 test('a power drill by Redfish names each failed start with its reason, and ends', async () => {
   await world.startGuestWithoutHa(107, 'reports')
   const { guests } = world.node('pve1').config
-  guests.get(107)!.keys.cores = '500'
-  guests.get(100)!.keys.cores = '500'
+  // The drill's checks can't foresee this failure.
+  guests.get(107)!.keys.hotplug = 'memory'
+  guests.get(100)!.keys.hotplug = 'memory'
   const card = await world.orderDrill('drill run pve1 kind:power accept:reports')
   const { message } = await world.endOf(card)
   expect(message.state).not.toBe('ok')
   for (const title of ['Win11 (vm:100) failed to start on pve2', 'reports (vm:107) failed to start on pve1']) {
     expect(await world.thread(card)).toContainEqual(
-      expect.objectContaining({ title, text: expect.stringContaining('vcpus allowed') }),
+      expect.objectContaining({ title, text: expect.stringContaining('NUMA needs to be enabled') }),
     )
-    expect(visibleText(message)).toContain(`${title}: MAX`)
+    expect(visibleText(message)).toContain(`${title}: NUMA`)
   }
   expect(world.node('pve1').power).toBe('on')
 })

@@ -10,6 +10,7 @@ import { type Effort, efforts, readGuestConfigs } from '../../guests/config/conf
 import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
 import { readPlacementAhead } from '../../guests/prediction.ts'
 import { type MigrationFacts, readMigrationFacts } from '../migration.ts'
+import { readDetailsAhead } from '../obstacles/migration-details.ts'
 
 export type ReadContext = Pick<CommonPlanContext, 'proxmox' | 'services' | 'strings' | 'signal'>
 
@@ -32,6 +33,7 @@ export async function readAffectedGuests(
   movingSids: ReadonlySet<string>,
 ): Promise<AffectedFacts> {
   readPlacementAhead(proxmox, signal)
+  readDetailsAhead(proxmox, (guest) => sids.has(sidOf(guest)), signal)
 
   const affected = snapshot.guests.filter((guest) => sids.has(sidOf(guest)))
   const moving = affected.filter((guest) => movingSids.has(sidOf(guest)))

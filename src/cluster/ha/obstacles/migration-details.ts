@@ -32,6 +32,25 @@ export async function addMigrationDetails(
   return { ...facts, newestMachines, migration: { snapshots: new Map(snapshots), replicationJobs, runningMachines } }
 }
 
+/** The most guests whose snapshots are requested ahead. More would compete with the reads that the plan needs first. */
+const maxGuestsAhead = 2
+
+/** Prefetches data for `addMigrationDetails`, so that it arrives together with the guests' configurations. */
+export function readDetailsAhead(proxmox: Proxmox, isWanted: (guest: Guest) => boolean, signal: AbortSignal): void {
+  const readForGuests = async (): Promise<unknown> => {
+    const { guests, nodes } = await proxmox.resources({ signal })
+    const wanted = guests.filter(isWanted)
+    const reads: Promise<unknown>[] = wanted
+      .slice(0, maxGuestsAhead)
+      .map((guest) => proxmox.snapshots(guest, { signal }))
+    if (wanted.some(isRunningVm)) reads.push(readNewestMachines(proxmox, nodes, signal))
+    return Promise.all(reads)
+  }
+  proxmox.memo?.readAhead(proxmox.replicationPlans({ signal }), readForGuests())
+}
+
+const isRunningVm = (guest: Guest): boolean => guest.kind === 'qemu' && !isSwitchedOff(guest)
+
 /** Returns whether the guest has snapshots, or may have. */
 export function mayHaveSnapshots({ migration }: PlacementFacts, vmid: number): boolean {
   const snapshots: Observed<ReadonlyMap<string, GuestConfig>> | undefined = migration?.snapshots.get(vmid)
@@ -54,7 +73,7 @@ async function readMachines(
   signal: AbortSignal,
 ): Promise<Pick<PlacementFacts, 'newestMachines'> & Pick<MigrationDetails, 'runningMachines'>> {
   const runningMachines = new Map<number, string>()
-  const runningVms = guests.filter((guest) => guest.kind === 'qemu' && !isSwitchedOff(guest))
+  const runningVms = guests.filter(isRunningVm)
   if (runningVms.length === 0) return { newestMachines: facts.newestMachines, runningMachines }
 
   const newestMachines = facts.newestMachines ?? (await readNewestMachines(proxmox, facts.ha.nodes, signal))

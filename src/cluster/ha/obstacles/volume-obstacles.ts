@@ -30,7 +30,12 @@ export function findVolumeObstacles(facts: PlacementFacts, config: GuestConfig, 
   for (const drive of drives) {
     const why = judgeDrive(facts, drive, route, { isInSnapshot: snapshotSources.has(sourceOf(drive)) })
     const storage = 'storage' in drive ? drive.storage : undefined
-    if (why) obstacles.push({ why, key: drive.key, storage: storage ?? sourceOf(drive) })
+    if (why === undefined) continue
+
+    const obstacle: Obstacle = { why, key: drive.key, storage: storage ?? sourceOf(drive) }
+    // The disk may have a replica on the target, and then needs no consent.
+    const isLate = why === 'local-disk' && facts.lateReads?.has('replicas') && isOnZfs(facts, obstacle.storage)
+    obstacles.push(isLate ? { ...obstacle, why: 'unknown', isLate } : obstacle)
   }
 
   // A snapshot keeps its volumes after they have left the configuration, such as an ISO image that was ejected since.
@@ -46,6 +51,9 @@ export function findVolumeObstacles(facts: PlacementFacts, config: GuestConfig, 
   }
   return obstacles
 }
+
+const isOnZfs = ({ storages }: PlacementFacts, name: string): boolean =>
+  storages.some((section) => section.storage === name && supportsReplication(section))
 
 /** The guest doesn't open the volumes of its snapshots, so an outage of their storage doesn't matter. */
 const ignoredInSnapshots: readonly Why[] = ['storage-lost', 'disk-lost', 'unknown']

@@ -11,7 +11,7 @@ import {
   listUnusedDisks,
   parseDrive,
 } from '../../model/drives.ts'
-import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
+import type { ConfigKeys, GuestConfig, GuestType } from '../../model/guests.ts'
 import type { ClusterConfig } from '../../model/model.ts'
 import type { StorageEntry } from '../../model/storages.ts'
 import { splitVolid, storageOn } from '../storage/storage-access.ts'
@@ -63,6 +63,15 @@ export function checkStorages(config: ClusterConfig, { type }: GuestConfig, voli
   const content = name.startsWith('iso/') ? 'iso' : guestContent
   if (!to.content.includes(content)) {
     throw fail(`${volid}: content type '${content}' is not available on storage '${to.storage}'`)
+  }
+}
+
+/** Throws unless the target has every storage that a parameter like `targetstorage` names, and they hold guests. */
+export function checkTargetStorages(config: ClusterConfig, type: GuestType, map: string, target: string): void {
+  for (const pair of map.split(',').filter((entry) => entry !== '1')) {
+    const { storage, content } = storageOn(config, pair.split(':').at(-1)!, target)
+    if (type === 'qemu' && !content.includes('images')) throw fail(`storage '${storage}' does not support vm images`)
+    if (type === 'lxc' && !content.includes('rootdir')) throw fail(`storage '${storage}' does not support CT rootdirs`)
   }
 }
 

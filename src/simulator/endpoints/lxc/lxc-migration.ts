@@ -30,7 +30,14 @@ import {
   requireTargetNode,
   storageMap,
 } from '../guests/migration.ts'
-import { checkStorages, exportsSnapshots, findBaseName, findOwner, listReferences } from '../guests/migration-checks.ts'
+import {
+  checkStorages,
+  checkTargetStorages,
+  exportsSnapshots,
+  findBaseName,
+  findOwner,
+  listReferences,
+} from '../guests/migration-checks.ts'
 import { copyOffline, deleteCopies, deleteSources, type LocalDisk, useCopies } from '../guests/migration-disks.ts'
 import { launch, powerDown } from '../qemu/qemu-process.ts'
 import { findStorage, splitVolid } from '../storage/storage-access.ts'
@@ -68,6 +75,8 @@ function migrate(ctx: Context): Json {
   if (ctx.node.processes.has(vmid) && !ctx.flag('online') && !restart) {
     throw fail(`can't migrate running container without --online or --restart`)
   }
+
+  checkTargetStorages(ctx.config, 'lxc', ctx.optStr('target-storage') ?? '1', target.name)
 
   const sid = haSid(ctx)
   if (sid !== undefined) return haMigrate(ctx, sid, target.name)

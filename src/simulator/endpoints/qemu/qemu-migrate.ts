@@ -19,7 +19,7 @@ import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { checkLock, findGuest } from '../guests/guest-configs.ts'
 import { haMigrate, haSid } from '../guests/guest-ha.ts'
 import { otherNodes, readHaConstraints, requireTargetNode, storageMap } from '../guests/migration.ts'
-import { checkStorages, listReferences } from '../guests/migration-checks.ts'
+import { checkStorages, checkTargetStorages, listReferences } from '../guests/migration-checks.ts'
 import { findStorage, findVolume, splitVolid } from '../storage/storage-access.ts'
 import { isShared } from '../storage/storage-types.ts'
 import { migrateWorker } from './qemu-migration.ts'
@@ -124,6 +124,7 @@ function migrate(ctx: Context): Json {
     if (!isForced) checkReplicationTarget(ctx.config, guest, target.name)
   }
 
+  checkTargetStorages(ctx.config, 'qemu', ctx.optStr('targetstorage') ?? '1', target.name)
   const mapping = storageMap(ctx.optStr('targetstorage'))
   const ends = { source: guest.node, target: target.name, mapping }
   for (const { drive } of listDrives(guest.keys))
