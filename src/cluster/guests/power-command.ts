@@ -203,7 +203,8 @@ async function refuseStranded({ proxmox, services, cluster, signal }: PowerConte
     key: stranding.key,
     storage: stranding.storage,
   }
-  throw powerError(stranding.lacks === 'storage' ? 'is-stranded' : 'lacks-disk', values).withCode('is-stranded')
+  if (stranding.lacks === 'storage') throw powerError('is-stranded', values)
+  throw powerError('lacks-disk', values).withCode('is-stranded')
 }
 
 /**
