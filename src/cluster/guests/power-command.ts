@@ -27,6 +27,7 @@ import { isHaMoving } from '../../core/evidence/ha-protection.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { interpolate, type Language, type Translate, type WrittenTexts } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Placeholders, Template, Translation } from '../../core/placeholders.ts'
 import { formatDuration } from '../../core/time.ts'
@@ -193,7 +194,7 @@ async function refuseStranded({ proxmox, services, cluster, signal }: PowerConte
   if (guest.haState !== 'error' && !isHaMoving(guest.haState)) return
 
   const sources = { volumeReader: services.volumes(cluster), resources: facts, mayLackVolume: true, signal }
-  const stranding = await readStranding(proxmox, guest, sources)
+  const stranding = await bestEffort(readStranding(proxmox, guest, sources), "the guest's HA state is checked next")
   if (!stranding) return
 
   const values = {
