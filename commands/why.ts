@@ -37,7 +37,6 @@ export default defineCommand({
   aliases: { es: ['porqué'] },
   role: 'viewer',
   risk: 'reads',
-  pools: 'shown',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
@@ -111,12 +110,7 @@ export default defineCommand({
         .withCode(error.code)
     }
 
-    // A role that is limited to pools can only ask about its own guests, which are the only ones in its list. Check
-    // that first, because HA's status and Quorum's jobs also know the others.
-    if (caller.pools) findGuest(snapshot.guests, args.guest, context.cluster)
-
-    const visibleNodes = caller.pools ? [] : snapshot.nodes
-    const node = visibleNodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
+    const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
     if (!node) {
       const formerNodeCard = explainFormerNode(context, snapshot)
       if (formerNodeCard) return answer(formerNodeCard)

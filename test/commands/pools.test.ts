@@ -47,17 +47,6 @@ test('a role limited to pools acts on what lies in them, and other guests do not
   expect((await harness.say('vm start lone', 'operator')).state).toBe('queued')
 })
 
-test('a role limited to pools can ask why about its own guests, but not about another guest of HA or a node', async () => {
-  const { resources } = harness.sim.cluster.nodes[0]!.config.ha
-  resources.set('vm:200', { sid: 'vm:200', type: 'vm', keys: { state: 'ignored' } })
-  const codes = [await code('why 200', 'pat'), await code('why vm:200', 'pat'), await code('why pve1', 'pat')]
-  resources.delete('vm:200')
-
-  expect(codes).toEqual(['unknown-guest', 'unknown-guest', 'unknown-guest'])
-  expect((await harness.say('why web1', 'pat')).title).toContain('web1')
-  expect(await code('why vm:100', 'pat')).toBeUndefined()
-})
-
 test('the pool asked for counts when something new is made, and must be named', async () => {
   expect(await harness.say('vm create web2', 'pat')).toMatchObject({
     error: { code: 'which-pool', hint: 'vm create web2 pool:web' },

@@ -312,7 +312,7 @@ describe('with an operator of annex on call', () => {
   })
 
   test('an operator of a pool learns why a command about the whole cluster is refused', async () => {
-    expect(visibleText(await harness.say('status', 'pia'))).toContain('limited to pools (web)')
+    expect(visibleText(await harness.say('why pve1', 'pia'))).toContain('limited to pools (web)')
   })
 
   test('oncall who shows a limited role nothing of the other cluster', async () => {
