@@ -1,6 +1,6 @@
 /**
  * Plays one case of the advice test: it brings the simulator into a state, asks Quorum, does exactly what the card
- * says, and checks that the diagnosis is gone. The lines come from the card, never from the case.
+ * says, and checks that the diagnosis no longer appears. The lines come from the card, never from the case.
  */
 import { expect, onTestFinished } from 'vitest'
 import { type Field, forPeople, type Message } from '../../src/core/message.ts'
@@ -30,8 +30,8 @@ export interface AdviceCase {
   /** Set if the card only says to do that and ask again. The steps are then those of the second card. */
   asksAgain?: true
   /**
-   * - `runs`: after the card's steps, the diagnosis is gone and the guest is running.
-   * - `gone`: after the card's steps, the diagnosis is gone.
+   * - `runs`: after the card's steps, the diagnosis no longer appears and the guest is running.
+   * - `gone`: after the card's steps, the diagnosis no longer appears.
    * - `passes`: the card suggests no change, and the diagnosis goes away by itself.
    * - `stays`: the card states a fact, such as a past failure, and suggests no change.
    */
@@ -137,8 +137,8 @@ export async function followAdvice(diagnosis: RegExp, advice: AdviceCase): Promi
 }
 
 /**
- * Runs the commands that a refusal of the line suggests, and checks that the refusal is gone. A suggestion that opens a
- * form is left there, because the choice is the user's.
+ * Runs the commands that a refusal of the line suggests, and checks that it no longer applies. A suggestion that opens
+ * a form is left there, because the choice is the user's.
  */
 export async function followRefusal(site: AdviceSite, line: string): Promise<void> {
   const card = await site.say(line)

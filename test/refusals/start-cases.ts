@@ -236,7 +236,7 @@ const nodeRefusals: Refusal[] = [
     "Installed qemu-server (max feature level for 9.2 is pve0) is too old to run machine type 'pc-q35-9.2+pve1'",
     'node-too-old',
   ),
-  explained('a PCI device is gone', "no PCI device found for '0000:01:00.0'", 'device-unavailable'),
+  explained('a PCI device is missing', "no PCI device found for '0000:01:00.0'", 'device-unavailable'),
   explained(
     'the hardware behind a mapping has changed',
     'PCI device mapping invalid (hardware probably changed): pci device not found',
@@ -253,7 +253,7 @@ const nodeRefusals: Refusal[] = [
     "could not find a free device for 'hostpci0'",
     'device-unavailable',
   ),
-  explained('a serial or parallel port is gone', 'no such serial device', 'device-unavailable'),
+  explained('a serial or parallel port is missing', 'no such serial device', 'device-unavailable'),
   explained(
     'the node has no GPU for VirGL',
     'no DRM render node detected (/dev/dri/renderD*), no GPU?',

@@ -87,7 +87,10 @@ function buildListLine(name: string, entries: readonly string[], emptyText: stri
   return { name, value: entries.join('\n'), state: 'info' }
 }
 
-/** HA states in which a guest should have a process. A move counts, because HA repeats a failing one forever. */
+/**
+ * The HA states in which a guest should be running. They include the states of a move, so that we report a guest that
+ * stays off while HA keeps failing to move it.
+ */
 const runningHaStates = ['started', 'fence', 'recovery', 'migrate', 'relocate']
 
 /** The problems that a guest can have. Each key is also the text key of its line, and `inTitle` that for the title. */

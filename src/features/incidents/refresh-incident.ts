@@ -34,7 +34,7 @@ export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'ce
    * this observation has all the guests that can be read.
    */
   lookedAt?: number | undefined
-  /** The latest period in which nobody watched the cluster. */
+  /** The latest period in which no watcher was running, as during a restart. */
   gap?: WatchGap | undefined
   /** Whether no node at all has responded for several seconds. */
   isUnseen?: boolean

@@ -144,10 +144,11 @@ export class BackgroundPoller {
     // `follow` also fetches tasks that newer ones have pushed out of the list. Its position is part of the stored
     // state, so if a response is lost in a crash, those tasks are requested again.
     const seenAtMs = snapshot.at - snapshot.gapMs + state.clockSkewMs
+    const neededSince = findTasksNeededSince(state, seenAtMs)
     // A node dates its tasks by its own clock, which may be wrong.
     const clockOffsets = listClockOffsets(snapshot.ha)
     const follow = {
-      endedSince: (node: string) => findTasksNeededSince(state, node, seenAtMs) + (clockOffsets.get(node) ?? 0),
+      endedSince: (node: string) => neededSince(node) + (clockOffsets.get(node) ?? 0),
       onlineNodes: listUpNodes(snapshot.status?.members ?? []),
     }
     const tasks = await proxmox.clusterTasks({ ...options, follow })

@@ -30,7 +30,7 @@ export interface ClusterView {
   answeredBy?: string
   /** The nodes that are offline or still booting. Omitted if there are none. */
   awaitedBoots?: readonly string[]
-  /** The latest period in which nobody watched the cluster, if there was one. */
+  /** The latest period in which no watcher was running, as during a restart. */
   gap?: WatchGap
   /** Set for the first polls after that period, which haven't read every part of the cluster yet. */
   isCatchingUp?: true

@@ -63,18 +63,21 @@ export function findDeletedGuests(tasks: readonly Task[]): string[] {
 }
 
 /**
- * Returns the time since which the watcher needs all finished tasks of a node, in seconds: those that it hasn't seen
- * yet, and those that could explain a stop that is pending or still to be listed.
+ * Returns a function that gives the time since which the watcher needs all finished tasks of a node, in seconds: those
+ * that it hasn't seen yet, and those that could explain a stop that is pending or still to be listed.
  * @param seenAtMs the time of the previous poll, on Proxmox's clock
  */
-export function findTasksNeededSince(state: WatchState, node: string, seenAtMs: number): number {
+export function findTasksNeededSince(state: WatchState, seenAtMs: number): (node: string) => number {
   const { guests, unseenSince } = state.faults ?? {}
   const stops = guests?.pages.flatMap((page) => Object.values(page).flatMap(({ stop }) => stop ?? [])) ?? []
-  const earliestStopMs = Math.min(
-    (unseenSince?.[node] ?? seenAtMs) - listLagMs,
-    ...stops.filter((stop) => stop.node === node || stop.formerNode === node).map(({ notBeforeMs }) => notBeforeMs),
-  )
-  return Math.min(findReadUntil(state, node), Math.floor((earliestStopMs - slowShutdownMs) / 1000))
+
+  return (node) => {
+    const earliestStopMs = Math.min(
+      (unseenSince?.[node] ?? seenAtMs) - listLagMs,
+      ...stops.filter((stop) => stop.node === node || stop.formerNode === node).map(({ notBeforeMs }) => notBeforeMs),
+    )
+    return Math.min(findReadUntil(state, node), Math.floor((earliestStopMs - slowShutdownMs) / 1000))
+  }
 }
 
 /** Returns whether the task can leave its guest stopped. A successful migration can't, as it keeps the power state. */

@@ -208,7 +208,7 @@ export class Endpoints {
     outsideQuorum.names = [...new Set([...outsideQuorum.names, ...names])]
   }
 
-  /** The nodes outside the quorum, or `undefined` if no quorate node has listed them recently. */
+  /** The nodes that a node with quorum last listed as offline, or `undefined` if that list is too old to trust. */
   get recentlyAbsentNodes(): readonly string[] | undefined {
     const { names, untilMs } = this.#nodes.outsideQuorum
     return this.#now() < untilMs ? names : undefined

@@ -151,7 +151,8 @@ async function findTargetNode(
   const name = facts.proxyTo === undefined ? undefined : String(given[facts.proxyTo] ?? '')
   if (name === undefined || name === 'localhost' || name === entry.name) return entry
 
-  // A node without corosync looks up the name instead, and still trusts its cluster's certificates.
+  // A node without corosync has no list of members, but can still forward a request to them. It resolves the node's
+  // name, and trusts the cluster's certificates.
   const peers = entry.lacksCorosync
     ? sim.nodes.filter(({ config }) => config === entry.config)
     : clusterNodes(sim, entry)

@@ -10,7 +10,7 @@ import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-livene
 import type { Guest, GuestConfig, Proxmox, Resources, StorageConfig } from '../../../proxmox/port.ts'
 import { readVolumes, storageLabel } from '../../storage/volumes.ts'
 import { parseConfig } from '../config/parse.ts'
-import { findBlocker, type StartBlocker } from '../start-blockers.ts'
+import { findBlocker, isEnabledOn, type StartBlocker } from '../start-blockers.ts'
 import { supportsReplication } from '../start-facts.ts'
 
 interface MissingDrive {
@@ -56,9 +56,6 @@ const diskBlockers: readonly StartBlocker['code'][] = ['ha-local-disk', 'ha-no-r
 /** Returns whether the blockers, found while the guest was elsewhere, say that `node` lacks one of its disks. */
 export const lacksDiskOn = (blockers: readonly StartBlocker[], node: string): boolean =>
   blockers.some((blocker) => diskBlockers.includes(blocker.code) && !blocker.isOutage && findBlocker([blocker], node))
-
-const isEnabledOn = ({ disabled, nodes }: StorageConfig, node: string): boolean =>
-  !disabled && (nodes?.includes(node) ?? true)
 
 /** Returns a drive whose storage isn't enabled on `node`. Prefers a disk to a CD image, which is easier to repair. */
 function findMissingStorage(

@@ -196,7 +196,7 @@ export class OncallNotifier {
     await outbox.put({ key, target, cluster, message, order: incident.version, language: context.language })
   }
 
-  /** Tells everybody who was alerted about a resolved incident, except whoever resolved it, that it has ended. */
+  /** Tells everybody who was alerted that the incident has ended, except the person who resolved it. */
   async #tellEnd(incident: Incident): Promise<void> {
     const { directory } = this.#options
     const resolver = incident.resolved?.by

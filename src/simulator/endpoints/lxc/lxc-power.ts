@@ -52,7 +52,10 @@ export const containerStart =
       launch(context, guest)
     })
 
-/** Throws if a network card can't be connected on this node. LXC's hook only writes the cause to the log. */
+/**
+ * Throws if a network card can't be connected on this node. As in Proxmox, the error for a missing bridge only says
+ * that the start failed, and the cause is in the task's log.
+ */
 export function checkContainerNets({ node }: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>): void {
   for (const [key, value] of Object.entries(guest.keys)) {
     if (!isNetKey(key)) continue
