@@ -18,8 +18,11 @@ const built: Plugin = {
   },
 }
 
-/** Stories that kill processes or wait for minutes, and exhaustive products. `npm run test:long` runs these. */
+/** Stories that kill processes or wait for a long time. `npm run test:long` runs these. */
 const long = 'test/**/*.long.test.ts'
+
+/** Exhaustive combinations, and further variants of a story that CI plays. `npm run proof -- properties` runs these. */
+const proof = 'test/**/*.proof.test.ts'
 
 /** Without times of an earlier run, vitest starts the largest files first. These are small, and must not start late. */
 const earlyFiles = [
@@ -71,6 +74,18 @@ class FileOrder extends BaseSequencer {
 /** On busy cores, threads for the garbage collector cost more than they save. */
 const quickFlags = ['--single-threaded-gc']
 
+const longSettings = {
+  pool: sharedProcesses,
+  // More than two files run at once only while the processor has time left, see runner/admission.ts.
+  maxWorkers: 5,
+  // Projects with different numbers of workers must run one after the other.
+  sequence: { groupOrder: 1 },
+  setupFiles: ['test/runner/file-usage.ts'],
+  globalSetup: 'test/fixtures/build-program.ts',
+  // A test that tries hundreds of combinations takes minutes when it shares the processor.
+  testTimeout: 600_000,
+}
+
 export default defineConfig({
   root,
   plugins: [built],
@@ -103,26 +118,12 @@ export default defineConfig({
         test: {
           name: 'quick',
           include: ['test/**/*.test.ts'],
-          exclude: ['**/node_modules/**', '**/dist/**', long],
+          exclude: ['**/node_modules/**', '**/dist/**', long, proof],
           execArgv: quickFlags,
         },
       },
-      {
-        extends: true,
-        test: {
-          name: 'long',
-          include: [long],
-          pool: sharedProcesses,
-          // More than two files run at once only while the processor has time left, see runner/admission.ts.
-          maxWorkers: 5,
-          // Projects with different numbers of workers must run one after the other.
-          sequence: { groupOrder: 1 },
-          setupFiles: ['test/runner/file-usage.ts'],
-          globalSetup: 'test/fixtures/build-program.ts',
-          // A test that tries hundreds of combinations takes minutes when it shares the processor.
-          testTimeout: 600_000,
-        },
-      },
+      { extends: true, test: { ...longSettings, name: 'long', include: [long] } },
+      { extends: true, test: { ...longSettings, name: 'proof', include: [proof] } },
     ],
   },
 })

@@ -23,7 +23,7 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 /** Each command's required programs, those that it can do without, and the arguments that we pass to Node to run it. */
 const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
-  test: { needs: ['redis'], run: [...vitest, '--project', '!long'] },
+  test: { needs: ['redis'], run: [...vitest, '--project', 'quick'] },
   'test:long': {
     needs: ['redis', 'chromium'],
     optional: ['buildah', 'nginx', 'ntfy', 'nut', 'qemu', 'redis8', 'valkey'],

@@ -1,6 +1,6 @@
 /**
  * Works out what `npm test -- FILE` has to prepare: which test files the user has named, whether long tests
- * (`*.long.test.ts`) are among them, and which external programs those files use.
+ * (`*.long.test.ts` or `*.proof.test.ts`) are among them, and which external programs those files use.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative } from 'node:path'
@@ -26,7 +26,7 @@ const programPatterns = {
  * Returns whether this is a long test, which `npm test` only runs if the user names it.
  * @type {(file: string) => boolean}
  */
-export const isLongTest = (file) => file.endsWith('.long.test.ts')
+export const isLongTest = (file) => /\.(?:long|proof)\.test\.ts$/.test(file)
 
 /**
  * Returns the test files that these Vitest arguments name, or an empty list if they name none. `npm test` skips long

@@ -27,7 +27,7 @@ function describeCost(file: TestModule): string {
   return leftovers.size > 0 ? `${line} (left behind: ${[...leftovers].join(', ')})` : line
 }
 
-const isLong = (file: TestModule): boolean => file.project.name === 'long'
+const isLong = (file: TestModule): boolean => file.project.name !== 'quick'
 
 /** Prints a line for each long file, and a single character for each quick file to show progress. */
 export const costReporter: Reporter = {

@@ -2,7 +2,8 @@
  * A scenario of `npm run proof` that reruns the property-based test files with a new random seed. Normal test runs
  * always use the same seed. Each case has its seed in its name, and `PROOF_SEED=N npm test -- FILE` reproduces it.
  *
- * Files that normally try only a sample of their inputs (see sample.ts) try all of them here.
+ * Files that normally try only a sample of their inputs (see sample.ts) try all of them here. The files named
+ * `*.proof.test.ts`, which CI leaves out, run here too.
  */
 import { execFile } from 'node:child_process'
 import { randomInt } from 'node:crypto'
@@ -15,7 +16,9 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 
 function listFilesWithProperties(): string[] {
   const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).map((file) => `test/${file}`)
-  return files.filter((file) => file.endsWith('.test.ts') && usesRandomOrSampledInputs(file))
+  return files
+    .filter((file) => file.endsWith('.test.ts'))
+    .filter((file) => file.endsWith('.proof.test.ts') || usesRandomOrSampledInputs(file))
 }
 
 /** Returns whether the test file imports `fast-check` or sample.ts, directly or through a helper in its own folder. */
@@ -27,7 +30,7 @@ function usesRandomOrSampledInputs(file: string): boolean {
 
 export const properties: Scenario = {
   name: 'properties',
-  what: 'Test files with random inputs get a new seed, and those with a sample get all inputs',
+  what: 'Test files with random inputs get a new seed, those with a sample get all inputs, and the exhaustive ones run',
   async cases({ short }) {
     if (short) return []
 
