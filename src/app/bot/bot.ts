@@ -12,7 +12,6 @@
 
 import { join } from 'node:path'
 import { withCardUrls } from '../../chat/card-links.ts'
-import { withFormerLabels } from '../../chat/web/former-labels.ts'
 import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { answerMembership } from '../../cluster/nodes/membership/membership-facts.ts'
 import { openRootChecks } from '../../cluster/nodes/root-access.ts'
@@ -309,9 +308,7 @@ function presentCard({ message, language, target }: StoredCard, platform: string
   // Give a readable label to each button that only shows its command line.
   const labeled = withWordedButtons(message, readersLanguage, services.catalogue)
 
-  // Abridge the message, except for the web chat, whose page does that itself. Scripts read the web chat's API, so
-  // there we add the old labels of renamed fields instead.
-  const shown = platform === 'web' ? withFormerLabels(labeled) : forPeople(labeled)
+  const shown = forPeople(labeled)
 
   // Don't translate commands for Discord, which shows them in its own English slash command syntax.
   if (platform === 'discord') return shown
