@@ -27,7 +27,8 @@ const proof = 'test/**/*.proof.test.ts'
 /** Without times of an earlier run, vitest starts the largest files first. These are small, and must not start late. */
 const earlyFiles = [
   // These take longest, and would be left to run alone at the end.
-  '/acceptance/acceptance.long.test.ts',
+  '/access/access.long.test.ts',
+  '/app/manual.long.test.ts',
   '/commands/examples.test.ts',
   '/cluster/storage/lun.test.ts',
   '/proof/proof.long.test.ts',
@@ -40,10 +41,8 @@ const earlyFiles = [
 
 /** These are small too, and take up to a few minutes. They start halfway, so that none is left for the end. */
 const slowFiles = [
-  '/access/access.long.test.ts',
+  '/acceptance/acceptance.long.test.ts',
   '/app/installed.long.test.ts',
-  '/app/loops.long.test.ts',
-  '/app/manual.long.test.ts',
   '/app/slow-cluster.long.test.ts',
   '/commands/dead-ends.long.test.ts',
   '/dialog/rights-matrix.long.test.ts',

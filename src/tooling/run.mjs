@@ -20,17 +20,16 @@ import { buildOnChange } from './watch.mjs'
 
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts']
 
+const longTestPrograms = ['nginx', 'ntfy', 'nut', 'qemu', 'redis8', 'valkey']
+const proofPrograms = [...longTestPrograms, 'buildah']
+
 /** Each command's required programs, those that it can do without, and the arguments that we pass to Node to run it. */
 const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
   test: { needs: ['redis'], run: [...vitest, '--project', 'quick'] },
-  'test:long': {
-    needs: ['redis', 'chromium'],
-    optional: ['buildah', 'nginx', 'ntfy', 'nut', 'qemu', 'redis8', 'valkey'],
-    run: [...vitest, '--project', 'long'],
-  },
+  'test:long': { needs: ['redis', 'chromium'], optional: longTestPrograms, run: [...vitest, '--project', 'long'] },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
-  proof: { needs: ['redis'], run: ['dist/test/proof/run.js'] },
+  proof: { needs: ['redis', 'chromium'], optional: proofPrograms, run: ['dist/test/proof/run.js'] },
   acceptance: { needs: ['redis'], run: ['dist/test/acceptance/run.js'] },
   pictures: { needs: ['redis', 'chromium'], run: ['dist/test/pictures/run.js'] },
   build: { needs: [], run: undefined },
@@ -86,7 +85,7 @@ function chooseCommand(name, args) {
 function planTestFiles(testFiles) {
   const usedPrograms = listUsedPrograms(testFiles)
   const isUsed = (program) => usedPrograms.includes(program)
-  const { needs, optional } = commands['test:long']
+  const { needs, optional } = commands.proof
   return {
     needs: needs.filter(isUsed),
     optional: optional.filter(isUsed),

@@ -10,10 +10,13 @@ import { Reply } from '../../src/simulator/base/reply.ts'
 import type { InterceptedCall } from '../../src/simulator/model/intercept.ts'
 import { childEnv } from '../fixtures/child-env.ts'
 import { expectHarm } from '../harm.ts'
+import { isWholeRun } from '../sample.ts'
 import { until } from '../until.ts'
 import { createBootImage } from './boot-image.ts'
 import { pressPowerButton } from './simulated.ts'
 import { openTestCluster } from './test-cluster.ts'
+
+const wholeRunTest = test.runIf(isWholeRun)
 
 function startSuite(args: string[], variables = {}) {
   const temporary = mkdtempSync(join(tmpdir(), 'quorum-'))
@@ -51,7 +54,7 @@ function readRow(report: string, title: string) {
   return `${verdict}: ${note}`
 }
 
-test('without a folder, the whole story passes on the simulator, from bare hosts to a drill', async () => {
+wholeRunTest('without a folder, the whole story passes on the simulator, from bare hosts to a drill', async () => {
   const { ended, temporary } = startSuite(['--join', '--drill', 'pve1'])
   const { code, report, terminal } = await ended
 
@@ -110,7 +113,7 @@ test("a run leaves a used cluster as it was, reaches none of the user's services
 const isByActingToken = ({ socket }: InterceptedCall) =>
   Reflect.get(socket, '_httpMessage').req.headers.authorization.includes('!act')
 
-test('a card that claims what did not happen and a guest that is left behind each fail the run', async () => {
+wholeRunTest('a card that claims what did not happen and a guest that is left behind each fail the run', async () => {
   // The run removes its own boot image, although this test keeps it from deleting the VM that has the image inserted.
   expectHarm('volume-erased')
   const { sim, folder, readState, withhold } = await openTestCluster(onTestFinished, { pve: '7.2' })
@@ -143,25 +146,28 @@ test('a card that claims what did not happen and a guest that is left behind eac
   expect(readState()).toEqual(before)
 })
 
-test('after Ctrl-C in a drill, it asks for the power of the node and leaves the cluster as it was', async () => {
-  const { sim, folder, config, readState, withhold } = await openTestCluster(onTestFinished, { pve: '8.4' })
-  withhold('VM.Clone', 'VM.Migrate')
-  // The image then lies on one node, as on most clusters with Ceph.
-  config.storages.delete('NASAccess')
-  const before = readState()
+wholeRunTest(
+  'after Ctrl-C in a drill, it asks for the power of the node and leaves the cluster as it was',
+  async () => {
+    const { sim, folder, config, readState, withhold } = await openTestCluster(onTestFinished, { pve: '8.4' })
+    withhold('VM.Clone', 'VM.Migrate')
+    // The image then lies on one node, as on most clusters with Ceph.
+    config.storages.delete('NASAccess')
+    const before = readState()
 
-  const suite = startSuite([folder, '--yes', '--drill', 'pve2', '--language=es'])
-  await suite.waitUntil(() => sim.cluster.nodes[1]!.power === 'off')
-  suite.child.kill('SIGINT')
-  await suite.shows('Enciende pve2')
-  await pressPowerButton(sim, 'pve2')
-  const { code, report, terminal } = await suite.ended
+    const suite = startSuite([folder, '--yes', '--drill', 'pve2', '--language=es'])
+    await suite.waitUntil(() => sim.cluster.nodes[1]!.power === 'off')
+    suite.child.kill('SIGINT')
+    await suite.shows('Enciende pve2')
+    await pressPowerButton(sim, 'pve2')
+    const { code, report, terminal } = await suite.ended
 
-  expect(readRow(report, 'Shut a node down'), terminal).toBe('interrupted: ')
-  expect(code, terminal).toBe(2)
-  expect(readState()).toEqual(before)
-  expect(config.ha.groups.size).toBe(0)
-})
+    expect(readRow(report, 'Shut a node down'), terminal).toBe('interrupted: ')
+    expect(code, terminal).toBe(2)
+    expect(readState()).toEqual(before)
+    expect(config.ha.groups.size).toBe(0)
+  },
+)
 
 test('after a crash, --clean asks, removes what was made, and keeps the cluster that was built', async () => {
   const { sim, folder, config, readState } = await openTestCluster(onTestFinished, { scenario: 'empty' })

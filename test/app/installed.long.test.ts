@@ -64,8 +64,9 @@ async function expectPlantedFaults(installed: string, pve: '7.2' | '8.4' | '9.2'
 
 const versions = ['7.2', '8.4', '9.2'] as const
 
-test.each(versions)('installed from its package, `quorum check` reports the faults of %s and only reads', (pve) =>
-  expectPlantedFaults(prefix, pve, 'root'),
+test.each(isWholeRun ? versions : ['9.2' as const])(
+  'installed from its package, `quorum check` reports the faults of %s and only reads',
+  (pve) => expectPlantedFaults(prefix, pve, 'root'),
 )
 
 // This installs the last commit, without changes that are not committed.
@@ -79,7 +80,7 @@ test.runIf(isWholeRun)(
   },
 )
 
-test.each(['slack', 'discord'] as const)(
+test.each(['slack', ...inWholeRun('discord')] as const)(
   'installed from its package and set up by the guide for %s, Quorum passes its doctor, creates a VM and reports a node failure',
   async (platform) => {
     const { chat, sim, run } = await followGuide(platform, join(prefix, 'bin'))

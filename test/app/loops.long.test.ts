@@ -140,17 +140,19 @@ async function expectToBeToldOnce(loop: LoopId, planted: { work: Work; tickMs: n
   await expect.poll(readReadiness).toEqual(ready)
 }
 
-test.for(listLoopIds(['main']))('the loop $name is told once if it keeps failing', (loop) =>
+// All loops share the code that reports a fault, so a regular run takes the critical ones and one other.
+const loops = listLoopIds(['main'])
+const failingLoops = isWholeRun ? loops : [...loops.filter(isCritical), loops.find((loop) => !isCritical(loop))!]
+const hangingLoops = isWholeRun ? loops : failingLoops.slice(0, 1)
+
+test.for(failingLoops)('the loop $name is told once if it keeps failing', (loop) =>
   expectToBeToldOnce(loop, { work: () => Promise.reject(new Error('planted')), tickMs: 2000 }, /keeps failing in the/),
 )
 
-test.for(listLoopIds(['main']).filter((loop) => isWholeRun || isCritical(loop)))(
-  'the loop $name is told once if it hangs',
-  (loop) => {
-    let end = (): void => {}
-    const ended = new Promise<void>((resolve) => {
-      end = resolve
-    })
-    return expectToBeToldOnce(loop, { work: () => ended, end, tickMs: hourMs }, /hangs in the .* Restart/)
-  },
-)
+test.for(hangingLoops)('the loop $name is told once if it hangs', (loop) => {
+  let end = (): void => {}
+  const ended = new Promise<void>((resolve) => {
+    end = resolve
+  })
+  return expectToBeToldOnce(loop, { work: () => ended, end, tickMs: hourMs }, /hangs in the .* Restart/)
+})

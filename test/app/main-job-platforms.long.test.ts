@@ -6,6 +6,7 @@ import { workspace } from '../chat/slack/installation.ts'
 import { Channel } from '../cluster/guests/installation.ts'
 import { personInDiscord, personInSlack } from '../fixtures/person.ts'
 import { Chat } from '../fixtures/web-chat.ts'
+import { isWholeRun } from '../sample.ts'
 import { startDiscord } from '../stand-ins/discord/index.ts'
 import { expectMainJobDone, type Platform } from './main-job-story.ts'
 
@@ -53,7 +54,10 @@ async function openDiscord(): Promise<Platform> {
   }
 }
 
-test('in the web chat, three hosts become a cluster whose VM survives a drill', () => expectMainJobDone(openWebChat))
+// The lab's tour plays this story in the web chat.
+test.runIf(isWholeRun)('in the web chat, three hosts become a cluster whose VM survives a drill', () =>
+  expectMainJobDone(openWebChat),
+)
 
 test('in Slack, three hosts become a cluster whose VM survives a drill', () => expectMainJobDone(openSlack))
 

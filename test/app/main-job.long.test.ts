@@ -108,10 +108,9 @@ test.concurrent.for(['8.4', ...inWholeRun('9.2')] as const)(
   },
 )
 
-test.concurrent.for([
-  ...inWholeRun({ how: 'at once', files: ['azuay'] }),
-  { how: 'in two halves', files: ['until-array', 'azuay'] },
-])(
+test.concurrent.for(
+  inWholeRun({ how: 'at once', files: ['azuay'] }, { how: 'in two halves', files: ['until-array', 'azuay'] }),
+)(
   'after quorum setup, the blueprint of the thesis builds its site $how, and the drill passes',
   async ({ files }, { expect, onTestFinished }) => {
     const { sim, chat, blueprints } = await installOnLoneHost({ speed: 20 }, onTestFinished)

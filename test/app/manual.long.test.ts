@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { expect, type TestContext, test } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
 import { readTours, typeLine } from '../fixtures/lab-tour.ts'
+import { inWholeRun, isWholeRun } from '../sample.ts'
 import { startLocalLab } from './lab/local-lab.ts'
 import { readOrder } from './read-order.ts'
 
@@ -56,15 +57,12 @@ test.for([
 // A twin gives the same orders, so it needs a lab of its own only for its sentences.
 test.for([
   ...guides.map((name) => `docs/guide/${name}`).filter((page) => listLines(page).length > 0),
-  ...readdirSync('docs/es')
-    .filter((name) => guides.includes(name))
-    .map((name) => `docs/es/${name}`)
-    .filter(hasSentence),
+  ...inWholeRun(...guides.map((name) => `docs/es/${name}`).filter(hasSentence)),
 ])('%s works as printed', async (page, context) => {
   await followPage(page, context)
 })
 
-test('docs/es/cluster.md leads from three hosts to a passed drill', async (context) => {
+test.runIf(isWholeRun)('docs/es/cluster.md leads from three hosts to a passed drill', async (context) => {
   const cards = await followPage('docs/es/cluster.md', context)
 
   expect(cards.map(({ title }) => title)).toContainEqual(expect.stringMatching(/^Simulacro superado: .*web1/))

@@ -113,7 +113,7 @@ describe.skipIf(!hasBrowser)('the tour', () => {
     },
   )
 
-  test.for([['cluster', 'en'], ['empty', 'es'], ...inWholeRun(['cluster', 'es'], ['empty', 'en'])] as const)(
+  test.for([['empty', 'es'], ...inWholeRun(['cluster', 'en'], ['cluster', 'es'], ['empty', 'en'])] as const)(
     'goes on after the pasted blocks of the README, and again after a reset: %s, %s',
     async ([scenario, language], context) => {
       const { chat, page } = await openLab(scenario, language, context)
