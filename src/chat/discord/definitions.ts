@@ -26,11 +26,10 @@ import {
   type ShortPicker,
   type SlashCommand,
   slashCommands,
-  slashNameOf,
   splitArguments,
   wordAt,
 } from './layout.ts'
-import { formerSubcommand, freeText } from './line.ts'
+import { freeText } from './line.ts'
 import { cut } from './texts.ts'
 
 export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
@@ -46,7 +45,6 @@ const commonStrings = {
   explain: { en: 'Only show plan', es: 'Solo ver el plan' },
   at: { en: 'Later. As 02:00', es: 'Luego. Como 02:00' },
   cluster: { en: 'Cluster', es: 'Clúster' },
-  formerName: { en: 'Former name of', es: 'Nombre anterior de' },
 }
 
 /**
@@ -73,9 +71,8 @@ export function buildSlashDefinitions(
   clusters: readonly string[] = [],
   shortPicker?: ShortPicker,
 ): Definition[] {
-  const commands = slashCommands(catalogue, shortPicker)
-  return commands.map((command) =>
-    buildWithinLimit((limit) => buildDefinition(command, limit, { catalogue, clusters, commands })),
+  return slashCommands(catalogue, shortPicker).map((command) =>
+    buildWithinLimit((limit) => buildDefinition(command, limit, { catalogue, clusters })),
   )
 }
 
@@ -94,14 +91,13 @@ export function freeTextDefinition(): Definition {
 interface Context {
   catalogue: Catalogue
   clusters: readonly string[]
-  commands: readonly SlashCommand[]
 }
 
 /**
  * Builds one slash command. `word` is the path prefix that it stands for, such as `vm`, and `limit` is the maximum
  * length of an option's description.
  */
-function buildDefinition({ name, word, entries, isFormer }: SlashCommand, limit: number, context: Context): Definition {
+function buildDefinition({ name, word, entries }: SlashCommand, limit: number, context: Context): Definition {
   const [firstEntry] = entries
   // A command without subcommands, such as `/status`.
   if (entries.length === 1 && firstEntry?.path === word)
@@ -109,17 +105,12 @@ function buildDefinition({ name, word, entries, isFormer }: SlashCommand, limit:
 
   // The next word of each path becomes a subcommand (`/vm start`), or a group if more words follow (`/vm disk add`).
   const depth = word.split(' ').length
-  const makeSubcommand = isFormer ? buildFormerSubcommand : buildSubcommand
   const options = groupByWord(entries, depth).map(([childWord, childEntries]) => {
-    if (wordAt(childEntries[0]!, depth + 1) === '') return makeSubcommand(childWord, childEntries[0]!, limit, context)
+    if (wordAt(childEntries[0]!, depth + 1) === '') return buildSubcommand(childWord, childEntries[0]!, limit, context)
 
-    const subcommands = childEntries.map((entry) => makeSubcommand(wordAt(entry, depth + 1), entry, limit, context))
+    const subcommands = childEntries.map((entry) => buildSubcommand(wordAt(entry, depth + 1), entry, limit, context))
     return buildSubcommandGroup(childWord, subcommands)
   })
-  for (const entry of entries) {
-    const formerName = formerSubcommand(entry.path)
-    if (formerName) options.push(buildFormerSubcommand(formerName, entry, limit, context))
-  }
   return toDefinition(name, groupStrings(word, context.catalogue), options)
 }
 
@@ -174,25 +165,6 @@ function buildSubcommand(
 ): APIApplicationCommandSubcommandOption {
   const options = buildOptions(entry, limit, context)
   return { type: OptionType.Subcommand, ...buildNameAndDescription(name, getSummary(entry)), options }
-}
-
-/**
- * Builds a subcommand under its former name. Its description points to the current name, so that new users don't wonder
- * how the two differ.
- */
-function buildFormerSubcommand(
-  name: string,
-  entry: Entry,
-  limit: number,
-  context: Context,
-): APIApplicationCommandSubcommandOption {
-  const current = slashNameOf(entry, context.commands)
-  const strings = { en: `${commonStrings.formerName.en} ${current}`, es: `${commonStrings.formerName.es} ${current}` }
-  return {
-    type: OptionType.Subcommand,
-    ...buildNameAndDescription(name, strings),
-    options: buildOptions(entry, limit, context),
-  }
 }
 
 function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIApplicationCommandBasicOption[] {

@@ -22,16 +22,6 @@ const establishedWords: ReadonlySet<string> = new Set(
   snapshot snapshots start stop suspend template unlock`.split(/\s+/),
 )
 
-/**
- * Names from earlier releases, which we register as extra commands because Discord has no aliases. `name` stands for
- * the path prefix `word`, and contains the commands whose path starts with `holds`. For example, `/host list` runs
- * `node list`, and `/vm-2` only has the subcommand `replicate`.
- */
-const formerCommands = [
-  { name: 'host', word: 'node', holds: 'node' },
-  { name: 'vm-2', word: 'vm', holds: 'vm replicate' },
-]
-
 /** The commands that we register if `chat.discord.commands` is `daily`. */
 const dailyCommands = [
   ...['status', 'health', 'why', 'top', 'help', 'whoami', 'snooze'],
@@ -50,7 +40,7 @@ const dailyCommands = [
   ...['incident list', 'incident show', 'incident ack', 'oncall who', 'job list', 'team add'],
 ]
 
-/** The commands and groups to register, without former names. `undefined` means all, including former names. */
+/** The commands and groups to register. `undefined` means all. */
 export type ShortPicker = readonly string[] | undefined
 
 /** Returns the configured subset of commands. In a classroom, `learn` and `class` are everyday commands too. */
@@ -65,8 +55,6 @@ export interface SlashCommand {
   /** The prefix of the entries' paths that `name` stands for, such as `vm replicate` for `vm-replicate`. */
   word: string
   entries: Entry[]
-  /** True if the command only exists to keep a former name working. */
-  isFormer?: boolean
 }
 
 export const wordAt = ({ path }: Entry, index: number): string => path.split(' ')[index] ?? ''
@@ -78,17 +66,10 @@ export function groupByWord(entries: readonly Entry[], index: number): [word: st
 
 const beginsWith = (path: string, words: string): boolean => `${path} `.startsWith(`${words} `)
 
-/** Groups the catalogue into slash commands, with current names before former ones. */
+/** Groups the catalogue into slash commands. */
 export function slashCommands(catalogue: Catalogue, shortPicker: ShortPicker): SlashCommand[] {
   const offered = catalogue.entries.filter(({ path }) => shortPicker?.some((start) => beginsWith(path, start)) ?? true)
-  const current = groupByWord(offered, 0).flatMap(([word, entries]) => splitGroup(word, entries))
-  if (shortPicker) return current
-
-  const former = formerCommands.map(({ name, word, holds }): SlashCommand => {
-    const entries = catalogue.entries.filter(({ path }) => beginsWith(path, holds))
-    return { name, word, entries, isFormer: true }
-  })
-  return [...current, ...former.filter(({ entries }) => entries.length > 0)]
+  return groupByWord(offered, 0).flatMap(([word, entries]) => splitGroup(word, entries))
 }
 
 /**
@@ -106,12 +87,6 @@ function splitGroup(word: string, entries: Entry[]): SlashCommand[] {
 
   const inGroup = entries.filter((entry) => !overflow.some((command) => command.entries.includes(entry)))
   return [{ name: word, word, entries: inGroup }, ...overflow]
-}
-
-/** Returns what users type to run a catalogue entry, such as `/vm disk add` or `/vm-replicate`. */
-export function slashNameOf(entry: Entry, commands: readonly SlashCommand[]): string {
-  const { name, word } = commands.find(({ entries }) => entries.includes(entry))!
-  return `/${name}${entry.path.slice(word.length)}`
 }
 
 /**

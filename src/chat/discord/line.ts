@@ -35,13 +35,6 @@ export const lineForm = 'say:'
 export const completedLine = (line: string, values: Readonly<Record<string, string>>): string =>
   line + formatLine('', values).slice(1)
 
-/** Returns a subcommand's former name, such as `realm-add` for `access realm add`, or `undefined` if it has none. */
-export const formerSubcommand = (path: string): string | undefined =>
-  /^access (realm (?:add|list|sync|test))$/.exec(path)?.[1]?.replace(' ', '-')
-
 /** Returns the catalogue path for a slash command's name, group and subcommand. The inverse of `definitions.ts`. */
 export const pathOf = (command: string, ...subcommands: (string | null)[]): string =>
-  [command.replace(/^vm-2$/, 'vm').replace('-', ' '), ...subcommands]
-    .filter(Boolean)
-    .join(' ')
-    .replace(/^access realm-/, 'access realm ')
+  [command.replace('-', ' '), ...subcommands].filter(Boolean).join(' ')

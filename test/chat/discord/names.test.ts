@@ -46,27 +46,20 @@ test('every released command and option keeps its name, also when a group outgro
   for (const commands of [registered, register(grown)]) {
     for (const [path, names] of Object.entries(released))
       expect(namesOf(path, commands), path).toEqual(expect.arrayContaining(names.split(' ').filter(Boolean)))
-    expect(namesOf('host drain', commands)).toEqual(namesOf('node drain', commands))
   }
   expect(suggested('vm aaa web1', new SlashSyntax(grown))).toBe('/vm-aaa guest:web1')
 })
 
-test('a command for which /vm has no room is named after both words, and its former names point to the current one', () => {
+test('a command for which /vm has no room is named after both words', () => {
   const descriptionOf = (path: string) => findCommand(registered, path).leaf.description
   expect(descriptionOf('vm-replicate')).toBe(catalogue.commandAt('vm replicate').text.en.summary)
   expect(suggested('vm replicate web1')).toBe('/vm-replicate guest:web1')
-  expect(namesOf('vm-2 replicate')).toEqual(namesOf('vm-replicate'))
-  expect(['vm-2 replicate', 'host drain', 'access realm-add'].map(descriptionOf)).toEqual([
-    'Former name of /vm-replicate',
-    'Former name of /node drain',
-    'Former name of /access realm add',
-  ])
 })
 
 const pickerFor = (commands: string, classroom?: object) =>
   getShortPicker({ chat: { discord: { commands } }, classroom } as Config)
 
-test('the short picker has the daily commands, those of a course that is on, and no former name', () => {
+test('the short picker has the daily commands, and those of a course that is on', () => {
   const daily = pickerFor('daily')!
   const listPaths = (picker: readonly string[]) =>
     slashCommands(catalogue, picker).flatMap(({ entries }) => entries.map(({ path }) => path))

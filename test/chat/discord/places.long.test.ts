@@ -71,13 +71,6 @@ test('cluster is completed with those in which the person has a role', async () 
   expect(await offered('ana')).toEqual(['main'])
 })
 
-test('commands answer under their former names', async () => {
-  await discord.slash('host list', {}, inOps)
-  await shown('ops', 'pve3')
-  await discord.slash('access realm-list', {}, inOps)
-  await discord.until(() => discord.ephemerals('eva').find((one) => textOf(one).includes('pam')))
-})
-
 test('where the bot cannot answer nothing runs, and the person reads what to change', async () => {
   const { discord, said } = await adapter({
     channels: [
