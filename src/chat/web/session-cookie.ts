@@ -31,14 +31,10 @@ function getDirectCookie(publicUrl: string | undefined): CookieSpec {
   return { name: `quorum${toNameSuffix(publicUrl)}`, path: '/', secure: false }
 }
 
-function getHostCookie(publicUrl: string | undefined): CookieSpec {
-  return { name: `__Host-quorum${toNameSuffix(publicUrl)}`, path: '/', secure: true }
-}
-
 function getPublicCookie(publicUrl: string | undefined): CookieSpec {
   const secure = !publicUrl?.startsWith('http://')
   const path = getPublicPath(publicUrl)
-  if (path === '') return secure ? getHostCookie(publicUrl) : getDirectCookie(publicUrl)
+  if (path === '') return secure ? { name: '__Host-quorum', path: '/', secure } : getDirectCookie(publicUrl)
 
   const prefix = secure ? '__Secure-quorum' : 'quorum-at'
   return { name: `${prefix}${toNameSuffix(publicUrl)}`, path, secure }
@@ -77,17 +73,6 @@ export function setSessionCookie(
 export function deleteSessionCookies(c: Context, publicUrl: string | undefined): void {
   deleteIfSent(c, getPublicCookie(publicUrl))
   deleteIfSent(c, getDirectCookie(publicUrl))
-}
-
-/**
- * Deletes this chat's cookies with the path `/` if the chat is served below a path. Earlier releases set those, and the
- * browser would keep sending them to every application on the host.
- */
-export function deleteHostWideCookies(c: Context, publicUrl: string | undefined): void {
-  if (getPublicPath(publicUrl) === '') return
-
-  deleteIfSent(c, getHostCookie(publicUrl))
-  if (isPublicRequest(c, publicUrl)) deleteIfSent(c, getDirectCookie(publicUrl))
 }
 
 function deleteIfSent(c: Context, spec: CookieSpec): void {

@@ -9,7 +9,7 @@ import { acceptLanguage, defineTexts, interpolate, type Language, pickLanguage }
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { escapeHtml, plainPage, plainPageHeaders } from '../http/plain-page.ts'
-import { deleteHostWideCookies, deleteSessionCookies, sessionCookie, setSessionCookie } from './session-cookie.ts'
+import { deleteSessionCookies, sessionCookie, setSessionCookie } from './session-cookie.ts'
 
 const texts = defineTexts({ en: en.pages, es: es.pages })
 
@@ -40,11 +40,6 @@ export interface Sessions {
  */
 export function signInPages(sessions: Sessions, publicUrl: string | undefined): Hono {
   const app = new Hono()
-
-  app.use((c, next) => {
-    deleteHostWideCookies(c, publicUrl)
-    return next()
-  })
 
   app.get('/sign-in', async (c) => {
     const link = c.req.query('link') ?? ''

@@ -44,16 +44,3 @@ test.each([
   expect(signedOut.headers.getSetCookie()).toEqual([expect.stringContaining(`${name}=; Max-Age=0; Path=${path};`)])
   expect(await readUser()).toBe('nobody')
 })
-
-test.each([
-  ['https://example.com/chat', '__Host-quorum.chat'],
-  ['http://example.com/chat', 'quorum.chat'],
-])("with %s, an earlier release's cookie %s for the whole host is deleted", async (publicUrl, name) => {
-  const { app, sessions } = openChat(publicUrl)
-  const { cookie } = await sessions.open('web:ana')
-  // `__Host-quorum` belongs to another chat at the host's root.
-  const headers = { ...publicHost, cookie: `${name}=${cookie}; __Host-quorum=${cookie}` }
-  const reply = await app.request('/me', { headers })
-  expect(await reply.text()).toBe('nobody')
-  expect(reply.headers.getSetCookie()).toEqual([expect.stringContaining(`${name}=; Max-Age=0; Path=/;`)])
-})
