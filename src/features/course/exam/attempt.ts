@@ -13,7 +13,7 @@ import type { Diagnosis } from './diagnosis.ts'
 import type { ExamProblem } from './problem.ts'
 import type { FaultKind } from './scenario.ts'
 
-/** `automatic` means that no teacher has opened or closed the exam, as in self-study. It behaves like `open`. */
+/** `automatic` behaves like `open`, but no teacher has opened the exam, so students aren't told that it will close. */
 export type ExamState = 'automatic' | 'open' | 'closed'
 
 /** One attempt at the exam. Stored as JSON in the student's progress. */

@@ -80,9 +80,6 @@ export function withPrice(plan: ChangePlan, order: Order, command: Command, stud
 
   const priced = { ...plan, warnings: [describePrice(price, order.language), ...plan.warnings] }
 
-  // In `automatic` mode no teacher controls the exam, and scripts rely on there being no extra confirmation.
-  if (student.examState() === 'automatic') return priced
-
   // If the command normally runs without confirmation, the warning would come too late. Raise its risk so that it asks
   // first.
   const alreadyNeedsConfirmation = approvalClasses(command, plan).length > 0
