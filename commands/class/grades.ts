@@ -10,14 +10,13 @@ import { findStudent, studentErrors } from '../../src/features/course/classroom/
 import {
   classGradesTable,
   explainSigns,
+  failedSign,
   gradebookStrings,
   gradeStudent,
   studentGradesCard,
 } from '../../src/features/course/classroom/gradebook.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { describePassMark } from '../../src/features/course/verdict.ts'
-
-const failedSign = '✗'
 
 export default defineCommand({
   aliases: { es: ['notas', 'calificaciones'] },
@@ -84,8 +83,6 @@ export default defineCommand({
       title: translate('title'),
       text,
       table: classGradesTable(rows, language),
-      // Only the chat's version of the table marks failing grades. API clients get the one above.
-      abridged: { text, table: classGradesTable(rows, language, failedSign) },
       actions: [commandButton('class export grades', translate('export'))],
     })
   },

@@ -4,7 +4,6 @@
  *
  * The user `admin` does the typing. A button can also be pressed as the second admin, `operator`.
  */
-import { forPeople } from '../../src/core/message.ts'
 import type { OtherChat } from '../fixtures/lone-host.ts'
 import type { Chat } from '../fixtures/web-chat.ts'
 import { flat } from '../stand-ins/discord/components.ts'
@@ -142,7 +141,7 @@ export async function openWebPhone(): Promise<Phone> {
     },
     buttons: async () =>
       (await chat.messages()).flatMap(({ id: card, message }) =>
-        (forPeople(message).actions ?? []).map(({ id, label }) => {
+        (message.actions ?? []).map(({ id, label }) => {
           const button = page.locator(`[data-id="${card}"]`).getByRole('button', { name: label, exact: true })
           return {
             card,

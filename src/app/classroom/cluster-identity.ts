@@ -10,10 +10,7 @@ import { practiceCluster } from '../../features/course/classroom/student.ts'
 import { isClustered } from '../../simulator/scenarios.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 
-/**
- * Sets the corosync name of a prebuilt cluster to `practice`, including one saved by an earlier release. A cluster that
- * the student created keeps its name.
- */
+/** Sets the corosync name of a prebuilt cluster to `practice`. A cluster that the student created keeps its name. */
 export function nameReadyMadeCluster({ cluster }: RunningSim, { scenario }: StartingState): void {
   if (!isClustered(scenario)) return
 
@@ -39,7 +36,6 @@ export function withClusterIdentity(message: Message, { cluster, endpoints }: Ru
     text.replace(nameInText, name).replace(/https:\/\/127\.[\d.]+:\d+/g, (origin) => addresses.get(origin) ?? origin)
 
   const shown = { ...message, ...rewriteParts(message, rewrite), title: message.title.replace(nameInTitle, name) }
-  if (message.abridged) shown.abridged = rewriteParts(message.abridged, rewrite)
   if (message.error) shown.error = { ...message.error, says: rewrite(message.error.says) }
   return shown
 }

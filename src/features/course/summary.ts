@@ -6,7 +6,7 @@
  * a failing one. The table has a labeled column for each, so that students don't confuse them.
  */
 import { interpolate, type Language } from '../../core/language.ts'
-import type { Abridged, Field, Message, Table } from '../../core/message.ts'
+import type { Field, Message, Table } from '../../core/message.ts'
 import { tableOf } from '../../core/table.ts'
 import type { Transcript } from './classroom/student.ts'
 import { averageGrade, gradeChallenge, markExam, markLesson } from './grades.ts'
@@ -16,7 +16,7 @@ import { courseTexts } from './texts.ts'
 import { describePassMark, describeVerdict, explainChallenge, toneOfGrade } from './verdict.ts'
 
 /**
- * Builds the body of the summary message. The chat displays the `abridged` copy, and API clients get the rest.
+ * Builds the body of the summary message.
  * @param advice Paragraphs to append after those about the grades.
  */
 export function summarizeProgress(
@@ -24,7 +24,7 @@ export function summarizeProgress(
   lessons: readonly Lesson[],
   advice: readonly string[],
   language: Language,
-): Abridged & Pick<Message, 'abridged'> {
+): Pick<Message, 'text' | 'fields' | 'table'> {
   const texts = courseTexts[language].summary
   const examGrade = markExam(progress)?.grade
 
@@ -36,13 +36,11 @@ export function summarizeProgress(
     paragraphs.push(interpolate(texts.examResult, { verdict: describeVerdict(examGrade, language) }))
   }
 
-  const text = [...paragraphs, ...advice].join('\n\n')
-  const fields = listTotals(progress, lessons, language)
-  const table = lessonsTable(progress, lessons, language)
-
-  // API clients look for the guided part under the heading "State", so only rename that column for the chat.
-  const columns = table.columns.map((heading) => (heading === texts.state ? texts.guided : heading))
-  return { text, fields, table, abridged: { text, fields, table: { ...table, columns } } }
+  return {
+    text: [...paragraphs, ...advice].join('\n\n'),
+    fields: listTotals(progress, lessons, language),
+    table: lessonsTable(progress, lessons, language),
+  }
 }
 
 function lessonsTable(progress: Transcript, lessons: readonly Lesson[], language: Language): Table {
@@ -63,7 +61,7 @@ function lessonsTable(progress: Transcript, lessons: readonly Lesson[], language
       explainChallenge(challenge, language) ?? '',
     ]
   })
-  return tableOf([texts.lesson, texts.state, texts.grade, texts.result], rows)
+  return tableOf([texts.lesson, texts.guided, texts.grade, texts.result], rows)
 }
 
 function listTotals(progress: Transcript, lessons: readonly Lesson[], language: Language): Field[] {

@@ -55,7 +55,6 @@ const en = {
   },
   summary: {
     lesson: 'Lesson',
-    state: 'State',
     guided: 'Guided part',
     grade: 'Challenge',
     result: 'Result',
@@ -140,7 +139,6 @@ export const courseTexts = defineTexts({
     },
     summary: {
       lesson: 'Lección',
-      state: 'Estado',
       guided: 'Parte guiada',
       grade: 'Reto',
       result: 'Resultado',

@@ -6,7 +6,7 @@
  */
 import type { VNode } from 'preact'
 import { shortJobId } from '../../../core/job-id.ts'
-import { type Action, appearanceOf, forPeople, type Message, type State } from '../../../core/message.ts'
+import { type Action, appearanceOf, type Message, type State } from '../../../core/message.ts'
 import { Bar, percentText } from './bar.ts'
 import { ErrorPart } from './error-part.ts'
 import { FieldsPart } from './fields-part.ts'
@@ -83,9 +83,8 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const { strings } = usePage()
   const clicks = useClicks(listed, replies)
   const dedupedMessage = withoutFieldErrors(listed.message)
-  // If the title would only repeat the user's message, show the error there instead. `forPeople` drops the parts that
-  // are only for API clients.
-  const message = forPeople(isEcho ? withErrorAsTitle(dedupedMessage) : dedupedMessage)
+  // If the title would only repeat the user's message, show the error there instead.
+  const message = isEcho ? withErrorAsTitle(dedupedMessage) : dedupedMessage
   const appearance = appearanceOf(message)
   // A card that asks "did you mean…?" has the state `refused`, but we present it as a question.
   const isOffer = appearance === 'offer'
@@ -151,7 +150,7 @@ function CardBody({ message }: { message: Message }): VNode {
 }
 
 function CardActions({ listed, clicks }: { listed: ChatMessage; clicks: Clicks }): VNode {
-  const { form, actions, error } = forPeople(listed.message)
+  const { form, actions, error } = listed.message
   const getButtonClass = useButtonClass(listed.id)
   const renderButton = (action: Action) =>
     html`<button type="button" class=${getButtonClass(action)} disabled=${clicks.isSent(action.id)} onClick=${() => clicks.click(action.id)}>${action.label}</button>`

@@ -112,17 +112,17 @@ function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): 
   const clickedId = useRef('')
   const messages = threads.flatMap(listMessages)
 
-  // `formerIds` lists the cards that a message has replaced, so this effect runs after each replacement.
+  // `replacedIds` lists the cards that a message has replaced, so this effect runs after each replacement.
   useLayoutEffect(() => {
     onReplaced()
-    const successor = messages.find(({ formerIds }) => formerIds?.includes(clickedId.current))
+    const successor = messages.find(({ replacedIds }) => replacedIds?.includes(clickedId.current))
     const element = successor && document.querySelector<HTMLElement>(`[data-id="${successor.id}"]`)
     if (!element) return
 
     clickedId.current = ''
     element.tabIndex = -1
     if (document.activeElement === document.body) element.focus({ preventScroll: true })
-  }, [messages.flatMap(({ formerIds }) => formerIds).length])
+  }, [messages.flatMap(({ replacedIds }) => replacedIds).length])
 
   return ({ target }) => {
     clickedId.current = (target as Element).closest('article')?.dataset.id ?? ''

@@ -6,7 +6,7 @@
  */
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import { type Action, forPeople, lineOfAction, type State, withHiddenActions } from '../../../core/message.ts'
+import { type Action, lineOfAction, type State } from '../../../core/message.ts'
 import { listMessages } from './hooks/use-answers.ts'
 import { mapMessages, type Thread } from './timeline.ts'
 import type { ChatMessage } from './wire.ts'
@@ -42,7 +42,7 @@ export function findNewestStep(threads: readonly Thread[]): NewestStep | undefin
   let hasLaterJob = false
 
   for (const { id: messageId, message } of listNewestFirst(threads)) {
-    const button = forPeople(message).actions?.find(isMainButton)
+    const button = message.actions?.find(isMainButton)
     if (button) {
       // Retry and buttons that run a command are mere suggestions. Any other main button answers a question.
       const isOffer = button.id === 'retry' || lineOfAction(button.id) !== undefined
@@ -73,8 +73,9 @@ export function withoutTakenSteps(threads: Thread[]): Thread[] {
   }
 
   return mapMessages(threads, (listed) => {
-    const step = listed.message.actions?.[0]
-    return step && outdated.has(listed) ? { ...listed, message: withHiddenActions(listed.message, [step.id]) } : listed
+    const { message } = listed
+    if (!message.actions || !outdated.has(listed)) return listed
+    return { ...listed, message: { ...message, actions: message.actions.slice(1) } }
   })
 }
 

@@ -12,7 +12,7 @@ import type { ChatMessage } from './wire.ts'
 export type Timeline = ReadonlyMap<string, ChatMessage>
 
 /** A message, plus the IDs of the cards that it has replaced. */
-type ShownMessage = ChatMessage & { formerIds?: string[] }
+type ShownMessage = ChatMessage & { replacedIds?: string[] }
 
 export interface Thread {
   card: ShownMessage
@@ -54,11 +54,11 @@ function withoutReplaced(timeline: Timeline): Timeline {
   const remainingSlots = [...new Set(slotsById.values())].sort((a, b) => a.index - b.index)
 
   const shown = new Map<string, ShownMessage>()
-  for (const { entry, index, parent, formerIds } of remainingSlots) {
+  for (const { entry, index, parent, replacedIds } of remainingSlots) {
     const threadId = slotsById.get(parent ?? '')?.entry.id ?? parent
     // Take the time from the position's original message, so that a successor keeps the time of the card that it
     // replaced.
-    shown.set(entry.id, { ...entry, at: entries[index]!.at, threadId, formerIds } as ShownMessage)
+    shown.set(entry.id, { ...entry, at: entries[index]!.at, threadId, replacedIds } as ShownMessage)
   }
   return shown
 }
@@ -68,14 +68,14 @@ interface Slot {
   entry: ChatMessage
   index: number
   parent: string | undefined
-  formerIds: string[]
+  replacedIds: string[]
 }
 
 /** Returns the slot for each message ID. The ID of a replaced card maps to the slot of its latest successor. */
 function assignSlots(entries: readonly ChatMessage[]): Map<string, Slot> {
   const slotsById = new Map<string, Slot>()
   for (const [index, entry] of entries.entries()) {
-    slotsById.set(entry.id, { entry, index, parent: parentOf(entry), formerIds: [] })
+    slotsById.set(entry.id, { entry, index, parent: parentOf(entry), replacedIds: [] })
   }
 
   for (const { id, message } of entries) {
@@ -91,8 +91,8 @@ function assignSlots(entries: readonly ChatMessage[]): Map<string, Slot> {
       successor.parent = replaced.parent
     }
 
-    successor.formerIds.push(id, ...replaced.formerIds)
-    for (const formerId of successor.formerIds) slotsById.set(formerId, successor)
+    successor.replacedIds.push(id, ...replaced.replacedIds)
+    for (const replacedId of successor.replacedIds) slotsById.set(replacedId, successor)
   }
   return slotsById
 }
@@ -100,7 +100,7 @@ function assignSlots(entries: readonly ChatMessage[]): Map<string, Slot> {
 /** Groups the messages into threads. A reply whose parent isn't loaded becomes a thread of its own. */
 export function groupIntoThreads(allMessages: Timeline): Thread[] {
   const timeline = withoutReplaced(allMessages)
-  // Drop the messages that are only for API clients, and keep only the last one about each topic.
+  // Keep only the last message about each topic.
   const shown = foldReplies([...timeline.values()])
   const threadsByRootId = new Map<string, Thread>()
   const userMessageTexts = new Set<string>()
@@ -124,7 +124,7 @@ export function groupIntoThreads(allMessages: Timeline): Thread[] {
 
 /** Finds a thread by the ID of its first message, the ID of a card which that message replaced, or an incident ID. */
 export const findThread = (allThreads: readonly Thread[], id: string): Thread | undefined =>
-  allThreads.find(({ card }) => card.id === id || card.formerIds?.includes(id)) ??
+  allThreads.find(({ card }) => card.id === id || card.replacedIds?.includes(id)) ??
   allThreads.find(({ card }) => card.message.incident === id)
 
 /** Follows a chain of replies up to the thread's first message. If the chain has a cycle, returns `entry` itself. */

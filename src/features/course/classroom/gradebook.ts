@@ -151,12 +151,14 @@ export function explainSigns(language: Language): string[] {
   return stages.map((stage) => `${stageSigns[stage]} ${gradebookStrings[language].stages[stage]}`)
 }
 
+/** Follows each failing grade in the table of the whole class. */
+export const failedSign = '✗'
+
 /**
  * Builds the table of the whole class, with one row per student. All lessons share one column, because phones have no
  * room for more and Slack allows at most 20 columns.
- * @param failedSign A symbol to append to each failing grade. Omit it in tables that scripts will parse.
  */
-export function classGradesTable(rows: readonly GradebookRow[], language: Language, failedSign = ''): Table {
+export function classGradesTable(rows: readonly GradebookRow[], language: Language): Table {
   const strings = gradebookStrings[language]
   const signOf = (grade: number | undefined): string => (grade === undefined || isPassing(grade) ? '' : failedSign)
   const writeEntry = (entry: GradeEntry): string => abbreviateEntry(entry) + signOf(entry.grade)
@@ -181,15 +183,13 @@ export function studentGradesCard(student: StudentRecord, lessons: readonly Less
   const paragraphs = [`${strings.meanRule} ${describePassMark(language)}`]
   if (exam) paragraphs.unshift(`${exam.title}\n${exam.text}`)
 
-  const text = paragraphs.join('\n\n')
-  const fields = [{ name: strings.mean, value: row.mean.toFixed(1), tone: toneOfGrade(row.mean) }]
-  const table = studentGradesTable(row, lessons, language)
-
-  // The hints column adds up both parts, whereas the result only mentions the hints that cost points. Make that clear
-  // in the chat's (`abridged`) heading, but keep "Hints" for the API clients that rely on it.
-  const columns = table.columns.map((heading) => (heading === strings.hints ? strings.allHints : heading))
-  const title = interpolate(strings.ofStudent, { name: row.name })
-  return { title, state: 'info', text, fields, table, abridged: { text, fields, table: { ...table, columns } } }
+  return {
+    title: interpolate(strings.ofStudent, { name: row.name }),
+    state: 'info',
+    text: paragraphs.join('\n\n'),
+    fields: [{ name: strings.mean, value: row.mean.toFixed(1), tone: toneOfGrade(row.mean) }],
+    table: studentGradesTable(row, lessons, language),
+  }
 }
 
 function studentGradesTable(row: GradebookRow, lessons: readonly Lesson[], language: Language): Table {
@@ -200,9 +200,11 @@ function studentGradesTable(row: GradebookRow, lessons: readonly Lesson[], langu
     const { stage, grade, hintCount, wrongAnswerCount, minutes } = entry
     const counts = [hintCount, wrongAnswerCount, minutes].map((count) => (stage === 'not-begun' ? '' : String(count)))
     const gradeCell = grade === undefined ? strings.stages[stage] : { text: String(grade), tone: toneOfGrade(grade) }
-    return [titles[index]!, gradeCell, ...counts, describeResult(entry, language) ?? '']
+    return [titles[index]!, gradeCell, describeResult(entry, language) ?? '', ...counts]
   })
 
-  const { lesson, grade, hints, wrongAnswers, minutes, result } = strings
-  return tableOf([lesson, grade, hints, wrongAnswers, minutes, result], rows, [lesson, grade, result])
+  // The hints column adds up both parts, whereas the result only mentions the hints that cost points. Its heading says
+  // so.
+  const { lesson, grade, result, allHints, wrongAnswers, minutes } = strings
+  return tableOf([lesson, grade, result, allHints, wrongAnswers, minutes], rows)
 }

@@ -83,8 +83,6 @@ export function wordForStudent(message: Message, language: Language, cardKey?: s
   const reword = (text: string): string => (text.includes(' ') ? replaceAdvice(text, strings) : text)
 
   const reworded = { ...message, ...rewriteParts(message, reword) }
-  // `abridged` is a shorter version of the message, shown when the full one doesn't fit on a phone.
-  if (message.abridged) reworded.abridged = rewriteParts(message.abridged, reword)
   if (message.actions) reworded.actions = message.actions.filter(({ line }) => line !== 'doctor')
 
   // The card that asks for a new Ceph disk needs a different first sentence, because the student's disks are simulated.

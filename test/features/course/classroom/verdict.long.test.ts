@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { render as renderDiscord, withOverflowFiles } from '../../../../src/chat/discord/render.ts'
 import { render as renderSlack } from '../../../../src/chat/slack/render.ts'
-import { forPeople, type Message } from '../../../../src/core/message.ts'
+import type { Message } from '../../../../src/core/message.ts'
 import {
   classGradesTable,
   gradeStudent,
@@ -65,10 +65,8 @@ describe('a student who has failed a challenge and the exam', () => {
   const explanation = 'not passed: goal 3/7 (hints: 1; commands given: «vm start vm:web1»), question 3/3'
 
   test('reads which part is passed, and where the exam is explained', () => {
-    const card = progressCard(progress, lessons)
-    const { table, fields, text } = forPeople(card)
+    const { table, fields, text } = progressCard(progress, lessons)
 
-    expect(card.table!.columns.slice(0, 3)).toEqual(['Lesson', 'State', 'Challenge'])
     expect(table!.columns).toEqual(['Lesson', 'Guided part', 'Challenge', 'Result'])
     expect(table!.rows[0]!.slice(1)).toEqual(['✅ passed', '6/10', explanation])
     expect(table!.marks!.map((row) => row[2]!.tone)).toEqual(['warning', 'good'])
@@ -77,18 +75,18 @@ describe('a student who has failed a challenge and the exam', () => {
   })
 
   test('is explained to the teacher in the same words, apart from the free hints', () => {
-    const { table, text } = forPeople(studentGradesCard(studentWith('Ana', progress), lessons, 'en'))
+    const { table, text } = studentGradesCard(studentWith('Ana', progress), lessons, 'en')
 
-    expect(table!.columns[2]).toBe('Hints, with free ones')
-    expect(table!.rows[0]!.slice(1)).toEqual(['6', '3', '2', '1', explanation])
-    expect(table!.rows.at(-1)).toEqual(['Exam', '0', '1', '0', '1', 'not passed'])
+    expect(table!.columns[3]).toBe('Hints, with free ones')
+    expect(table!.rows[0]!.slice(1)).toEqual(['6', explanation, '3', '2', '1'])
+    expect(table!.rows.at(-1)).toEqual(['Exam', '0', 'not passed', '1', '0', '1'])
     expect(text).toMatch(/Exam result: 0 of 10.*Fault 3: not found.*Hints: 1 \(−1\)/s)
     expect(text).not.toContain('`/pve')
   })
 
   test('has a sign at those grades in the table of the class', () => {
     const rows = [gradeStudent(studentWith('Ana', progress), lessons)]
-    expect(classGradesTable(rows, 'en', '✗').rows).toEqual([['Ana', '8.0', '0✗', '6✗ 10']])
+    expect(classGradesTable(rows, 'en').rows).toEqual([['Ana', '8.0', '0✗', '6✗ 10']])
   })
 })
 
@@ -115,8 +113,8 @@ describe('the longest course, with a hint and a given command in every challenge
   const look = { language: 'es' } as const
 
   test.each([
-    ['student', forPeople(progressCard(progress, lessons, 'es'))],
-    ['teacher', forPeople(studentGradesCard(studentWith('Ana', progress), lessons, 'es'))],
+    ['student', progressCard(progress, lessons, 'es')],
+    ['teacher', studentGradesCard(studentWith('Ana', progress), lessons, 'es')],
   ])('is whole for the %s in Slack, and in Discord with its files', (_, card) => {
     const discord = withOverflowFiles(card, 'es')
     const lastWords = card.text!.split('\n').at(-1)!.slice(0, 10)

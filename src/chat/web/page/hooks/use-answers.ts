@@ -56,7 +56,7 @@ function listAnswers({ card, earlierIds }: Press, threads: readonly Thread[]): C
 
   const clickedThread = threads
     .map(listMessages)
-    .find((messages) => messages.some(({ id, formerIds }) => id === card.id || formerIds?.includes(card.id)))
+    .find((messages) => messages.some(({ id, replacedIds }) => id === card.id || replacedIds?.includes(card.id)))
   const inThread = clickedThread?.filter((listed) => isNew(listed) || isDecided(listed)) ?? []
   const newCards = threads.map((thread) => thread.card).filter(isNew)
   const answers = inThread.length > 0 ? inThread : newCards.slice(0, 1)
