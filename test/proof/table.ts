@@ -1,7 +1,6 @@
 /**
  * Formats the results of the proof suite (`npm run proof`) as a Markdown table, and writes it into the documentation.
  */
-import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { Scenario, Tried } from './scenario.ts'
 
@@ -23,15 +22,12 @@ const page = 'docs/reference/performance.md'
 /** Matches the text between the table's two marker comments in the page. */
 const tableRegion = /(?<=<!-- table -->\n)[\s\S]*(?=<!-- \/table -->)/
 
-/** Writes the table into the documentation, along with the date and commit of the measurement. */
+/** Writes the table into the documentation, along with the date of the measurement. */
 export function documentTable(table: string): void {
-  const git = (...args: string[]) => execFileSync('git', args, { encoding: 'utf8' }).trim()
-  const isChanged = git('status', '--porcelain', '--', 'src', 'commands', 'workers') !== ''
-  const commit = `${git('rev-parse', '--short=10', 'HEAD')}${isChanged ? ' with changes' : ''}`
   const date = new Date().toISOString().slice(0, 10)
   const text = readFileSync(page, 'utf8')
   writeFileSync(
     page,
-    text.replace(tableRegion, () => `${table}\n\nMeasured on ${date} at commit ${commit}.\n`),
+    text.replace(tableRegion, () => `${table}\n\nMeasured on ${date}.\n`),
   )
 }

@@ -75,7 +75,7 @@ test.each([
   ['main-job/conversations', []],
   ['commands/workers.long', ['redis']],
   ['web/proxy.long', ['redis', 'chromium', 'nginx']],
-  ['app/image.long', ['redis', 'buildah']],
+  ['app/image.proof', ['redis', 'buildah']],
   ['real-nut.long', ['nut']],
   ['acceptance.long', ['redis', 'qemu']],
   ['push-ntfy.long', ['redis', 'ntfy']],
