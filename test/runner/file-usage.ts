@@ -70,6 +70,8 @@ async function findLeftovers(before: readonly string[]): Promise<string[]> {
 }
 
 vi.resetModules()
+// Node opens these pipes on first use. Open them now, so that they don't look like something that a file has left.
+void [process.stdin, process.stdout, process.stderr]
 const cpuSecondsBefore = readCpuSeconds()
 // A timer that is running now is one of vitest's, which ends soon.
 const stateBefore = listState().filter((entry) => entry !== 'Timeout')
