@@ -11,9 +11,7 @@
 import type { Enqueue } from '../../../core/order.ts'
 import { type RunningLoop, stopAll } from '../../../engine/loops/loops.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
-import { pagerClient } from '../../../features/incidents/oncall/pagerduty.ts'
 import { UpsObserver } from '../../../features/power/nut/observer.ts'
-import { resolveFormerPagerAlert } from '../../../features/power/ups/former-pager-alert.ts'
 import { OutageReporter } from '../../../features/power/ups/outage-reporter.ts'
 import { RuleJobs } from '../../../features/power/ups/rule-jobs.ts'
 import { UpsMonitor } from '../../../features/power/ups/ups-monitor.ts'
@@ -25,7 +23,6 @@ import { openPower } from './power.ts'
 
 const pollIntervalMs = 2000
 const reportIntervalMs = 500
-const pagerIntervalMs = 5000
 
 /** Used if the cluster has no channel. Every job needs a channel for its message, even if nobody can read it there. */
 const fallbackChannel = { target: 'web:general', language: 'en' } as const
@@ -37,7 +34,7 @@ interface Options {
 
 /** Starts monitoring the UPS of each cluster that has one. Every worker process calls this. */
 export function startUpsMonitors(runtime: Runtime, options: Options): { close(): Promise<unknown> } {
-  const { config, log, loops, queueRedis, prefix, recordCrypto } = runtime
+  const { config, loops, queueRedis, prefix, recordCrypto } = runtime
   const clusters = config.clusters.filter(({ ups }) => ups !== undefined)
   const running: RunningLoop[] = []
 
@@ -45,15 +42,6 @@ export function startUpsMonitors(runtime: Runtime, options: Options): { close():
     const store = new UpsStore(queueRedis, prefix, recordCrypto)
     const monitor = openMonitor(runtime, { ...options, cluster, store })
     running.push(loops.start({ name: 'ups', cluster, intervalMs: pollIntervalMs }, () => monitor.poll()))
-
-    // Resolve a pager alert that an older release opened for a power cut, once that outage is over. This gets its own
-    // loop because the pager is often unreachable during a power cut.
-    const send = openPagerClient(runtime)
-    if (!send) continue
-
-    const warn = ({ message }: Error) => log.warn({ cluster, error: message }, 'the pager was not told of the outage')
-    const resolveAlert = () => resolveFormerPagerAlert({ cluster, store, send, onRefused: warn })
-    running.push(loops.start({ name: 'former-pager-alerts', cluster, intervalMs: pagerIntervalMs }, resolveAlert))
   }
 
   return { close: () => stopAll(running) }
@@ -101,11 +89,6 @@ function openMonitor(
     },
     now: Date.now,
   })
-}
-
-function openPagerClient({ config }: Runtime): ReturnType<typeof pagerClient> | undefined {
-  const { pager } = config.oncall
-  return pager?.key ? pagerClient({ url: pager.url, key: pager.key }) : undefined
 }
 
 /** Starts the loop that opens an incident for each of a cluster's power cuts. */

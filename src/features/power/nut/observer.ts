@@ -45,7 +45,7 @@ export class UpsObserver {
 
 export type PollMoment = Pick<UpsPoll, 'nowMs' | 'witnessed'>
 
-const measureSincePoll = (outage: Outage, nowMs: number): number => nowMs - (outage.polledAtMs ?? outage.readAtMs)
+const measureSincePoll = (outage: Outage, nowMs: number): number => nowMs - outage.polledAtMs
 
 /**
  * Returns a copy of the outage with its timestamps shifted by any clock change, so that no wait gets longer or shorter.

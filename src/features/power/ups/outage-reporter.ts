@@ -10,10 +10,9 @@
  * changed the incident in the meantime. Several workers can therefore run it concurrently, and after a crash before the
  * commit the next round catches up.
  */
-import { type Card, CardStage, type Outbox } from '../../../core/cards/outbox.ts'
+import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
-import { interpolate, type Language } from '../../../core/language.ts'
-import type { Message } from '../../../core/message.ts'
+import type { Language } from '../../../core/language.ts'
 import { applyEvents, deriveIncidentId } from '../../incidents/apply-events.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import { type IncidentChannel, postIncident } from '../../incidents/cards/post-incident.ts'
@@ -28,8 +27,6 @@ import type { Outage, OutageStage } from './outage.ts'
 import { buildOutageMessage, findDeadlineMs, type OutageContext } from './outage-card.ts'
 import { listMissingEvents, type OutageFacts } from './outage-events.ts'
 import { nameRuleJob } from './rule-jobs.ts'
-import { upsTexts } from './texts.ts'
-import { nameUpsCard } from './ups-cards.ts'
 import type { UpsRecord, UpsStore } from './ups-store.ts'
 
 interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
@@ -37,7 +34,7 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   incidents: IncidentStore
   power: Pick<Power, 'readShutdown' | 'findUpsRule'>
   severities: Severities
-  outbox: Outbox & { find(key: string): Promise<Card | undefined> }
+  outbox: Outbox
   /** The chat channels in which incidents are posted. */
   posts: readonly IncidentChannel[]
   /** Returns the context for rendering a message in this language. */
@@ -80,7 +77,6 @@ export class OutageReporter {
 
     if (incident !== before || JSON.stringify(powerCut) !== JSON.stringify(before.powerCut)) {
       const after = { ...incident, powerCut, version: (before?.version ?? 0) + 1 }
-      if (!before) await this.#closeLegacyCards(outage, record)
       if (!(await incidents.commit(cluster, [{ before, after }]))) return
       await postIncident(after, { posts, outbox, store: incidents })
     }
@@ -166,24 +162,6 @@ export class OutageReporter {
         es: buildOutageMessage(displayedOutage, context, readerIn('es')),
       },
       countdownEndsAt: deadlineMs === undefined ? undefined : new Date(deadlineMs).toISOString(),
-    }
-  }
-
-  /**
-   * Replaces the cards that an older release posted for this outage with a pointer to the incident. Up to data format
-   * 3, an outage had its own card, which would otherwise show the same stage forever after an upgrade.
-   */
-  async #closeLegacyCards({ beganAtMs }: Outage, { version }: UpsRecord): Promise<void> {
-    const { cluster, posts, outbox } = this.#options
-    for (const { target, renderContext } of posts) {
-      const key = nameUpsCard(String(beganAtMs), target, this.#options)
-      if (!(await outbox.find(key))) continue
-
-      const message: Message = {
-        title: interpolate(upsTexts[renderContext.language].titles.moved, { cluster }),
-        state: 'info',
-      }
-      await outbox.put({ key, target, cluster, message, order: version + CardStage.final })
     }
   }
 

@@ -20,8 +20,6 @@ export interface UpsState {
   silence?: UpsSilence
   alerts?: WarningAlert[]
   forcedFlag?: ForcedFlag
-  /** The outage for which an older release may have left an alert open on the external pager. */
-  pagerAlert?: { outageBeganAtMs: number; isAccepted: boolean }
 }
 
 /**
@@ -131,8 +129,8 @@ export interface Outage {
   /** The latest status, which was read at `readAtMs`. */
   status: UpsStatus
   readAtMs: number
-  /** When the UPS was last polled, whether or not it responded. Missing in data from earlier releases. */
-  polledAtMs?: number
+  /** When the UPS was last polled, whether or not it responded. */
+  polledAtMs: number
   /** When the current unbroken run of polls without a status began. */
   silentSinceMs?: number
   /**

@@ -18,7 +18,6 @@ const en = {
     started: 'Power is back: {cluster} was started',
     notStarted: 'Power is back, but {cluster} has not fully started',
     interrupted: 'Power failed again while {cluster} was starting',
-    moved: 'The power failure of {cluster} continues on the card of its incident',
   },
   stages: {
     'no-rule': 'Quorum will not shut the cluster down by itself: quorum.yaml has no rule for that.',
@@ -120,7 +119,6 @@ export const upsTexts = defineTexts({
       started: 'Volvió la energía: se inició {cluster}',
       notStarted: 'Volvió la energía, pero {cluster} no inició por completo',
       interrupted: 'La energía falló otra vez mientras {cluster} iniciaba',
-      moved: 'El corte de energía de {cluster} sigue en la tarjeta de su incidente',
     },
     stages: {
       'no-rule': 'Quorum no apagará el clúster por su cuenta: quorum.yaml no tiene una regla para eso.',

@@ -26,16 +26,16 @@ interface CardContext extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
 type MessagesByName = Record<string, Message>
 
 /**
- * Returns the outage's start time from a card key such as `ups-1700000000000-countdown-<hash>` or
- * `ups-1700000000000-<hash>`. Returns `undefined` for other keys.
+ * Returns the outage's start time from the key of its countdown notice, such as `ups-1700000000000-countdown-<hash>`.
+ * Returns `undefined` for other keys.
  */
 export function parseOutageCard(key: string): number | undefined {
-  const beganAtMs = /^ups-(\d+)-(?:countdown-)?\w+$/.exec(key)?.[1]
+  const beganAtMs = /^ups-(\d+)-countdown-\w+$/.exec(key)?.[1]
   return beganAtMs === undefined ? undefined : Number(beganAtMs)
 }
 
 /** Returns the outbox key for the message called `name` in the channel `target`. */
-export const nameUpsCard = (name: string, target: Target, { cluster, hash }: CardContext): string =>
+const nameUpsCard = (name: string, target: Target, { cluster, hash }: CardContext): string =>
   `ups-${name}-${hash([cluster, target])}`
 
 /** Builds one channel's messages for this state: outage notices, and alerts about UPS warnings or silence. */

@@ -82,6 +82,7 @@ function beginOutage(ended: Outage | undefined, { reading, nowMs }: UpsPoll): Ou
     stage: 'watching',
     status,
     readAtMs: nowMs,
+    polledAtMs: nowMs,
     shown: { status, atMs: nowMs },
     failureCount: 1,
     tryCount: 0,

@@ -12,12 +12,10 @@ import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
 import { incidentCard } from '../../../../src/features/incidents/cards/incident-card.ts'
 import type { OncallMaintenanceWindow } from '../../../../src/features/incidents/oncall/oncall.ts'
 import { pagerDue } from '../../../../src/features/incidents/oncall/pager-sync.ts'
-import type { PagerEvent } from '../../../../src/features/incidents/oncall/pagerduty.ts'
 import { pagesDue } from '../../../../src/features/incidents/oncall/paging.ts'
 import { readIncidentSubject } from '../../../../src/features/incidents/oncall/push/incident-subject.ts'
 import { UpsObserver } from '../../../../src/features/power/nut/observer.ts'
 import type { ShutdownRecord } from '../../../../src/features/power/shutdown-record.ts'
-import { resolveFormerPagerAlert } from '../../../../src/features/power/ups/former-pager-alert.ts'
 import type { UpsPoll } from '../../../../src/features/power/ups/outage.ts'
 import { OutageReporter } from '../../../../src/features/power/ups/outage-reporter.ts'
 import { RuleJobs } from '../../../../src/features/power/ups/rule-jobs.ts'
@@ -327,25 +325,4 @@ describe('the UPS monitor', () => {
       expect([world.writesLeft, await count()]).toEqual([Infinity, once])
     },
   )
-
-  it('resolves the pager alert of an earlier release after its outage, once the pager can be reached', async () => {
-    const { world, store, poll } = await openMonitors('pager')
-    const events: PagerEvent[] = []
-    const parts = { cluster: 'main', store, send: async (event: PagerEvent) => void events.push(event), onRefused() {} }
-
-    await poll(2)
-    const outageBeganAtMs = (await store.read('main')).outage!.beganAtMs
-    await store.update('main', (state) => ({ ...state, pagerAlert: { outageBeganAtMs, isAccepted: true } }))
-    await resolveFormerPagerAlert(parts)
-    expect(events).toEqual([])
-
-    world.reading = readings.mains
-    await poll(3)
-    const unreachable = { ...parts, send: () => Promise.reject(new Error('not reached')) }
-    await expect(resolveFormerPagerAlert(unreachable)).rejects.toThrow()
-    await resolveFormerPagerAlert(parts)
-    await resolveFormerPagerAlert(parts)
-
-    expect(events).toMatchObject([{ action: 'resolve', dedupKey: `quorum-ups-main-${outageBeganAtMs}` }])
-  })
 })
