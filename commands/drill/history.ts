@@ -84,23 +84,22 @@ export default defineCommand({
     // `groupLines` is `undefined` if the groups couldn't be read, and empty if there are none.
     const lastTested = groupLines ? groupLines.join('\n') || labels.none : texts.unseen
 
-    const columns = [labels.drill, labels.when, labels.node, labels.kind, translate('result'), labels.longest]
-    const leadingColumns = [labels.node, translate('result'), labels.longest, labels.when]
+    const columns = [labels.node, translate('result'), labels.longest, labels.when, labels.drill, labels.kind]
     const rows = reports
       .slice(0, maxRows)
       .map((report) => [
-        { text: report.id, short: shortJobId(report.id) },
-        timestampMarkup(report.startedAt * 1000, caller),
         nameFaultTarget(report),
-        kinds[report.kind as keyof typeof kinds],
         { text: results[report.verdict], tone: resultTones[report.verdict] },
         formatLongestDowntime(report, strings),
+        timestampMarkup(report.startedAt * 1000, caller),
+        { text: report.id, short: shortJobId(report.id) },
+        kinds[report.kind as keyof typeof kinds],
       ])
 
     const card: Omit<Message, 'state'> = {
       title: translate('withNewest', { title, result: results[reports[0]!.verdict] }),
       fields: [{ name: translate('tested'), value: lastTested }],
-      table: tableOf(columns, rows, leadingColumns),
+      table: tableOf(columns, rows),
     }
     if (trend && pictureUrl !== undefined) card.image = { alt: describeTrend(trend), url: pictureUrl }
     return answer(card)

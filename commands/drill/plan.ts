@@ -95,6 +95,12 @@ export default defineCommand({
     const failedChecks = checks.filter(({ result }) => result === 'fail')
     const isReady = failedChecks.length === 0
     const verdict = isReady ? translate('ready') : translate('blocked', { count: failedChecks.length })
+    const title = translate('title', { node: nameFaultTarget(order), kind: texts.kinds[kind], verdict })
+    const state = chooseCardState(checks)
+    const checkLines = listChecks(checks, order, strings)
+
+    // No drill can run without a second node, so there is nothing to predict.
+    if (lacksSecondNode(checks)) return answer({ title, state, text: checkLines.join('\n') })
 
     // Build the values for the suggested `drill run` command. `id` is the text after `kind:`, such as
     // `shutdown accept:web1`.
@@ -109,16 +115,14 @@ export default defineCommand({
     const downtime = restartsGuests ? translate('atMost', { time: formatDuration(withinSeconds) }) : translate('none')
 
     const card: Message = {
-      title: translate('title', { node: nameFaultTarget(order), kind: texts.kinds[kind], verdict }),
-      state: chooseCardState(checks),
-      text: [drill.proves[kind], nextStep, '', ...listChecks(checks, order, strings)].join('\n'),
+      title,
+      state,
+      text: [drill.proves[kind], nextStep, '', ...checkLines].join('\n'),
       // For a storage drill, show how long the storage will be cut off instead of the guests' downtime.
       fields: [kind === 'storage' ? holdField(plan, strings) : { name: translate('downtime'), value: downtime }],
     }
     card.fields?.push(...describeReplication(plan.replicated ?? [], context.caller.language))
     if (canRunIfAccepted) card.actions = [commandButton(`drill run ${node} kind:${runLine.id}`, translate('run'))]
-    // No drill can run without a second node, so in that case only show the checks in the chat.
-    if (lacksSecondNode(checks)) card.abridged = { text: listChecks(checks, order, strings).join('\n') }
     if (impact.predictions.length > 0) {
       const rows = impact.predictions.map((prediction) => guestRow(prediction, strings))
       card.table = { columns: [drill.labels.guest, drill.labels.predicted], rows }

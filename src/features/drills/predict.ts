@@ -106,7 +106,7 @@ export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
     to: to ?? possibleTargets,
     code,
   })),
-  // Ignore `onboot`, because the drill undoes its effect and approvals stored by earlier releases don't include it.
+  // Ignore `onboot`, because the drill undoes its effect.
   checks: checks
     .filter(({ code, result }) => result !== 'pass' && code !== 'onboot')
     .map(({ code, result }) => ({ code, result })),

@@ -89,7 +89,7 @@ test('a shutdown drill measures each guest, and leaves the cluster as it found i
   expect(outcome?.summary?.text).toMatch(/web moved to pve3, as predicted\..* pve2 is back\. After a power loss/)
   expect(outcome?.summary?.text).toContain('dns moved to pve1, as predicted.')
   expect(outcome).toMatchObject({ warnings: [], image: {}, actions: [{ line: `drill report ${report.id}` }] })
-  expect(drill.thread.get('report')).toMatchObject({ isForPrograms: true, files: [{}, {}] })
+  expect(drill.thread.has('report')).toBe(false)
   expect([...drill.cardLines]).toEqual(
     expect.arrayContaining(['web (vm:100): started @ pve2 (offline)', 'web (vm:100): started @ pve3']),
   )

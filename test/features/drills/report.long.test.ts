@@ -154,10 +154,8 @@ test('a power cut is compared neither with the thesis nor with the shutdown of a
   expect(JSON.stringify([card, reportMarkdown(report, english, [report])])).not.toMatch(/thesis|real cluster|\b64 s/i)
 })
 
-test('the JSON has the earlier drills, and the keys that older programs read', () => {
+test('the JSON has the earlier drills', () => {
   expect(JSON.parse(reportJson(downFor(70, 1), [downFor(81, 5)])).compared).toEqual({
-    thesisSeconds: 10,
-    realClusterSeconds: 64,
     earlier: [{ id: 'j-81', node: 'pve1', startedAt: now - 5 * day, downSeconds: 81 }],
   })
 })

@@ -66,7 +66,7 @@ export async function reportFailedJob(
     : [translate('unverified', { reason: describeReason(leftovers.reason, job.language) })]
   const report = await saveReport(verification, left)
   await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: verification.at })
-  await postReport(context, report, await drills.list(job.cluster))
+  await postReport(context, report)
 }
 
 /** Reads which of the drill's guests are running, and on which nodes. */

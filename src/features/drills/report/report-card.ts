@@ -27,12 +27,6 @@ import type { DrillGuest, DrillReport } from './report.ts'
 /** The texts, language and time zone for the reader of a report. */
 export type ReportContext = Omit<RenderContext, 'nameOf'>
 
-/**
- * Keys of `compared` in the JSON report that we keep for scripts written against earlier releases. They are downtimes
- * after a single graceful shutdown on other clusters, so no message or picture shows them.
- */
-const deprecatedComparison = { thesisSeconds: 10, realClusterSeconds: 64 }
-
 const maxComparedDrills = 5
 
 const cardStates = { passed: 'ok', failed: 'failed', stopped: 'warning' } as const
@@ -357,7 +351,7 @@ export const reportFiles = (
 
 export function reportJson(report: DrillReport, history: readonly DrillReport[] = []): string {
   const earlier = listComparable(findEarlierOfKind(report, history))
-  return JSON.stringify({ ...report, compared: { ...deprecatedComparison, earlier } })
+  return JSON.stringify({ ...report, compared: { earlier } })
 }
 
 export function reportMarkdown(

@@ -9,7 +9,6 @@
  * leaves two reports. Posting is repeated after a crash, but edits the same messages.
  */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
-import type { Reply } from '../../../core/cards/replies.ts'
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
 import type { GuestSignal } from '../../../core/evidence/guest-condition.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -125,15 +124,16 @@ const lastTimelineLines = { clear: 'as before', problems: 'not as before', unkno
 const incidentWindowMs = 5000
 
 /**
- * Stops suppressing alerts for the drill's events, stores the report, and posts it in the job's thread. `image` is the
- * timeline picture, if it should be shown on the job's own chat message.
+ * Stops suppressing alerts for the drill's events, and stores the report. If the job's own chat message (its card) is
+ * going to show the result, `image` is the timeline picture for that card. Otherwise the report is posted in the job's
+ * thread.
  */
 export async function reportDrill(
   drill: Drill,
   result: DrillResult,
 ): Promise<{ report: DrillReport; image: Message['image'] }> {
   const { context } = drill
-  const { runStep, drills, job, payload, pollUntil, postInThread, strings } = context
+  const { runStep, drills, job, payload, pollUntil } = context
   const { verification } = result
 
   const report = await runStep('report', async () => {
@@ -156,8 +156,12 @@ export async function reportDrill(
     return newReport
   })
 
-  const image = await postReport({ postInThread, strings, job, drills }, report, await drills.list(job.cluster))
-  return { report, image }
+  // A drill that runs as part of another job has no card of its own.
+  const hasOwnCard = wholeJobId(report.id) === report.id
+  if (hasOwnCard && hasOutcome(report)) return { report, image: await drawTimeline(context, report) }
+
+  await postReport(context, report)
+  return { report, image: undefined }
 }
 
 /**
@@ -196,43 +200,36 @@ function addWatchedSignal(guest: DrillGuest, signals: ClusterSignals | undefined
   return signal ? { ...guest, signal } : guest
 }
 
-/**
- * Posts a report in the job's thread: a message with Markdown and JSON attachments, and a picture.
- *
- * If the job's own chat message (its card) is going to show the result, these replies are only for API clients, and we
- * return the picture so that it can go on that card.
- */
-export async function postReport(
-  { postInThread, strings, job, drills }: Pick<Drill['context'], 'postInThread' | 'strings' | 'job' | 'drills'>,
+/** Returns whether the drill's job ends with a result. The job fails instead if the node or storage is still down. */
+function hasOutcome({ verdict, backAt, hasJobFailed }: DrillReport): boolean {
+  const isStillDown = verdict === 'failed' && backAt === undefined
+  return !isStillDown && !hasJobFailed
+}
+
+/** Posts a report in the job's thread: a message with Markdown and JSON attachments, and a picture. */
+export async function postReport(context: ReportedDrill['context'], report: DrillReport): Promise<void> {
+  const { postInThread, strings, job, drills } = context
+  const history = await drills.list(job.cluster)
+
+  const reader = { strings, language: job.language, tz: drills.tz }
+  const card: Message = { ...reportCard(report, reader, history), files: reportFiles(report, reader, history) }
+  // If the job's card is going to show the result, use a neutral heading instead of repeating it.
+  if (hasOutcome(report)) card.title = reportHeading('report', report, strings)
+  await postInThread('report', card)
+
+  const image = await drawTimeline(context, report)
+  if (image) await postInThread('picture', { title: reportHeading('timeline', report, strings), state: 'info', image })
+}
+
+/** Returns the picture of the drill's timeline, or `undefined` if no guest was affected or it couldn't be drawn. */
+async function drawTimeline(
+  { drills, strings }: ReportedDrill['context'],
   report: DrillReport,
-  history: readonly DrillReport[] = [],
 ): Promise<Message['image']> {
-  const context = { strings, language: job.language, tz: drills.tz }
-  const card: Reply = { ...reportCard(report, context, history), files: reportFiles(report, context, history) }
-
-  // The job's card shows the result unless the job fails, which it also does if the node or storage is still down. If
-  // the card shows it, this reply gets a neutral heading instead of repeating it.
-  const isStillDown = report.verdict === 'failed' && report.backAt === undefined
-  const hasOutcome = !isStillDown && !report.hasJobFailed
-  if (hasOutcome) card.title = reportHeading('report', report, strings)
-
-  // A drill that runs as part of another job has no card of its own.
-  const isOnJobCard = hasOutcome && wholeJobId(report.id) === report.id
-  const audience: Pick<Reply, 'isForPrograms'> = isOnJobCard ? { isForPrograms: true } : {}
-  await postInThread('report', { ...card, ...audience })
-
   if (report.guests.every(({ verdict }) => verdict === 'untouched')) return undefined
-  const url = await drills.draw(drillPicture(report, strings))
-  if (url === undefined) return undefined
 
-  const image = { alt: describePicture(report), url }
-  await postInThread('picture', {
-    title: reportHeading('timeline', report, strings),
-    state: 'info',
-    image,
-    ...audience,
-  })
-  return isOnJobCard ? image : undefined
+  const url = await drills.draw(drillPicture(report, strings))
+  return url === undefined ? undefined : { alt: describePicture(report), url }
 }
 
 export function buildReport(

@@ -9,10 +9,9 @@
  *     Quorum shuts the cluster down in 42 s (3 Mar, 03:12:40), unless you abort it.   [Abort]
  */
 
-import { amendButtons, amendText } from '../../../core/cards/amend.ts'
 import type { Lead } from '../../../core/command.ts'
 import { interpolate } from '../../../core/language.ts'
-import { type Action, commandButton, type Message, withField } from '../../../core/message.ts'
+import { type Action, commandButton, type Field, type Message } from '../../../core/message.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarning } from '../nut/texts.ts'
 import { leadTexts } from './texts.ts'
@@ -75,7 +74,7 @@ function withPowerCut(card: Message, situation: OnBattery, context: LeadContext)
   const title = interpolate(texts.titles[chooseTitle(situation)], { cluster, runtime })
   const result = withCountdown(prependText({ ...card, title }, sentences.join(' ')), outage, context)
 
-  // Leave the state of an error reply alone, because scripts use it to detect the error.
+  // An error reply keeps its state, which says that the command itself was refused or has failed.
   if (!card.error) result.state = 'failed'
   return result
 }
@@ -101,7 +100,7 @@ function withCountdown(card: Message, outage: OnBattery['outage'], context: Lead
   const deadline = leftSeconds > 0 ? interpolate(texts.deadline, values) : texts.due
 
   const abort: Action = { ...commandButton('cluster abort', texts.abort), style: 'danger' }
-  return amendButtons(prependText(card, deadline), (actions) => [abort, ...actions])
+  return { ...prependText(card, deadline), actions: [abort, ...(card.actions ?? [])] }
 }
 
 function withUpsWarning(
@@ -118,13 +117,13 @@ function withUpsWarning(
     sentences.push(...situation.warnings.map((warning) => describeUpsWarning(warning, language)))
   }
 
-  const withWarning = withField(card, {
-    name: interpolate(texts.field, { cluster }),
-    value: sentences.join(' '),
-    tone: 'warning',
-  })
+  const warning: Field = { name: interpolate(texts.field, { cluster }), value: sentences.join(' '), tone: 'warning' }
+  const withWarning = { ...card, fields: [...(card.fields ?? []), warning] }
   if (card.state !== 'ok') return withWarning
   return { ...withWarning, state: 'warning', title: interpolate(texts.titles[situation.kind], { cluster }) }
 }
 
-const prependText = (card: Message, opening: string): Message => amendText(card, (text) => `${opening}\n${text}`)
+const prependText = (card: Message, opening: string): Message => ({
+  ...card,
+  text: `${opening}\n${card.text ?? ''}`.trim(),
+})
