@@ -14,7 +14,7 @@ import { checkCard, healthCard, summarize } from '../src/features/health/cards.t
 import { restoreTests } from '../src/features/health/checks/restore-tests.ts'
 import { checkIds, checks } from '../src/features/health/checks.ts'
 import { readRunningWork } from '../src/features/health/disturbances.ts'
-import { buildCardWithJobs } from '../src/features/health/left-to-jobs.ts'
+import { leaveFindingsToJobs } from '../src/features/health/left-to-jobs.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { withProofCoverage } from '../src/features/restore-tests/coverage.ts'
@@ -98,9 +98,8 @@ export default defineCommand({
     const check = checks.find(({ id }) => id === args.check)
     // If a running job explains a finding, advise waiting for that job instead of suggesting the usual fix.
     const jobs = await bestEffort(readRunningWork(services, cluster), 'the findings keep their advice', new Map())
-    const card = buildCardWithJobs(summary, jobs, caller.language, (shown) =>
-      check ? checkCard(shown, check, caller) : healthCard(shown, caller),
-    )
+    const shown = leaveFindingsToJobs(summary, jobs, caller.language)
+    const card = check ? checkCard(shown, check, caller) : healthCard(shown, caller)
 
     // Add how many guests have a backup that is proven to boot. The full report only does so once tests have run.
     if (!check) return answer(await withProofCoverage(card, 'whole-report', context))

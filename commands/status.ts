@@ -25,7 +25,7 @@ import { readPermissions } from '../src/core/permissions.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
 import { readStatusFacts, type StatusFacts } from '../src/features/health/status-facts.ts'
-import { abridgeFailure } from '../src/features/health/status-failure.ts'
+import { focusOnFailure } from '../src/features/health/status-failure.ts'
 import {
   countGuests,
   haLine,
@@ -90,8 +90,8 @@ export default defineCommand({
     const otherLines = [...buildTopicLines(facts, quorum, texts, renderContext), health]
     const card = buildCard(facts, quorum, otherLines, texts)
 
-    // If a node is down or there is a critical incident, `abridgeFailure` shortens the reply to focus on that. Skip
-    // this for users who are limited to pools, because an incident mentions guests from all pools.
+    // If a node is down or there is a critical incident, `focusOnFailure` shortens the reply to that. Skip this for
+    // users who are limited to pools, because an incident mentions guests from all pools.
     if (caller.pools || isShuttingDown(facts.shutdown, facts.powerJobs)) return answer(card)
 
     const { nodes, spares, boots, cutOffNodes, guests, shownIncidents } = facts
@@ -102,7 +102,7 @@ export default defineCommand({
       incidents: shownIncidents.isKnown ? shownIncidents.value : [],
       quorum,
     }
-    return answer(abridgeFailure(card, situation, texts, renderContext))
+    return answer(focusOnFailure(card, situation, texts, renderContext))
   },
 })
 
@@ -172,7 +172,7 @@ function buildCard(facts: StatusFacts, quorum: Line, otherLines: readonly Line[]
   const { title, state } = chooseHeadline(facts, quorum, otherLines, texts)
   const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
 
-  const card: Message = {
+  return {
     title,
     state,
     fields: [
@@ -190,8 +190,6 @@ function buildCard(facts: StatusFacts, quorum: Line, otherLines: readonly Line[]
       nodes.map((node) => nodeRow(node, { drains, spares, cutOffNodes }, strings)),
     ),
   }
-  if (quorum.state === 'info') card.isPartlyUnknown = true
-  return card
 }
 
 /** Returns the card's title and state. A shutdown in progress takes the place of the problems in the title. */
@@ -210,8 +208,11 @@ function chooseHeadline(
   const nodes = withoutSpares(facts.nodes, facts.spares)
   const { running, unknownCount } = countGuests(facts.guests, facts.downNodes)
   const problems = listTitleProblems({ nodes, cutOffNodes, quorum, otherLines, unknownGuestCount: unknownCount }, texts)
-  if (problems.length === 0)
-    return { title: translate('healthy', { cluster, nodes: nodes.length, running }), state: 'ok' }
+  if (problems.length === 0) {
+    const title = translate('healthy', { cluster, nodes: nodes.length, running })
+    // The quorum line is `info` if a vote couldn't be read, which is no problem, but isn't enough for green either.
+    return { title, state: quorum.state === 'info' ? 'info' : 'ok' }
+  }
 
   return { title: translate('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') }), state }
 }
@@ -223,9 +224,8 @@ function buildGuestsField(facts: StatusFacts, { translate, strings, language }: 
   const mayBeIncomplete = hidden.some(({ list }) => list === 'guests')
   if (mayBeIncomplete && counts.count === 0) return { name, value: strings.common.unknown }
 
-  const value = translate(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
   // During a storage outage, only say that the guests are listed as running, since they may not be working.
   if (counts.running > 0 && findStorageOutage({ nodes, guests, storages }, facts.cephReading, language))
-    return { name, value, short: translate('guestsListed', counts) }
-  return { name, value }
+    return { name, value: translate('guestsListed', counts) }
+  return { name, value: translate(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts) }
 }

@@ -67,13 +67,8 @@ export default defineCommand({
 function asJson(incident: Incident, context: RenderContext): string[] {
   // Leave out the internal bookkeeping (`version`, `alerts` and `alertedAt`).
   const { timeline, version: _, alerts: __, alertedAt: ___, ...details } = incident
-
-  // Keep the old property names `troubles` and `alone` (for a guest without HA), since scripts may still read them.
-  const affected = incident.affected.map((guest) => (guest.haState === undefined ? { ...guest, alone: true } : guest))
   const summary = {
     ...details,
-    affected,
-    troubles: incident.problems,
     title: timestampsAsText(incidentTitle(incident, context)),
     ...measureResponseTimes(incident),
   }

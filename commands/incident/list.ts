@@ -80,19 +80,19 @@ export default defineCommand({
     const renderContext = createRenderContext(services.strings, services.access, caller)
     const { fields } = renderContext.strings.incidents
     const rows = incidents.map((incident): (string | Cell)[] => [
-      { text: incident.id, short: shortId(incident, newest) },
       { text: incidentTitle(incident, renderContext), tone: chooseTone(incident) },
-      incident.cluster,
-      timestampMarkup(Date.parse(incident.openedAt), caller),
       describeState(incident, renderContext),
+      timestampMarkup(Date.parse(incident.openedAt), caller),
+      { text: incident.id, short: shortId(incident, newest) },
+      incident.cluster,
     ])
-    const columns = [translate('id'), translate('what'), fields.cluster, translate('began'), fields.state]
+    const columns = [translate('what'), fields.state, translate('began'), translate('id'), fields.cluster]
     return answer({
       ...card,
       state: incidents.some((incident) => incident.state !== 'resolved' && !isOffOnPurpose(incident))
         ? 'warning'
         : 'info',
-      table: tableOf(columns, rows, [translate('what'), fields.state, translate('began')]),
+      table: tableOf(columns, rows),
     })
   },
 })

@@ -1,7 +1,6 @@
 /** The `incident note` command, which adds a note to the timeline of an open or resolved incident. */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { withTextForPrograms } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
@@ -52,11 +51,7 @@ export default defineCommand({
       async act(once) {
         const action = { kind: 'note', by: caller.identity, once, text: args.text } as const
         await changeIncident(incident.id, action, { target: channel }, caller, services)
-        return withTextForPrograms({
-          state: 'ok',
-          title: translate('done', { id: incident.id }),
-          incident: incident.id,
-        })
+        return { state: 'ok', title: translate('done', { id: incident.id }), incident: incident.id }
       },
     })
   },

@@ -6,16 +6,10 @@ import { z } from 'zod'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { forPrograms, optionalField } from '../../src/core/message.ts'
-import { type Cell, tableOf } from '../../src/core/table.ts'
-import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
+import { tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { measureResponseTimes, wholeIncidentCard } from '../../src/features/incidents/cards/incident-card.ts'
-import {
-  createRenderContext,
-  entryText,
-  plainNotificationText,
-} from '../../src/features/incidents/cards/incident-lines.ts'
+import { wholeIncidentCard } from '../../src/features/incidents/cards/incident-card.ts'
+import { createRenderContext, entryText } from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 
 export default defineCommand({
@@ -55,27 +49,10 @@ export default defineCommand({
     const { time, event, omitted } = renderContext.strings.incidents.timeline
     const timesMs = incident.timeline.map(({ at }) => Date.parse(at))
     const times = timeCells(timesMs, caller, 'second')
-    const rows: (string | Cell)[][] = incident.timeline.map((entry, i) => {
-      const text = entryText(entry, incident, renderContext)
-      // If the entry is a notification (`told`), the chat shows a plain version of its text.
-      return [times[i]!, entry.told ? { text, short: plainNotificationText(entry.told, renderContext) } : text]
-    })
+    const rows = incident.timeline.map((entry, i) => [times[i]!, entryText(entry, incident, renderContext)])
     // `left` is the number of entries that were dropped from a very long timeline.
     if (incident.left) rows.push(['', interpolate(omitted, { count: incident.left })])
 
-    // These fields are only for scripts. Chat users can see the same facts in the message's color and timeline.
-    const { fields: labels, severities } = renderContext.strings.incidents
-    const { mtta } = measureResponseTimes(incident)
-    const scriptFields = [
-      { name: labels.severity, value: severities[incident.severity] },
-      { name: labels.since, value: timestampMarkup(Date.parse(incident.openedAt), caller, 'second') },
-      ...optionalField(labels.mtta, mtta !== undefined && formatDuration(mtta)),
-    ]
-
-    return answer({
-      ...card,
-      fields: [...(card.fields ?? []), ...scriptFields.map(forPrograms)],
-      table: tableOf([time, event], rows),
-    })
+    return answer({ ...card, table: tableOf([time, event], rows) })
   },
 })

@@ -233,10 +233,7 @@ const explain = { shell: [], clicks: [] }
 const isNamed = (guest: Guest, given: string): boolean =>
   [guest.name.toLowerCase(), String(guest.vmid), sidOf(guest)].includes(given.toLowerCase())
 
-/**
- * Lists the open windows. Scripts rely on the node column, so muted guests go in a separate column, which we only add
- * if there are any.
- */
+/** Lists the open windows. The column for muted guests is only there if there are any. */
 function listWindows(
   { translate, caller, cluster, strings }: Context,
   openWindows: readonly OncallMaintenanceWindow[],
@@ -245,16 +242,14 @@ function listWindows(
   if (openWindows.length === 0) return answer({ title, text: translate('none') })
 
   const hasGuests = openWindows.some(({ guest }) => guest !== undefined)
-  const columns = [translate('id'), translate('node'), translate('until'), translate('why')]
-  if (hasGuests) columns.push(translate('guest'))
+  const guestColumn = hasGuests ? [translate('guest')] : []
+  const columns = [translate('id'), ...guestColumn, translate('node'), translate('until'), translate('why')]
 
   const rows = openWindows.map(({ id, node, guest, until, why = '' }) => {
-    const end = describeWindowEnd({ until }, caller, strings)
-    const row = [id, guest ? '' : (node ?? cluster), end, why]
-    return hasGuests ? [...row, guest?.title ?? ''] : row
+    const guestCell = hasGuests ? [guest?.title ?? ''] : []
+    return [id, ...guestCell, guest ? '' : (node ?? cluster), describeWindowEnd({ until }, caller, strings), why]
   })
-  // If there is a guest column (index 4), show it right after the ID.
-  return answer({ title, table: hasGuests ? { columns, rows, leadingColumns: [0, 4] } : { columns, rows } })
+  return answer({ title, table: { columns, rows } })
 }
 
 /** Builds a new window from the arguments, without its node or guest, along with the fields that describe it. */

@@ -8,13 +8,14 @@
  */
 import { anyNodeImpactCard, type PredictedLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
+import { nameOutlookGuests } from '../../cluster/ha/prediction/outlook.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { timestampsAsText } from '../../core/time.ts'
 import { describeUnknowns, isFullyRead, joinSubjects, type Summary } from '../../features/health/cards.ts'
 import { describeSharedCause, findSharedFix, groupByCause, maxNamesPerCause } from '../../features/health/causes.ts'
 import { findingSeverities } from '../../features/health/check.ts'
+import { describeFinding, type LineContext } from '../../features/health/describe-finding.ts'
 import { describeFileSystemCoverage } from '../../features/health/file-systems/coverage.ts'
-import { describeFinding, type LineContext } from '../../features/health/finding-lines.ts'
 import type { ListedFinding } from '../../features/health/report.ts'
 import { texts as healthTexts } from '../../features/health/texts.ts'
 import { type CheckFinding, findOutages } from './outages.ts'
@@ -47,16 +48,16 @@ export interface CheckReport {
   isComplete: boolean
 }
 
-/** In `terminal` mode, findings with the same cause are merged, and predictions use the chat's shorter wording. */
-export type OutputMode = 'program' | 'terminal'
+/** Whether findings with the same cause are merged into one entry of the report, or each has its own. */
+export type Grouping = 'by-cause' | 'none'
 
 /** Builds the report from the collected data. `version` is the Proxmox VE version. */
-export function judgeCluster(survey: ClusterSurvey, version: string, locale: Locale, mode: OutputMode): CheckReport {
+export function judgeCluster(survey: ClusterSurvey, version: string, locale: Locale, grouping: Grouping): CheckReport {
   const { health, resources, losses } = survey
   const lineContext = { ...locale, checkedAtMs: health.checkedAtMs }
   const outages = findOutages(survey, locale.language)
   const groups =
-    mode === 'terminal' ? groupByCause(health.active, lineContext) : health.active.map((listed) => [listed])
+    grouping === 'by-cause' ? groupByCause(health.active, lineContext) : health.active.map((listed) => [listed])
   const findings = [
     ...outages,
     ...groups.map((group) => limitToOwnVote(toCheckFinding(group, lineContext), survey, locale)),
@@ -75,7 +76,7 @@ export function judgeCluster(survey: ClusterSurvey, version: string, locale: Loc
     nodeCount: resources.nodes.length,
     guestCount: resources.guests.filter(({ template }) => !template).length,
     findings,
-    impact: losses.isKnown ? describeLosses(losses.value, locale, mode) : [],
+    impact: losses.isKnown ? describeLosses(losses.value, locale) : [],
     unread: [...listUnreadHealth(health, locale), ...unreadLosses],
     isComplete: hasReadAll,
   }
@@ -104,12 +105,12 @@ function limitToOwnVote(finding: CheckFinding, { node, partner }: ClusterSurvey,
   return { ...finding, text: interpolate(texts[language].lacksVote, { node, partner }) }
 }
 
-function describeLosses(losses: readonly PredictedLoss[], { language }: Locale, mode: OutputMode): ImpactSummary[] {
+function describeLosses(losses: readonly PredictedLoss[], { language }: Locale): ImpactSummary[] {
   if (losses.length === 0) return []
 
   // Reuse the chat's impact card, which has one field per node, worst first.
-  const card = anyNodeImpactCard(losses, { language, strings: chatTexts[language] })
-  const { fields = [] } = mode === 'terminal' ? card.abridged! : card
+  const context = { language, strings: chatTexts[language] }
+  const { fields = [] } = anyNodeImpactCard(losses, context)
   return fields.map(({ name: node, value: text }) => {
     const { stop, facts } = losses.find((loss) => loss.stop.impact.node === node)!
     const guests = stop.impact.predictions.map(({ sid, outcome }) => ({ sid, outcome }))
@@ -119,11 +120,15 @@ function describeLosses(losses: readonly PredictedLoss[], { language }: Locale, 
     // Add a note if keeping quorum depends on a QDevice vote on a node that we couldn't query.
     if (!assumedNodes || !stop.objections.includes('quorum-unknown')) return { node, state, text, guests }
 
-    const note = interpolate(texts[language].unaskedVote, { nodes: assumedNodes.join(', ') })
-    // For a failed outcome, use the full text. The short one omits the guests that stay down either way, and those
-    // decide the state.
-    const fullText = card.fields?.find(({ name }) => name === node)?.value
-    return { node, state, text: `${state === 'failed' ? fullText : text}\n${note}`, guests }
+    // The card's text then only mentions quorum, so name the guests that stay down either way. They decide the state.
+    const lines = [text]
+    const downGuests = stop.impact.predictions
+      .filter(({ outcome }) => outcome === 'down' || outcome === 'waits')
+      .map(({ sid, name }) => ({ guest: sid, name }))
+    if (state === 'failed' && downGuests.length > 0)
+      lines.push(interpolate(texts[language].withoutService, { guests: nameOutlookGuests(downGuests, context) }))
+    lines.push(interpolate(texts[language].unaskedVote, { nodes: assumedNodes.join(', ') }))
+    return { node, state, text: lines.join('\n'), guests }
   })
 }
 

@@ -71,7 +71,9 @@ async function checkCluster(
   const read = process.stderr.isTTY ? readWithBar(proxmox, language) : surveyCluster(proxmox, () => {})
   const survey = await read.catch(explain)
   const locale = { language, tz: Intl.DateTimeFormat().resolvedOptions().timeZone }
-  return judgeCluster(survey, version.version, locale, process.stdout.isTTY && !json ? 'terminal' : 'program')
+  // A monitor that reads the JSON or the piped text needs an entry for each finding, with its own subject.
+  const grouping = process.stdout.isTTY && !json ? 'by-cause' : 'none'
+  return judgeCluster(survey, version.version, locale, grouping)
 }
 
 async function readWithBar(proxmox: Proxmox, language: Language): Promise<ClusterSurvey> {

@@ -41,6 +41,7 @@ export const texts = defineTexts({
       '{node} has no vote of a QDevice, so the failure of {partner} can cost quorum. If the cluster has one, look at `pvecm status` on {node}, and run the check on {partner} too. Otherwise add one, or a third node.',
     unaskedVote:
       'The cluster keeps quorum only with the vote of a QDevice on {nodes}. Run the check there to see that.',
+    withoutService: 'Without service: {guests}',
     nodes: 'Nodes',
     nodeOffline: '{node} is offline, or cut off from the node that answered. Check its power and its network.',
     guests: 'Guests',
@@ -65,6 +66,7 @@ export const texts = defineTexts({
       '{node} no tiene el voto de un QDevice, así que la falla de {partner} puede costar el quórum. Si el clúster tiene uno, mira `pvecm status` en {node} y haz la revisión también en {partner}. Si no, agrega uno o un tercer nodo.',
     unaskedVote:
       'El clúster solo conserva el quórum con el voto de un QDevice en {nodes}. Haz la revisión ahí para verlo.',
+    withoutService: 'Sin servicio: {guests}',
     nodes: 'Nodos',
     nodeOffline: '{node} está fuera de línea, o aislado del nodo que respondió. Revisa su energía y su red.',
     guests: 'Guests',

@@ -18,13 +18,12 @@ ${exitCodes.incomplete} no findings in what could be read, but a read has failed
 export function configure(command: Command): void {
   command.option('--json', 'print the result as JSON, with every finding')
   addAccessOptions(command, 'who logs in')
-    .option('--node <address>', 'another way to give the address')
     .addHelpText('after', help)
     // Commander exits with 1 for a mistyped option, but for this command 1 means "there are findings".
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : exitCodes.failed))
-    .action(async (address: string | undefined, flags: CheckFlags & { node?: string }) => {
+    .action(async (address: string | undefined, flags: CheckFlags) => {
       limitGarbage()
-      process.exitCode = await runCheck(address ?? flags.node ?? findAddressAfterFingerprint(flags), flags)
+      process.exitCode = await runCheck(address ?? findAddressAfterFingerprint(flags), flags)
     })
 }
 

@@ -13,7 +13,7 @@ import { translate } from '../../chat/texts.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
-import { forPeople, type Message, type Target } from '../../core/message.ts'
+import type { Message, Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -124,9 +124,7 @@ export class HomeReader {
 
     // Add urgent notices (`withLead`) after the cache, so that a power cut shows up immediately.
     const status = await this.#readCachedStatus(order, locale)
-    const message = await withLead(status.message, order, services)
-    // Show the state as the chat would. For example, `ok` becomes `info` if part of the status is unknown.
-    return { ...status, message: { ...message, state: forPeople(message).state } }
+    return { ...status, message: await withLead(status.message, order, services) }
   }
 
   /**

@@ -1,8 +1,8 @@
 /**
  * Defines the problems that the `backups` health check can report, each with a severity and English and Spanish texts.
  *
- * `says` describes one finding, and `saysOfMany` and `saysOfCause` describe several. `isPostedElsewhere` keeps a
- * finding from being announced again if it gets its own alert, and `mayBeIntended` lets users hide it permanently.
+ * `says` describes one finding, and `saysOfMany` describes several. `isPostedElsewhere` keeps a finding from being
+ * announced again if it gets its own alert, and `mayBeIntended` lets users hide it permanently.
  */
 import { defineFindingKind } from './check.ts'
 
@@ -47,14 +47,12 @@ export const backupKinds = {
     en: {
       ...en,
       says: '{guest} has no backup.',
-      saysOfMany: '{count} guests have no backup: {names}.',
-      saysOfCause: '{names} have no backup.',
+      saysOfMany: '{names} have no backup.',
     },
     es: {
       ...es,
       says: '{guest} no tiene respaldo.',
-      saysOfMany: '{count} guests no tienen respaldo: {names}.',
-      saysOfCause: '{names} no tienen respaldo.',
+      saysOfMany: '{names} no tienen respaldo.',
     },
   }),
   old: defineFindingKind({

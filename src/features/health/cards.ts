@@ -6,28 +6,36 @@
  * something that we couldn't check. A card is only green if there are no active findings and no read has failed. Things
  * that can't be read even on a healthy cluster, such as a VM without a guest agent, are mentioned but leave it green.
  *
- * Each card has two versions. API clients get the full `fields`, while users see `abridged`, with one line for each
- * cause followed by what wasn't checked. What was checked is only on the card of each check. Chat platforms limit the
- * size of a message, so whatever doesn't fit is attached as a file.
+ * A card has one line for each cause, followed by what wasn't checked. What was checked is only on the card of each
+ * check. Chat platforms limit the size of a message, so whatever doesn't fit is attached as a file.
  */
 
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { interpolate, type Language, type Locale } from '../../core/language.ts'
-import { type Action, commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
+import {
+  type AttachedFile,
+  commandButton,
+  type Field,
+  type Message,
+  optionalField,
+  type State,
+} from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import type { Services } from '../../core/services.ts'
-import { timestampMarkup } from '../../core/time.ts'
+import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
 import { describeSignalCoverage, isCurrent } from '../watch/signals/describe.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
-import { buildAbridgedVersion, buildFindingsFile, buildFullVersion, type CardNotes } from './card-versions.ts'
-import { type CardScope, listCauses } from './cause-lines.ts'
+import { type CardScope, listCausesByKind, showCauses } from './cause-lines.ts'
+import { maxNamesPerCause } from './causes.ts'
 import { type Check, type FindingKind, findingId } from './check.ts'
 import { fileSystems } from './checks/file-systems.ts'
 import { findSilentGuests, silentGuests } from './checks/silent-guests.ts'
 import { toTokenFinding } from './checks/tokens.ts'
 import { checks } from './checks.ts'
+import { describeChecked, describeUnchecked } from './describe-coverage.ts'
+import { describeFinding } from './describe-finding.ts'
 import { formatGuestName, isUnread, listGaps } from './file-systems/coverage.ts'
 import type { HealthStore } from './health-store.ts'
 import { withoutOutdatedFindings } from './outdated-findings.ts'
@@ -63,8 +71,7 @@ export interface Summary {
   signals?: ClusterSignals | undefined
 }
 
-/** Slack doesn't show more buttons than this. */
-const maxButtons = 10
+const maxLinesInFile = 1000
 const maxUnknownLines = 4
 const maxNamedSubjects = 6
 const maxSubjectListLength = 1500
@@ -108,7 +115,7 @@ export const isFullyRead = ({ unknowns, guestReadings, fileSystemReadings }: Sum
 
 /** Formats the number of findings, such as `3 findings (1 critical)`. Findings with the same cause count as one. */
 export function describeCount(summary: Summary, locale: Locale, scope: CardScope = 'all-checks'): string {
-  const counted = listCauses(summary.active, scope, { ...locale, checkedAtMs: summary.checkedAtMs })
+  const counted = listCausesByKind(summary.active, scope, { ...locale, checkedAtMs: summary.checkedAtMs }).flat()
   return describeFindingCount(
     counted.map((cause) => cause[0]!.kind),
     { isComplete: isFullyRead(summary), language: locale.language },
@@ -175,51 +182,57 @@ export async function readHealthLine(
 
 /** Builds the card for a summary. `checkCard` also uses this, with the scope `one-check`. */
 export function healthCard(summary: Summary, locale: Locale, scope: CardScope = 'all-checks'): Message {
+  const strings = texts[locale.language]
+  const causes = showCauses(summary.active, scope, { ...locale, checkedAtMs: summary.checkedAtMs })
   const unknownLines = describeUnknowns(summary, locale)
-  const notes = buildNotes(summary, unknownLines, locale, scope)
-  const full = buildFullVersion(summary, notes, locale)
-  const abridged = buildAbridgedVersion(summary, notes, locale, scope)
 
   const card: Message = {
-    title: interpolate(texts[locale.language].title, {
-      cluster: summary.cluster,
-      count: describeCount(summary, locale),
-    }),
+    title: interpolate(strings.title, { cluster: summary.cluster, count: describeCount(summary, locale, scope) }),
     state: chooseState(summary),
-    fields: full.fields,
-    actions: mergeButtons(full.actions.slice(0, maxButtons), abridged.actions),
-    abridged: { fields: abridged.fields, actions: abridged.actions },
+    fields: [...causes.fields, ...listNotes(summary, unknownLines, locale, scope)],
+    actions: causes.actions,
   }
 
-  // A node only shows its QDevice vote at its own address, so with a single address we can never read all votes. Keep
-  // the state `ok` for API clients in that case. `isPartlyUnknown` makes the chat show it as `info`.
-  const unknowns = summary.unknowns.filter(({ reason }) => reason !== 'out-of-reach')
-  if (card.state === 'info' && chooseState({ ...summary, unknowns }) === 'ok') {
-    card.state = 'ok'
-    card.isPartlyUnknown = true
-  }
+  const sentences = scope === 'one-check' ? describeChecked(summary, locale) : []
+  const omittedCount = causes.omittedCount + unknownLines.slice(maxUnknownLines).length
+  if (omittedCount > 0) sentences.push(...describeOmitted(omittedCount, summary, locale))
+  if (sentences.length > 0) card.text = sentences.join(' ')
 
-  if (full.needsFile || abridged.needsFile) card.files = [buildFindingsFile(summary, unknownLines, locale)]
-  if (full.sentences.length > 0) card.text = full.sentences.join(' ')
-  if (abridged.sentences.length > 0) card.abridged!.text = abridged.sentences.join(' ')
+  const isShortened = omittedCount > 0 || causes.longestCount > maxNamesPerCause
+  if (isShortened) card.files = [buildFindingsFile(summary, unknownLines, locale)]
   return card
 }
 
-function buildNotes(summary: Summary, unknownLines: readonly string[], locale: Locale, scope: CardScope): CardNotes {
+/** Returns the fields that follow the findings: what is unknown, what is snoozed and what wasn't checked. */
+function listNotes(summary: Summary, unknownLines: readonly string[], locale: Locale, scope: CardScope): Field[] {
   const strings = texts[locale.language]
-  const fields = [
+  const unchecked =
+    scope === 'one-check'
+      ? buildGapFields(summary, locale)
+      : optionalField(`❔ ${strings.unchecked}`, describeUnchecked(summary, locale))
+  return [
     ...unknownLines.slice(0, maxUnknownLines).map((value) => ({ name: `❔ ${strings.unknown}`, value })),
     ...optionalField(strings.snoozed, describeSnoozed(summary, locale)).map(asDetail),
+    ...unchecked,
   ]
-  if (scope === 'one-check') fields.push(...buildGapFields(summary, locale))
-  return { fields, omittedCount: unknownLines.slice(maxUnknownLines).length }
 }
 
-/** Adds the buttons that users see to those for API clients, because a click is looked up in the latter list. */
-const mergeButtons = (forPrograms: readonly Action[], shown: readonly Action[]): Action[] => [
-  ...forPrograms,
-  ...shown.filter(({ id }) => !forPrograms.some((action) => action.id === id)),
-]
+function describeOmitted(count: number, { active }: Summary, { language }: Locale): string[] {
+  const sentences = [interpolate(texts[language].omitted, { count })]
+  if (active.length > maxLinesInFile) sentences.push(interpolate(texts[language].fileLimit, { count: maxLinesInFile }))
+  return sentences
+}
+
+/** Builds the file with the full list of findings and unknowns. */
+function buildFindingsFile(
+  { active, checkedAtMs }: Summary,
+  unknownLines: readonly string[],
+  locale: Locale,
+): AttachedFile {
+  const context = { ...locale, checkedAtMs }
+  const findingLines = active.slice(0, maxLinesInFile).map((finding) => describeFinding(finding, context))
+  return { name: 'health.txt', text: timestampsAsText([...findingLines, ...unknownLines].join('\n')) }
+}
 
 /** Builds the card for one check, which also has buttons to snooze its findings. */
 export function checkCard(fullSummary: Summary, check: Check, locale: Locale): Message {
@@ -242,7 +255,6 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
     count: describeCount(summary, locale, 'one-check'),
   })
   const card = { ...healthCard(summary, locale, 'one-check'), title }
-  const abridged = card.abridged!
   const hasGaps = listGaps(summary.fileSystemReadings, locale).length > 0
 
   // Don't show green if part of this check's own subject couldn't be read, as that would claim it is fine.
@@ -250,7 +262,6 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   // This check only covers the guests that are monitored for responses, so say which those are.
   if (check === silentGuests) {
     card.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
-    abridged.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
     if (card.state === 'ok' && !isEveryGuestWatched(summary.signals)) card.state = 'info'
   }
   if (summary.active.length === 0) return card
@@ -265,8 +276,7 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   if (hideable.length > 0)
     buttons.push(commandButton(`${writeSnoozeLine(check, hideable)} forever:true`, strings.hideForGood))
 
-  abridged.actions = [...abridged.actions!, ...buttons]
-  return { ...card, actions: mergeButtons(card.actions!.slice(0, maxButtons - buttons.length), abridged.actions) }
+  return { ...card, actions: [...(card.actions ?? []), ...buttons] }
 }
 
 /** Returns the `snooze` command for these findings, or for the whole check if their subjects don't fit in a command. */

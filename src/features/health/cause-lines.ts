@@ -1,6 +1,7 @@
 /**
- * Lays out the findings of the health checks for users in the chat. Findings with the same cause, such as two backups
- * that failed with the same error, share one numbered line with at most one button.
+ * Lays out the findings of the health checks on a card. Findings with the same cause, such as two backups that failed
+ * with the same error, share one numbered line with at most one button. A cluster can have thousands of findings, so
+ * the kinds of finding take turns filling the available space.
  *
  * If no single command fixes a cause, its button opens the message (card) for that check, which has a button for each
  * guest or node.
@@ -8,7 +9,7 @@
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
 import { describeSharedCause, findSharedFix, groupByCause, needsSeparateFixes } from './causes.ts'
-import { chooseLines, type LineContext, maxLinesPerKind, nameLine } from './finding-lines.ts'
+import type { LineContext } from './describe-finding.ts'
 import { groupFindings, type ListedFinding } from './report.ts'
 import { texts } from './texts.ts'
 
@@ -16,16 +17,44 @@ export type CardScope = 'all-checks' | 'one-check'
 
 /** Slack shows ten buttons, and the card for one check needs three of them for snoozing. */
 const maxFixButtons: Record<CardScope, number> = { 'all-checks': 10, 'one-check': 7 }
+/** The space for findings. Discord allows 4,000 characters per message, and the message has other parts too. */
+const maxCharacters = 2400
+const maxLinesPerKind = 10
+const icons = { critical: '❌', warning: '⚠️', notice: 'ℹ️' }
 
-/** Groups the findings by cause. On the card for one check, findings that need separate fixes stay separate. */
-export function listCauses(
+/** The findings that share one line. */
+type Cause = ListedFinding[]
+
+/**
+ * Groups the findings by kind, and those of each kind by cause. On the card for one check, findings that need separate
+ * fixes stay separate.
+ */
+export function listCausesByKind(
   findings: readonly ListedFinding[],
   scope: CardScope,
   context: LineContext,
-): ListedFinding[][] {
-  const causes = groupByCause(findings, context)
-  if (scope === 'all-checks') return causes
-  return causes.flatMap((cause) => (needsSeparateFixes(cause) ? cause.map((listed) => [listed]) : [cause]))
+): Cause[][] {
+  return groupFindings(findings, 'kind').map((ofKind) => {
+    const causes = groupByCause(ofKind, context)
+    if (scope === 'all-checks') return causes
+    return causes.flatMap((cause) => (needsSeparateFixes(cause) ? cause.map((listed) => [listed]) : [cause]))
+  })
+}
+
+/**
+ * Chooses the lines that fit, taking one from each kind in turn so that many findings of one kind don't hide the
+ * others. The first line of each kind is always included.
+ */
+function chooseLines<Line extends { text: string }>(linesByKind: readonly Line[][]): Line[] {
+  const chosen = new Set<Line>()
+  let charactersLeft = maxCharacters
+  for (let index = 0; index < maxLinesPerKind; index++) {
+    for (const line of linesByKind.flatMap((lines) => lines[index] ?? [])) {
+      charactersLeft -= line.text.length
+      if (charactersLeft >= 0 || index === 0) chosen.add(line)
+    }
+  }
+  return linesByKind.flat().filter((line) => chosen.has(line))
 }
 
 /** Returns the command and label of a cause's button, or `undefined` if its findings have no fix. */
@@ -54,7 +83,7 @@ export function showCauses(
   context: LineContext,
 ): { fields: Field[]; actions: Action[]; omittedCount: number; longestCount: number } {
   // Choose the lines that fit, taking turns between the kinds of finding, and then give each line its button.
-  const causesByKind = groupFindings(findings, 'kind').map((ofKind) => listCauses(ofKind, scope, context))
+  const causesByKind = listCausesByKind(findings, scope, context)
   const lines = chooseLines(
     causesByKind.map((causes) =>
       causes.slice(0, maxLinesPerKind).map((cause) => ({ cause, text: describeSharedCause(cause, context) })),
@@ -63,7 +92,8 @@ export function showCauses(
 
   const actions: Action[] = []
   const fields = lines.map(({ cause, text }, index): Field => {
-    const name = nameLine(cause[0]!, index, context)
+    const { kind, check } = cause[0]!
+    const name = `${icons[kind.severity]} ${index + 1}. ${check.title[context.language]}`
     const command = chooseCommand(cause, context)
     if (!command) return { name, value: text }
 

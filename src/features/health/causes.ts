@@ -9,7 +9,7 @@
 import { joinInSentence } from '../../core/cards/name-list.ts'
 import { interpolate } from '../../core/language.ts'
 import { daySeconds } from './check.ts'
-import { describeFinding, type LineContext } from './finding-lines.ts'
+import { describeFinding, type LineContext } from './describe-finding.ts'
 import type { ListedFinding } from './report.ts'
 import { texts } from './texts.ts'
 
@@ -72,12 +72,12 @@ export function describeSharedCause(findings: readonly ListedFinding[], context:
   if (findings.length === 1) return describeFinding(first, context, { omitsFix: true })
 
   const names = findings.map(formatSubject)
-  const { saysOfMany, saysOfCause = saysOfMany, button } = first.kind[language]
+  const { saysOfMany, button } = first.kind[language]
   // If the kind normally has a fix button but these findings don't, the text for several wouldn't explain why. Describe
   // the first one in full instead.
   const lacksFix = button !== undefined && first.finding.fix === undefined
-  if (saysOfCause && !lacksFix)
-    return interpolate(saysOfCause, { count: names.length, names: joinInSentence(names, language, maxNamesPerCause) })
+  if (saysOfMany && !lacksFix)
+    return interpolate(saysOfMany, { count: names.length, names: joinInSentence(names, language, maxNamesPerCause) })
 
   const addition = interpolate(texts[language].alsoAffected, {
     names: joinInSentence(names.slice(1), language, maxNamesPerCause),

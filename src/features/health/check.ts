@@ -25,14 +25,10 @@ interface KindStrings {
   /** What to do about a finding that no command fixes. */
   advice?: string
   /**
-   * Replaces `says` and `advice` on a line that covers many findings. `{names}` lists the `label` value of each
-   * finding, or its `name` if it has no label.
+   * Replaces `says` and `advice` on a line for several findings with the same cause. `{names}` lists the `label` value
+   * of each finding, or its `name` if it has no label.
    */
   saysOfMany?: Template<'count' | 'names'>
-  /**
-   * The text that users see for several findings with the same cause, if `saysOfMany` is missing or longer than needed.
-   */
-  saysOfCause?: Template<'count' | 'names'>
 }
 
 /** A type of problem, with its texts in each language. The `id` is stored, so it must not change. */

@@ -2,13 +2,9 @@
  * Tells users of the `health` command to wait if a running job is already taking care of a finding, instead of showing
  * the usual advice and fix button. For example, a node that `node update` hasn't reached yet doesn't need an "Update"
  * button.
- *
- * This only changes the `abridged` version of the message, which users see. API clients still get the usual fields and
- * buttons.
  */
 import { shortJobId } from '../../core/job-id.ts'
 import { interpolate, type Language } from '../../core/language.ts'
-import type { Message } from '../../core/message.ts'
 import { actTexts } from '../incidents/own-acts.ts'
 import type { Summary } from './cards.ts'
 import type { FindingKind } from './check.ts'
@@ -32,16 +28,15 @@ const transientKinds = [
 ]
 
 /**
- * Builds the message with `buildCard`, and replaces its abridged version if running jobs explain some findings.
+ * Returns a summary in which each finding that a running job explains has no fix, and advises waiting for that job.
  *
  * @param jobs The effects of each running job, by job ID.
  */
-export function buildCardWithJobs(
+export function leaveFindingsToJobs(
   summary: Summary,
   jobs: ReadonlyMap<string, Disturbance>,
   language: Language,
-  buildCard: (summary: Summary) => Message,
-): Message {
+): Summary {
   // Findings are grouped by the object identity of their kind, so create each modified kind only once.
   const changedKinds = new Map<string, FindingKind>()
 
@@ -59,10 +54,5 @@ export function buildCardWithJobs(
     return { ...listed, kind: changedKinds.get(key)!, finding: withoutFix }
   }
 
-  const card = buildCard(summary)
-  const active = summary.active.map(leaveToJob)
-  if (changedKinds.size === 0) return card
-
-  const { abridged } = buildCard({ ...summary, active })
-  return abridged ? { ...card, abridged } : card
+  return { ...summary, active: summary.active.map(leaveToJob) }
 }

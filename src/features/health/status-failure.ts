@@ -3,7 +3,7 @@
  * happens next, and what to do. We reuse the sentences from the incident's own chat message (card), so that the two
  * can't disagree.
  *
- * Every line with a warning or an unknown value is kept. API clients still get all lines and the table of nodes.
+ * Every line with a warning or an unknown value is kept.
  */
 
 import { joinInSentence } from '../../core/cards/name-list.ts'
@@ -13,7 +13,7 @@ import { type Action, commandButton, type Field, type Message, optionalField } f
 import type { Guest, Node } from '../../proxmox/port.ts'
 import { guestsStillDown } from '../incidents/affected.ts'
 import { getGuestName } from '../incidents/cards/guest-sentences.ts'
-import { incidentCard } from '../incidents/cards/incident-card.ts'
+import { wholeIncidentCard } from '../incidents/cards/incident-card.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isPowerCut } from '../incidents/power-cut.ts'
@@ -29,10 +29,10 @@ interface Situation {
 }
 
 /**
- * Returns the card with an `abridged` version if a node is down or a critical incident is open, and otherwise
- * unchanged.
+ * Returns a card about the failure if a node is down or a critical incident is open. Otherwise returns `overview`, the
+ * card of the whole cluster.
  */
-export function abridgeFailure(card: Message, situation: Situation, texts: Texts, context: RenderContext): Message {
+export function focusOnFailure(overview: Message, situation: Situation, texts: Texts, context: RenderContext): Message {
   const { downNodes, incidents, quorum } = situation
   const { translate } = texts
 
@@ -42,26 +42,29 @@ export function abridgeFailure(card: Message, situation: Situation, texts: Texts
     candidates.find(({ kind }) => kind === 'quorum.lost') ??
     candidates.find(({ node, kind }) => kind === 'node.lost' && downNodes.some(({ name }) => name === node)) ??
     candidates.find(({ severity }) => severity === 'critical')
-  if (!incident && downNodes.length === 0) return card
+  if (!incident && downNodes.length === 0) return overview
 
   // Lead with the incident's own text. If the title can't name the affected guests, list the down nodes with theirs.
   const title = incident && buildAffectedTitle(incident, situation, texts, context)
-  const { title: incidentTitle, text, fields = [] }: Partial<Message> = incident ? incidentCard(incident, context) : {}
+  const card: Partial<Message> = incident ? wholeIncidentCard(incident, context) : {}
+  const { title: incidentTitle, text, fields = [] } = card
   // The list of incidents adds nothing if we are already describing the only one.
   const isRedundant = ({ name }: Field): boolean =>
     name === translate('incidents') && incident !== undefined && incidents.length === 1
-  const notable = (card.fields ?? []).filter((field) => field.name === quorum.name || isNotable(field, texts))
+  const notable = (overview.fields ?? []).filter((field) => field.name === quorum.name || isNotable(field, texts))
   const downNodeFields = title ? [] : describeDownNodes(situation, texts, context)
 
-  const abridged = {
+  return {
+    title: title ?? overview.title,
+    state: overview.state,
     text: [title ? undefined : incidentTitle, text].filter(Boolean).join('\n'),
     fields: [
       ...fields.filter(({ weight }) => weight !== 'detail'),
       ...downNodeFields,
       ...notable.filter((field) => !isRedundant(field)),
     ],
+    actions: listActions(incident, texts),
   }
-  return { ...card, title: title ?? card.title, actions: listActions(incident, texts), abridged }
 }
 
 /**

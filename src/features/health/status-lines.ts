@@ -31,7 +31,6 @@ import { timestampMarkup } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
 import type { Guest, HaEntry, Node, StorageOnNode, Task } from '../../proxmox/port.ts'
-import { taskTitle } from '../../proxmox/tasks/task-history.ts'
 import { describeTask } from '../../proxmox/tasks/task-titles.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import { titleWithAck } from '../incidents/cards/incident-title.ts'
@@ -52,7 +51,7 @@ export interface Texts {
   language: Language
 }
 
-/** One line of the reply. If it has a `short` text, the chat shows that, while API clients still get `value`. */
+/** One line of the reply. */
 export interface Line extends Field {
   state: State
   /** How the title describes this line, if its state is `warning` or `failed`. */
@@ -74,8 +73,7 @@ const buildUnknownLine = (
   { strings, language }: Texts,
 ): Line => ({
   name,
-  value: strings.common.unknown,
-  short: `${strings.common.unknown}: ${describeReason(reason, language)}`,
+  value: `${strings.common.unknown}: ${describeReason(reason, language)}`,
   state: 'warning',
   tone: 'unknown',
   problem,
@@ -284,8 +282,8 @@ export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quo
   if (fencing?.startsWith('disarm')) return { name, value, state: 'warning', problem: translate('haDisarmed') }
   if (faults[0]) return { name, value, state: 'warning', problem: faults[0].summary }
 
-  // Leave "armed" out of the short form, since that is fencing's normal state.
-  return { name, value, short: parts.filter((part) => part !== 'armed').join(' · '), state: 'ok' }
+  // Leave out "armed", since that is fencing's normal state.
+  return { name, value: parts.filter((part) => part !== 'armed').join(' · '), state: 'ok' }
 }
 
 /** Builds the line that lists unreadable and nearly full storages. The title only mentions the first of them. */
@@ -320,27 +318,15 @@ export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], tex
   if (!tasks.isKnown) return buildUnknownLine(translate('tasks'), translate('tasksUnknown'), tasks, texts)
 
   const running = tasks.value.filter(({ endtime }) => endtime === undefined)
-  const list = (describe: (task: Task) => string): string[] => {
-    const lines = running.map((task) => translate('task', { task: describe(task), node: task.node }))
-    return shortenList(lines, getLanguage(strings), maxTasks)
-  }
-
-  const line = buildListLine(translate('tasks'), list(taskTitle), translate('noTasks'))
-  if (running.length > 0) line.short = list((task) => describeTask(task, guests, strings)).join('\n')
-  return line
+  const lines = running.map((task) => translate('task', { task: describeTask(task, guests, strings), node: task.node }))
+  return buildListLine(translate('tasks'), shortenList(lines, getLanguage(strings), maxTasks), translate('noTasks'))
 }
 
 export function jobsLine(reading: Observed<NamedJob[]>, { translate, strings, language }: Texts): Line {
   if (!reading.isKnown) return buildListLine(translate('jobs'), [], strings.common.unknown)
 
-  const jobs = reading.value
-  const line = buildListLine(
-    translate('jobs'),
-    jobs.map(({ id, title }) => `${title} (${id})`),
-    strings.common.none,
-  )
-  if (jobs.length > 0) line.short = jobs.map((job) => describeJob(job, language)).join('\n')
-  return line
+  const lines = reading.value.map((job) => describeJob(job, language))
+  return buildListLine(translate('jobs'), lines, strings.common.none)
 }
 
 export function incidentsLine(reading: Observed<Incident[]>, context: RenderContext, texts: Texts): Line {
@@ -349,15 +335,11 @@ export function incidentsLine(reading: Observed<Incident[]>, context: RenderCont
   if (!reading.isKnown) return buildUnknownLine(name, translate('incidentsUnknown'), reading, texts)
 
   const incidents = reading.value
-  const list = (describe: (incident: Incident) => string): string[] =>
-    shortenList(incidents.map(describe), getLanguage(strings), maxTasks)
-
-  const entries = list((incident) => `${titleWithAck(incident, context)} (${incident.id})`)
-  const line = buildListLine(name, entries, strings.common.none)
+  const titles = incidents.map((incident) => titleWithAck(incident, context))
+  const line = buildListLine(name, shortenList(titles, getLanguage(strings), maxTasks), strings.common.none)
   if (incidents.length === 0) return line
 
-  const short = list((incident) => titleWithAck(incident, context)).join('\n')
-  return { ...line, short, state: 'warning', problem: translate('openIncidents', { count: incidents.length }) }
+  return { ...line, state: 'warning', problem: translate('openIncidents', { count: incidents.length }) }
 }
 
 /**

@@ -90,10 +90,7 @@ const oncallTexts = defineTexts({
   es: { name: 'De guardia', nobody: 'No se ha avisado a nadie.' },
 })
 
-/**
- * Builds the field that says who has been notified. Before a shutdown, it says explicitly if nobody was. Scripts look
- * this field up by its name.
- */
+/** Builds the field that says who has been notified. Before a shutdown, it says explicitly if nobody was. */
 export function buildOncallField(incident: Incident, notified: string, { language }: RenderContext): Field {
   const { name, nobody } = oncallTexts[language]
   const lacksPerson = notified === '' && judgePowerCut(incident) === 'urgent'

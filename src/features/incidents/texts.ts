@@ -263,20 +263,17 @@ export const incidentsEn = {
     expired: 'The acknowledgement by {who} has expired',
     recovered: 'Resolved automatically',
   },
-  /** Who was notified, and whether that worked. Scripts read these texts, and `toldPlainly` has the ones for users. */
+  /** Who was notified, and whether that worked. */
   told: {
-    delivered: 'Notified: {to} ({how})',
-    failed: 'NOT notified: {to} ({how})',
-  },
-  toldPlainly: {
     chat: 'Notified {who} in {chat}',
     web: 'Notified {who} in the web chat',
     pager: 'Notified the pager',
     pagerAcknowledged: 'Notified the pager of the acknowledgement',
     pagerResolved: 'Notified the pager that it is resolved',
+    pagerFailed: 'Could NOT notify the pager ({detail})',
     failed: 'Could NOT notify {who} by direct message',
   },
-  how: { person: 'direct message', pager: 'pager' },
+  directMessage: 'direct message',
   states: { open: 'open', acknowledged: 'acknowledged', resolved: 'resolved' },
   severities: { info: 'info', warning: 'warning', critical: 'critical' },
   announced: 'Maintenance window {id} until {until}: no alerts are sent',
@@ -296,13 +293,13 @@ export const incidentsEn = {
   },
   /** Parts of the title of a node's incident. The counts are appended to a text such as `Node pve1 offline`. */
   node: {
+    cutOff: 'Node {node} cut off from the cluster',
     online: 'Node {node} is online again',
     resolved: 'Resolved: node {node} was offline for {time}',
     affected: '{guests} affected',
     notRunning: '{guests} not seen running yet',
     stopped: '{guests} still stopped',
     cephUnavailable: 'Ceph is unavailable',
-    recovered: '{count} recovered',
     recoveredElsewhere: '{guests} recovered elsewhere',
   },
   /** A number of guests. `guests` is for a mix of VMs and containers. */
@@ -663,18 +660,15 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     recovered: 'Resuelto automáticamente',
   },
   told: {
-    delivered: 'Avisado: {to} ({how})',
-    failed: 'SIN avisar: {to} ({how})',
-  },
-  toldPlainly: {
     chat: 'Se avisó a {who} en {chat}',
     web: 'Se avisó a {who} en el chat web',
     pager: 'Se avisó al pager',
     pagerAcknowledged: 'Se avisó al pager del reconocimiento',
     pagerResolved: 'Se avisó al pager que está resuelto',
+    pagerFailed: 'NO se pudo avisar al pager ({detail})',
     failed: 'NO se pudo avisar a {who} por mensaje directo',
   },
-  how: { person: 'mensaje directo', pager: 'pager' },
+  directMessage: 'mensaje directo',
   states: { open: 'abierto', acknowledged: 'reconocido', resolved: 'resuelto' },
   severities: { info: 'información', warning: 'advertencia', critical: 'crítico' },
   announced: 'Ventana de mantenimiento {id} hasta {until}: no se envían alertas',
@@ -693,13 +687,13 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     mttr: 'Tiempo hasta la resolución',
   },
   node: {
+    cutOff: 'Nodo {node} sin conexión con el clúster',
     online: 'El nodo {node} está en línea otra vez',
     resolved: 'Resuelto: el nodo {node} estuvo fuera de línea {time}',
     affected: 'afecta a {guests}',
     notRunning: '{guests} sin verse en ejecución todavía',
     stopped: '{guests} sin funcionar todavía',
     cephUnavailable: 'Ceph no está disponible',
-    recovered: '{count} en ejecución otra vez',
     recoveredElsewhere: '{guests} en ejecución en otro nodo',
   },
   counts: {

@@ -161,7 +161,7 @@ test("the cluster's authority can stand in for the fingerprint, and the address 
   const file = join(tmpdir(), `quorum-check-${process.pid}.pem`)
   writeFileSync(file, sim.ca)
   onTestFinished(() => rm(file))
-  expect(await check(['--node', sim.endpoints[1]!, '--ca', file], asRoot(sim))).toMatchObject({ code: 0 })
+  expect(await check([sim.endpoints[1]!, '--ca', file], asRoot(sim))).toMatchObject({ code: 0 })
   expect(await check(['--fingerprint', sim.fingerprints[0]!, sim.endpoints[0]!], asRoot(sim))).toMatchObject({
     code: 0,
   })

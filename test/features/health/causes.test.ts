@@ -46,8 +46,8 @@ test('quorum check merges them only for a terminal', async () => {
   const { harness, health } = await openWithTwoCauses()
   await health()
   const reading = await surveyCluster(harness.proxmox, () => {})
-  const terminal = judgeCluster(reading, '9', context, 'terminal')
-  const program = judgeCluster(reading, '9', context, 'program')
+  const terminal = judgeCluster(reading, '9', context, 'by-cause')
+  const program = judgeCluster(reading, '9', context, 'none')
 
   expect([terminal.findings.length, program.findings.length]).toEqual([2, 5])
   expect(terminal.findings[0]!.text).toBe('app100 and app101 have no backup. `/pve backup run vmids:100,101`')

@@ -5,7 +5,7 @@ import { choices } from '../../../src/core/cards/choices.ts'
 import { arg, describeArg } from '../../../src/core/values/args.ts'
 import { countGuests } from '../../../src/features/health/status-lines.ts'
 import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
-import { titleForPager } from '../../../src/features/incidents/cards/incident-title.ts'
+import { incidentTitle } from '../../../src/features/incidents/cards/incident-title.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
@@ -90,5 +90,7 @@ test('its incident says who has acknowledged it, and a pager keeps the released 
   for (const line of ['status', 'down', 'incident list']) expect(await say(line)).toContain('acknowledged by operator')
 
   const context = createRenderContext(strings, harness.access, { language: 'en', tz: 'UTC' })
-  expect(titleForPager(await watched.only(), context)).toBe('Node pve1 offline: 1 VM affected, 1 recovered')
+  expect(incidentTitle(await watched.only(), context)).toBe(
+    'Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere',
+  )
 })

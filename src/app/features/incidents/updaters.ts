@@ -85,21 +85,21 @@ export function createIncidentUpdater(
     expectations: () => expectations.list(cluster),
     // An event that a running job expected is posted as a reply to that job instead of opening an incident.
     async showExpected({ job, shown: { card, ...place } }, event) {
+      if (isImplied(event)) return
+
       const context = createRenderContext(strings, access, { ...place, tz: config.oncall.tz })
       const message = expectedEventCard(await omitDowntimeInDrill(event, () => runtime.runs.record(job)), context)
       const step = findStep(event)
-      // The start and end of a step, such as fencing a node, share a topic, and users only see a topic's last reply. A
-      // redundant event is only shown to scripts.
+      // The start and end of a step, such as fencing a node, share a topic, and users only see a topic's last reply.
       const reply: Reply = { ...message, job, thread: place.thread }
       if (step) reply.topic = `${card}.${job}.${makeId(step.subject)}`
-      if (isImplied(event)) reply.isForPrograms = true
 
       // Rank a step's end higher, so that a start that is posted again after a crash can't replace it.
       const order = step?.isEnd ? CardStage.final + 1 : CardStage.final
       const key = `${card}.${job}.${makeId(event.key)}`
       const record = await runtime.runs.record(job)
       const audience = record ? audienceOf(record) : { cluster }
-      // On Slack and Discord, `routeReply` makes the replies of one topic share a message, and drops those for scripts.
+      // On Slack and Discord, `routeReply` makes the replies of one topic share a message.
       const routed = routeReply({ ...place, key, order, audience, message: reply })
       if (routed) await outbox.put(routed)
     },

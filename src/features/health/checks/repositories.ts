@@ -25,12 +25,12 @@ const unsubscribed = defineFindingKind({
   fixMany,
   en: {
     says: '{node} uses an enterprise repository without an active subscription, so its updates fail.',
-    saysOfCause: 'Updates fail on {names}: enterprise repository without a subscription.',
+    saysOfMany: 'Updates fail on {names}: enterprise repository without a subscription.',
     button: 'Use no-subscription',
   },
   es: {
     says: '{node} usa un repositorio enterprise sin suscripción activa, así que sus actualizaciones fallan.',
-    saysOfCause: 'Las actualizaciones fallan en {names}: repositorio enterprise sin suscripción.',
+    saysOfMany: 'Las actualizaciones fallan en {names}: repositorio enterprise sin suscripción.',
     button: 'Usar no-subscription',
   },
 })

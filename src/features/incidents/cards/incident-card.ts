@@ -36,14 +36,7 @@ import { findCurrentOutageEvent, followsGuests, isOutage } from '../outage.ts'
 import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
 import { describeFailedBackups } from './failed-backups.ts'
 import { findSighting, formatGuestSentence, getGuestName, joinSentences } from './guest-sentences.ts'
-import {
-  causeText,
-  formatIsoTime,
-  notificationText,
-  plainNotificationText,
-  type RenderContext,
-  toMessageEvent,
-} from './incident-lines.ts'
+import { causeText, formatIsoTime, notificationText, type RenderContext, toMessageEvent } from './incident-lines.ts'
 import { describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
 import { incidentTitle, titleWithAck } from './incident-title.ts'
 
@@ -61,9 +54,8 @@ type CardBody = { sentences: Sentence[]; log: string[]; fields: Field[]; actions
  * buttons.
  */
 export function incidentCard(incident: Incident, context: RenderContext): Message {
-  const card = wholeIncidentCard(incident, context)
-  if (card.log) {
-    card.isLogForPrograms = true
+  const { log, ...card } = wholeIncidentCard(incident, context)
+  if (log) {
     card.actions = [...(card.actions ?? []), commandButton(toShowLine(incident), context.strings.incidents.showLog)]
   }
   return moveAdviceLast(card, context)
@@ -73,9 +65,8 @@ export function incidentCard(incident: Incident, context: RenderContext): Messag
 export const toShowLine = ({ id }: Incident): string => `incident show ${id}`
 
 /**
- * Adds an `abridged` layout for human readers, in which nothing comes between "What to do" and the buttons. Chats print
- * detail fields after all other fields, so we turn the details into a line of the text instead. API clients still get
- * the original fields.
+ * Rearranges the card so that nothing comes between "What to do" and the buttons. Chats print detail fields after all
+ * other fields, so we turn the details into a line of the text instead.
  */
 function moveAdviceLast(card: Message, { strings }: RenderContext): Message {
   const { next, action } = strings.ha.outlook.labels
@@ -86,16 +77,19 @@ function moveAdviceLast(card: Message, { strings }: RenderContext): Message {
   const facts = fields.filter((field) => field.weight !== 'detail' && !advice.includes(field))
   const details = fields
     .filter(({ weight }) => weight === 'detail')
-    .map(({ name, value, short = value }) => `${name}: ${short.replaceAll('\n', '; ')}`)
-  return { ...card, abridged: { text: `${text}\n${details.join(' · ')}`.trim(), fields: [...facts, ...advice] } }
+    .map(({ name, value }) => `${name}: ${value.replaceAll('\n', '; ')}`)
+  return { ...card, text: `${text}\n${details.join(' · ')}`.trim(), fields: [...facts, ...advice] }
 }
 
-/** Renders every part of the card, including the log, for `incident show`. */
+/**
+ * Renders every part of the card, including the log, with each detail in a field of its own. `incident show` shows all
+ * of it, while `status` and push notifications pick their parts from it.
+ */
 export function wholeIncidentCard(incident: Incident, context: RenderContext): Message {
   const card: Message = { title: titleWithAck(incident, context), state: incidentCardState(incident) }
   // Attach the event, the incident's ID and its state as structured data for clients of the chat's API.
   const event = mainEvent(incident)
-  if (event) Object.assign(card, toMessageEvent(event))
+  if (event) card.event = toMessageEvent(event)
   if (incident.isNotice) return card
   card.incident = incident.id
   card.incidentState = incident.state
@@ -295,13 +289,11 @@ function listResponseFields(incident: Incident, context: RenderContext): Field[]
   const state = { name: labels.state, value: describeState(incident, context) }
   const notifications = listNewestNotifications(incident)
   const value = notifications.map((notification) => notificationText(notification, context)).join('\n')
-  const short = notifications.map((notification) => plainNotificationText(notification, context)).join('\n')
   // Show this field prominently during a power cut, because the channel needs to see whether anyone was woken up before
   // the cluster shuts down.
   const notified = isPowerCut(incident)
     ? buildOncallField(incident, value, context)
     : asDetail({ name: labels.told, value })
-  if (short !== value) notified.short = short
   return [
     incident.state === 'open' ? asDetail(state) : state,
     { name: labels.handover, value: describePendingHandover(incident, context) },

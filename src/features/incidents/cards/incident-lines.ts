@@ -90,18 +90,18 @@ function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[],
   if (verdict) return { ...verdictMessage(verdict, context), incident: incident.id }
 
   const message: Message = {
-    title: first.told ? plainNotificationText(first.told, context) : entryText(first, incident, context),
+    title: entryText(first, incident, context),
     state: event ? chooseLineState(event) : 'info',
   }
   if (!incident.isNotice) message.incident = incident.id
   if (!event) return message
-  Object.assign(message, toMessageEvent(event))
+  message.event = toMessageEvent(event)
 
   // A reply that many events share shows their count, and lists them in its log.
   const count = entries.at(-1)?.crowd ?? 1
   if (count > 1) {
     message.title = describeSharedLine(event, count, incident, context)
-    if (message.event) message.event.guests = entries.flatMap((entry) => entry.event?.guest ?? [])
+    message.event.guests = entries.flatMap((entry) => entry.event?.guest ?? [])
     message.log = entries.slice(0, maxLogLines).map((entry) => entryText(entry, incident, context))
     if (count > maxLogLines) message.log.push(andMore(count - maxLogLines, context.language))
     return message
@@ -127,34 +127,18 @@ function chooseLineState(event: IncidentEvent): State {
   return event.severity === 'critical' ? 'failed' : 'warning'
 }
 
-/** The event kinds that aren't part of the API contract for `Message.event`, so their messages only have a text. */
-const textOnlyKinds: ReadonlySet<string> = new Set([
-  'guest.running',
-  'guest.unmanaged',
-  'node.boot-stalled',
-  'node.booted',
-  'lrm.back',
-  'master.back',
-  'task.done',
-  'backup.done',
-  'replication.done',
-])
-
-/**
- * Builds a message's machine-readable `event` property. Returns `{}` for kinds that the API contract doesn't include.
- */
-export function toMessageEvent(event: IncidentEvent): Pick<Message, 'event'> {
+/** Builds a message's machine-readable `event` property. */
+export function toMessageEvent(event: IncidentEvent): NonNullable<Message['event']> {
   const { kind, cluster, severity, node, guest, from, to, at } = event
-  if (textOnlyKinds.has(kind)) return {}
   const fields = Object.entries({ severity, node, guest, from, to, at }).filter(([, value]) => value !== undefined)
-  return { event: { kind, cluster, ...Object.fromEntries(fields) } }
+  return { kind, cluster, ...Object.fromEntries(fields) }
 }
 
 /** Builds the message for a single event that doesn't belong to an incident. */
 export const eventCard = (event: IncidentEvent, context: RenderContext): Message => ({
   title: eventText(event, { affected: [] }, context),
   state: 'info',
-  ...toMessageEvent({ ...event, severity: 'info' }),
+  event: toMessageEvent({ ...event, severity: 'info' }),
 })
 
 /**
@@ -278,40 +262,27 @@ function describeAct({ kind, by, from, to = '', handover, text, until }: Act, co
 
 const chatNames: Readonly<Record<string, string>> = { slack: 'Slack', discord: 'Discord' }
 
-/**
- * Describes a notification in wording meant for users. Message fields and exports keep using `notificationText`,
- * because scripts parse them.
- */
-export function plainNotificationText(
+/** Describes who was notified and how, or why that failed. */
+export function notificationText(
   notification: Notification,
   context: Pick<RenderContext, 'strings' | 'language'> & Partial<Pick<RenderContext, 'nameOf'>>,
 ): string {
-  const { how, to, result, detail } = notification
-  const texts = context.strings.incidents.toldPlainly
+  const { how, to, result, detail, problem } = notification
+  const texts = context.strings.incidents.told
+  if (isPushService(how)) return describePush({ to, service: how, problem }, context.language)
 
-  if (how === 'pager' && result === 'delivered') {
-    // For a delivery to the pager, `detail` is the action that we sent.
+  if (how === 'pager') {
+    // `detail` is the action that we sent, followed by the error if it failed.
+    if (result === 'failed') return interpolate(texts.pagerFailed, { detail: detail ?? context.strings.common.unknown })
     if (detail === 'acknowledge') return texts.pagerAcknowledged
     return detail === 'resolve' ? texts.pagerResolved : texts.pager
   }
-  if (how !== 'person' || detail !== undefined) return notificationText(notification, context)
 
   // Split a recipient such as `ana (slack)` into name and platform. A user without a name is stored as their account.
-  const [, person = to, platform] = /^(.*) \((slack|discord|web)\)$/.exec(to) ?? []
+  const [, person = to, platform = ''] = /^(.*) \((slack|discord|web)\)$/.exec(to) ?? []
   const who = context.nameOf?.(person) ?? person
   if (result === 'failed') return interpolate(texts.failed, { who })
-  if (platform === undefined) return notificationText(notification, context)
-  return platform === 'web'
-    ? interpolate(texts.web, { who })
-    : interpolate(texts.chat, { who, chat: chatNames[platform]! })
-}
 
-export function notificationText(
-  { how, to, result, detail, problem }: Notification,
-  { strings, language }: Pick<RenderContext, 'strings' | 'language'>,
-): string {
-  if (isPushService(how)) return describePush({ to, service: how, problem }, language)
-
-  const text = interpolate(strings.incidents.told[result], { to, how: strings.incidents.how[how] })
-  return detail === undefined ? text : `${text}: ${detail}`
+  const chat = chatNames[platform]
+  return chat ? interpolate(texts.chat, { who, chat }) : interpolate(texts.web, { who })
 }

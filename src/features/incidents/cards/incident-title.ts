@@ -19,12 +19,6 @@ import { affectedTitle, eventText, plural, type RenderContext } from './incident
 import { describeFailedNode } from './incident-outlook.ts'
 import { describeStorageLoss } from './storage-loss.ts'
 
-/** Returns the title, such as `Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere`. */
-export function incidentTitle(incident: Incident, context: RenderContext): string {
-  const guests = countGuests(listRecovered(incident), context)
-  return buildTitle(incident, interpolate(context.strings.incidents.node.recoveredElsewhere, { guests }), context)
-}
-
 /**
  * Returns the title plus who has acknowledged the incident, so that colleagues see immediately that someone is on it.
  * Used for the chat message, and for lists that have no other place for the state.
@@ -37,18 +31,10 @@ export function titleWithAck(incident: Incident, context: RenderContext): string
 }
 
 /**
- * Returns the title for the pager, such as `Node pve1 offline: 1 recovered`. It keeps the wording of earlier releases,
- * because pager rules may match it.
+ * Returns the title for the incident's type and state, such as
+ * `Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere`.
  */
-export function titleForPager(incident: Incident, context: RenderContext): string {
-  const count = listRecovered(incident).length
-  return buildTitle(incident, interpolate(context.strings.incidents.node.recovered, { count }), context)
-}
-
-const listRecovered = ({ affected }: Incident): AffectedGuest[] => affected.filter(({ state }) => state === 'running')
-
-/** Picks the title for the incident's type and state. `recoveredText` is how a node's title counts recovered guests. */
-function buildTitle(incident: Incident, recoveredText: string, context: RenderContext): string {
+export function incidentTitle(incident: Incident, context: RenderContext): string {
   const { more } = context.strings.incidents
   const event = mainEvent(incident)
   const eventLine = event ? eventText(event, incident, context) : incident.subject
@@ -64,7 +50,7 @@ function buildTitle(incident: Incident, recoveredText: string, context: RenderCo
   if (isCephIncident(incident)) return cephTitle(incident, context)
   if (isFaultIncident(incident)) return faultIncidentTitle(incident, context)
   if (incident.state === 'resolved') return buildResolvedTitle(incident, line, context)
-  if (event?.kind === 'node.lost') return buildNodeTitle(incident, line, recoveredText, context)
+  if (event?.kind === 'node.lost') return buildNodeTitle(incident, line, context)
   if (isOutage(incident)) return buildOutageTitle(incident, context)
 
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
@@ -105,15 +91,8 @@ function buildOutageTitle(incident: Incident, context: RenderContext): string {
   return `${line}; ${interpolate(context.strings.incidents.node.affected, { guests: countGuests(down, context) })}`
 }
 
-/**
- * Builds the title for a lost node. Even one that is merely cut off is "offline", because pager rules may match that.
- */
-function buildNodeTitle(
-  incident: Incident,
-  offlineTitle: string,
-  recoveredText: string,
-  context: RenderContext,
-): string {
+/** Builds the title for a lost node. `eventLine` is the text of the event that reported the loss. */
+function buildNodeTitle(incident: Incident, eventLine: string, context: RenderContext): string {
   const { node: titles } = context.strings.incidents
   const down = guestsStillDown(incident)
   const guests = countGuests(down, context)
@@ -129,11 +108,16 @@ function buildNodeTitle(
     return down.length === 0 ? online : `${online}: ${interpolate(template, { guests })}`
   }
 
+  const recovered = incident.affected.filter(({ state }) => state === 'running')
   const counts: string[] = []
   if (down.length > 0) counts.push(interpolate(titles.affected, { guests }))
   if (cephOutageOf(incident)) counts.unshift(titles.cephUnavailable)
-  else if (listRecovered(incident).length > 0) counts.push(recoveredText)
-  return counts.length === 0 ? offlineTitle : `${offlineTitle}: ${counts.join(', ')}`
+  else if (recovered.length > 0)
+    counts.push(interpolate(titles.recoveredElsewhere, { guests: countGuests(recovered, context) }))
+
+  // A node that still answers us is running, so the person on call should look at its network rather than its power.
+  const loss = node.isCutOff ? interpolate(titles.cutOff, { node: node.name }) : eventLine
+  return counts.length === 0 ? loss : `${loss}: ${counts.join(', ')}`
 }
 
 /**

@@ -54,15 +54,15 @@ function buildReplies(incident: Incident, entries: TimelineEntry[], { target, re
     // which is edited as more events arrive.
     const entry = entries.findLast((candidate) => candidate.line === line)!
     const isSharedLine = entry.crowd !== undefined
+    // Skip a reply that another one implies, such as "A vote is back" next to "pve1 is back". The timeline keeps it.
+    if (entry.event && !isSharedLine && isImplied(entry.event)) return []
+
     const reply: Reply = { ...message, thread }
 
     // Give the start and end of one process the same topic, so that "pve1 is fenced" replaces "Fencing pve1" in the
     // chat.
     const firstLine = findFirstLine(entry, incident.timeline)
     if (firstLine !== undefined) reply.topic = `${thread}.${firstLine}`
-    // Hide replies that are implied by another one, such as "A vote is back" next to "pve1 is back". `routeReply` drops
-    // them everywhere except in the web chat, which keeps them for API clients.
-    if (entry.event && !isSharedLine && isImplied(entry.event)) reply.isForPrograms = true
 
     const key = `${thread}.${line}`
     // A reply's `order` is the `seq` of its newest entry, so an edit always wins over an earlier version.

@@ -21,7 +21,7 @@ import {
 } from '../../../engine/store/queues.ts'
 import type { Keyspace } from '../../../engine/store/record-crypto.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
-import { titleForPager } from '../cards/incident-title.ts'
+import { incidentTitle } from '../cards/incident-title.ts'
 import { escalationSeverity } from '../faults/urgency.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import { findMaintenance } from '../maintenance.ts'
@@ -195,7 +195,7 @@ export class PagerSync {
     return {
       action,
       dedupKey: makeDedupKey(id, key),
-      summary: `${cluster}: ${timestampsAsText(titleForPager(incident, this.#options.renderContext))}`,
+      summary: `${cluster}: ${timestampsAsText(incidentTitle(incident, this.#options.renderContext))}`,
       source: cluster,
       severity: escalationSeverity(incident),
       timestamp: openedAt,

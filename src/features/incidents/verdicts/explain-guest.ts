@@ -11,13 +11,11 @@
  */
 
 import { findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
-import { describePower } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import type { WithStrings } from '../../../cluster/guests/guest-command.ts'
 import { findManaged, type HaSnapshot, readHa, sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
-import { describeFormerState } from '../../../cluster/hosts/former-fields.ts'
 import { isOwnGuest } from '../../../cluster/hosts/own-place.ts'
 import { readBootingNodes, withoutAwaitedLrms } from '../../../cluster/nodes/booting-nodes.ts'
 import type { Answer } from '../../../core/command.ts'
@@ -31,7 +29,7 @@ import type { Guest } from '../../../proxmox/port.ts'
 import { describeAnswers } from '../../watch/signals/describe.ts'
 import { findVerdict } from '../../watch/signals/signals.ts'
 import { guestsStillDown } from '../affected.ts'
-import { createRenderContext, type RenderContext } from '../cards/incident-lines.ts'
+import { createRenderContext } from '../cards/incident-lines.ts'
 import { listScreenCommands } from '../cards/screen-buttons.ts'
 import { explainFault, explainSilence } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
@@ -108,21 +106,17 @@ async function explainSubject(
   // Build the general reply. For a guest that is gone, unknown or stopped, there is little to add to it.
   const fullFacts = await withQuorumFacts(context, facts, subject.vmid)
   const card = await describeWithJob(context, clusterFacts, subject, fullFacts)
-  if (!subject.guest || status === 'unknown') return card
-
-  const guest = { ...subject.guest, status }
-  const stateFields = listStateFields(guest, facts, renderContext)
-  if (status === 'stopped') return appendFields(card, stateFields)
+  if (!subject.guest || status === 'unknown' || status === 'stopped') return card
 
   // The guest is on, so check whether it responds to our probes ("signals").
+  const guest = { ...subject.guest, status }
   const signals = await services.signals?.read(context.cluster)
   const verdict = findVerdict(signals, subject.sid, guest.uptime)
   const isSilent = verdict !== undefined && isSilence(judgeGuest({ ...guest, signal: verdict.signal }))
   // If Proxmox shows a failure, such as a lost disk or network, report that rather than the silence it causes.
   if (isSilent && !showsFailure(card, facts)) return explainSilence(guest, verdict, incidents, renderContext)
 
-  const fullCard = appendFields(card, [...describeAnswers(signals, guest, caller), ...stateFields])
-  return appendScreenButtons(fullCard, subject.sid, context)
+  return appendScreenButtons(appendFields(card, describeAnswers(signals, guest, caller)), subject.sid, context)
 }
 
 /** Returns the guest's node if an open incident about that node lists the guest as down. */
@@ -150,12 +144,6 @@ async function withQuorumFacts(context: Context, facts: WhyFacts, vmid: number):
   await namePeople(named, context)
 
   return { ...named, isOwn: isOwnGuest(context.services.power.findOwnPlace(context.cluster), vmid) }
-}
-
-/** Returns a field with the guest's power state and node, unless the request for its status got no response. */
-function listStateFields(guest: Guest, facts: WhyFacts, { strings, language }: RenderContext): Field[] {
-  if (facts.guest?.isSilent) return []
-  return [describeFormerState({ state: describePower(guest, strings), node: guest.node }, language)]
 }
 
 const showsFailure = (card: Answer, { unpluggedNics, nicsWithoutBridge }: WhyFacts): boolean =>

@@ -9,7 +9,7 @@ import { defineTexts, defineTranslation, interpolate, type Language } from '../.
 import { type Action, commandButton, type Field, type Message, optionalField } from '../../../../core/message.ts'
 import type { Strings } from '../../../../core/ports.ts'
 import { formatDuration } from '../../../../core/time.ts'
-import { notificationText, plainNotificationText } from '../../cards/incident-lines.ts'
+import { notificationText } from '../../cards/incident-lines.ts'
 import type { Notification } from '../../incidents.ts'
 import { serviceNames } from '../push/describe-push.ts'
 import type { PushMessage } from '../push/push.ts'
@@ -77,18 +77,13 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
 
   const methods: NotifyMethod[] = request.accounts.length > 0 ? ['person', ...request.services] : [...request.services]
   const results = methods.map((how) => ({ how, result: findResult(how, page) }))
-  const describeDelivery = (describe: typeof notificationText): string =>
-    results
-      .map(({ how, result }) => (result ? describe(result, context) : describeUnconfirmed(how, person, context)))
-      .join('\n')
+  const deliveries = results.map(({ how, result }) =>
+    result ? notificationText(result, context) : describeUnconfirmed(how, person, context),
+  )
   const fields: Field[] = [
     ...optionalField(strings.reason, quoteReason(request, context.language)),
     ...optionalField(strings.incident, request.incident?.titles[context.language]),
-    {
-      name: strings.delivery,
-      value: describeDelivery(notificationText),
-      short: describeDelivery(plainNotificationText),
-    },
+    { name: strings.delivery, value: deliveries.join('\n') },
   ]
 
   const hasFailed = results.every(({ result }) => result?.result === 'failed' && !result.problem?.isRetried)
@@ -131,7 +126,7 @@ function findResult(method: NotifyMethod, { notifications }: PageState): Notific
 }
 
 function describeUnconfirmed(method: NotifyMethod, to: string, { language, strings }: RenderContext): string {
-  const how = method === 'person' ? strings.incidents.how.person : serviceNames[method]
+  const how = method === 'person' ? strings.incidents.directMessage : serviceNames[method]
   return interpolate(texts[language].unconfirmed, { to, how })
 }
 

@@ -9,7 +9,7 @@ import type { Severity } from '../../../../core/cluster-events.ts'
 import type { Message } from '../../../../core/message.ts'
 import type { Identity } from '../../../../core/roles.ts'
 import { timestampsAsText } from '../../../../core/time.ts'
-import { incidentCard } from '../../cards/incident-card.ts'
+import { wholeIncidentCard } from '../../cards/incident-card.ts'
 import type { RenderContext } from '../../cards/incident-lines.ts'
 import { escalationSeverity } from '../../faults/urgency.ts'
 import { type Incident, type Incidents, isOngoing } from '../../incidents.ts'
@@ -52,7 +52,7 @@ export async function readIncidentSubject(
   return {
     isWaiting: isCurrent && (await isResponder(person, incident.cluster, directory)),
     async write() {
-      const card = incidentCard(incident, await renderContextOf(person))
+      const card = wholeIncidentCard(incident, await renderContextOf(person))
       return toPushMessage(card, incident, escalationSeverity(incident))
     },
     record: (notification) => incidents.recordNotification(id, notification),
