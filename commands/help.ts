@@ -6,7 +6,7 @@
  */
 import { z } from 'zod'
 import { glanceAtSite } from '../src/cluster/guests/site-advice.ts'
-import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
+import { answer, defineCommand } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
 import { hasSecondNode } from '../src/core/evidence/second-node.ts'
 import { any, type RoleScope, roles } from '../src/core/roles.ts'
@@ -229,18 +229,15 @@ export default defineCommand({
       inPools,
     }
 
-    // Without a topic, chat users get the first page with its buttons, and API clients get the list of all commands.
     if (args.command === undefined) {
-      const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
       const maySeeCluster = cluster !== '' && role !== undefined
       const site = maySeeCluster ? await glanceAtSite(proxmox, signal) : undefined
       // A single host without guests is probably the start of a new cluster, so it gets the cluster's buttons.
       const isLoneHost = site !== undefined && !hasSecondNode(site.nodes) && site.guests.length > 0
 
-      const page = invite(firstPage(context, isLoneHost ? loneHostSteps : clusterSteps))
+      const page = withInvitation(firstPage(context, isLoneHost ? loneHostSteps : clusterSteps), services, language)
       // Add a button for the next step in setting up the site, if there is one.
-      const pageWithNextStep = site ? await withNextStep(page, { proxmox, cluster, services, caller }) : page
-      return abridge(invite(allCommands(context)), pageWithNextStep)
+      return answer(site ? await withNextStep(page, { proxmox, cluster, services, caller }) : page)
     }
 
     // Strip the slash command's prefix, so that `help /pve vm create` works too.
@@ -248,25 +245,17 @@ export default defineCommand({
     const wantsAll = parseChoice(['all'], tokens.at(-1)?.text ?? '') !== undefined
     if (wantsAll) tokens.pop()
     if (tokens.length === 0) return answer(allCommands(context))
-
-    // Without `all`, chat users get the `short` page and API clients get the complete one (`for-programs`).
-    const answerWith = (buildPage: (extent: HelpLength) => Answer): Plan =>
-      wantsAll ? answer(buildPage('whole')) : abridge(buildPage('for-programs'), buildPage('short'))
+    const length: HelpLength = wantsAll ? 'whole' : 'short'
 
     // The topic is a group, scheduling or a single command, in that order.
     const topic = tokens.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(topic)?.name
-    if (group !== undefined) return answerWith((extent) => aboutGroup(group, extent, context))
+    if (group !== undefined) return answer(aboutGroup(group, length, context))
 
     if (atTopicPattern.test(topic)) return answer(aboutAt(context))
 
     const match = services.catalogue.findExact(tokens)
     if (!match) throw new UserError('unknown-command', { given: topic.slice(0, 80) })
-    return answerWith((extent) => aboutCommand(match.entry, extent, context))
+    return answer(aboutCommand(match.entry, length, context))
   },
 })
-
-/** Combines two versions of a reply. Chat users see the short one, and API clients still get the full content. */
-function abridge(full: Answer, { title, actions = [], ...abridged }: Answer): Plan {
-  return answer({ ...full, title, actions, abridged })
-}

@@ -71,8 +71,7 @@ export default defineCommand({
       async act() {
         // `retry` returns `undefined` unless the job failed or was cancelled.
         const newJob = await services.jobs.retry(job.id, caller.identity)
-        if (!newJob && job.state === 'warning')
-          throw userError('ended-with-warning', { job: job.id }).withCode('not-ended')
+        if (!newJob && job.state === 'warning') throw userError('ended-with-warning', { job: job.id })
         if (!newJob) throw new UserError('not-ended', { job: job.id })
         return { state: 'ok', title, text: translate('again', { id: shortJobId(newJob.id) }), job: newJob.id }
       },

@@ -16,6 +16,11 @@ import type { TimestampStyle } from './time.ts'
 export interface Message {
   title: string
   state: State
+  /**
+   * Set if the card asks what a free-text message meant. An `offer` proposes commands, and a `question` asks about a
+   * word. Nothing has run yet, so the state is `waiting`. The first paragraph of `text` says so and names the commands.
+   */
+  kind?: 'offer' | 'question'
   text?: string
   /** Text written by a user. It is shown verbatim, and never interpreted as markup, a mention or a command. */
   quote?: string
@@ -51,7 +56,7 @@ export interface Message {
   error?: MessageError
   /**
    * The ID of the card that replaces this one. For example, a job's card replaces the offer after a user types "yes".
-   * Users only see the new card, but we keep this one because API clients expect a reply to every message.
+   * The chat shows only the new card.
    */
   replacedBy?: string
   /** On the card of a change, who requested it and with which command. */
@@ -129,18 +134,8 @@ export interface MessageError {
   isForPrograms?: true
 }
 
-/** The error code of a card that suggests which commands a free-text message may have meant. */
-export const offerCode = 'unknown-command-near'
-
-/** The error code of a card that asks what a word in a free-text message means. */
-export const questionCode = 'unknown-meaning'
-
-/**
- * Returns whether the card asks the user to clarify their message. API clients see such a card as `refused`, since
- * nothing was done, but the chat shows it as a question.
- */
-export const asksBack = ({ error }: Pick<Message, 'error'>): boolean =>
-  error?.code === offerCode || error?.code === questionCode
+/** Returns whether the card asks the user to clarify their message. */
+export const asksBack = ({ kind }: Pick<Message, 'kind'>): boolean => kind !== undefined
 
 /**
  * The state of a card. `waiting` means that it is waiting for a confirmation, an approval or some other action by a
@@ -164,7 +159,7 @@ export const stateIcons: Record<State, string> = {
 /** Determines a card's icon and colour. */
 export type Appearance = State | 'offer' | 'acknowledged'
 
-type AppearanceFields = Pick<Message, 'state' | 'error' | 'incidentState' | 'countdownEndsAt'>
+type AppearanceFields = Pick<Message, 'state' | 'kind' | 'incidentState' | 'countdownEndsAt'>
 
 /**
  * Returns how a card should look. An acknowledged incident still looks urgent during a shutdown countdown, because

@@ -14,14 +14,14 @@ import { answerCardKey, originalCard, replyCardKey } from '../core/cards/card-ke
 import { UserError } from '../core/errors.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Locale } from '../core/language.ts'
-import type { Message } from '../core/message.ts'
+import { asksBack, type Message } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
 import { askClicks } from '../orders/flow/ask-for-role.ts'
 import { decide, resumeAnswered } from '../orders/flow/decisions.ts'
 import { executeOrder, resumeOrder } from '../orders/flow/execute.ts'
-import { refuseOtherObject } from '../orders/form-refusals.ts'
+import { RefusalOnForm, refuseOtherObject } from '../orders/form-refusals.ts'
 import { jobClicks } from '../orders/job.ts'
 import { notifyAfterWait } from '../orders/notify.ts'
 import { readingOnce } from '../orders/read-once.ts'
@@ -178,12 +178,11 @@ async function handleRefusal(
   { typed, order, attempt }: { typed: TypedLine; order: Order | undefined; attempt: UserRequest },
   services: DispatchServices,
 ): Promise<void> {
-  // If the guest is missing because a job is still creating it, mention that job. Keep the original error code, because
-  // scripts that parse the output rely on it.
+  // If the guest is missing because a job is still creating it, mention that job.
   const job = order && (await findCreatingJob(order, refusal, services))
   if (job !== undefined) {
     const notReadyError = new UserError('not-there-yet', { given: String(refusal.values.given), job })
-    return answerError(notReadyError.withCode(refusal.code), attempt, services)
+    return answerError(notReadyError, attempt, services)
   }
 
   // A scheduled change is validated against the cluster's current state. Point that out, as the user may not expect it.
@@ -229,7 +228,9 @@ async function handleSentence(
     }
     case 'card': {
       const { message, cluster, offer } = resolution
-      if (message.error) await auditRefusal(sentenceRequest, { result: message.error.code }, services)
+      // The message wasn't run as typed, so the audit trail says how close it came to a command.
+      const result = message.kind === 'offer' ? 'unknown-command-near' : 'unknown-meaning'
+      if (asksBack(message)) await auditRefusal(sentenceRequest, { result }, services)
       // Record the time, because VMIDs get reused and an old button mustn't act on a newer guest with the same ID.
       const seenAtSeconds =
         cluster === undefined
@@ -295,6 +296,11 @@ async function handleClick(click: Click, services: DispatchServices): Promise<vo
     if (handler.isRepeatable) await handler.take()
     else await services.once({ card, who: identity, target, line: handler.line, action }, handler.take)
   } catch (thrown) {
+    if (thrown instanceof RefusalOnForm) {
+      const path = tryReadLine(attempt.line, services.catalogue)?.entry.path
+      return await auditRefusal(attempt, { path, result: thrown.code }, services)
+    }
+
     // If the button's command already has a progress card, put the error on that card, or it would show progress
     // forever.
     const commandCard = await findCommandCard()

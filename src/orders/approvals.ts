@@ -12,7 +12,7 @@
 
 import { copyCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
-import { type AbridgedPlan, abridgePlan, type Summarized } from '../core/cards/plan-summary.ts'
+import { abridgePlan, type PlanDescription, type Summarized } from '../core/cards/plan-summary.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
 import { interpolate, type Language } from '../core/language.ts'
@@ -89,11 +89,11 @@ export async function askToConfirm(
   if (remark) sentences.unshift(remark)
   const agree: Action = { ...confirmButton(order, plan, services), plan: pending.plan! }
   const cancel: Action = { id: 'cancel', label: actions.cancel }
+  const { text: summary, fields } = describePlanToRequester(order, plan, services)
   const message: Message = {
     title: plan.title,
     state: 'waiting',
-    text: sentences.join('\n'),
-    fields: [...dueFields(order), ...planFields(plan, strings)],
+    fields: [...dueFields(order), ...fields],
     actions: [agree, cancel],
   }
 
@@ -101,34 +101,33 @@ export async function askToConfirm(
   if (needsTypedName(order, plan, services)) {
     const name = await findTargetName(order, plan, services)
     pending.nameToType = name
-    message.text += `\n${interpolate(common.soloNameText, { name })}`
+    sentences.push(interpolate(common.soloNameText, { name }))
     message.form = { id: order.card, fields: [nameField(name, strings)] }
     message.actions = [{ ...agree, id: 'form.submit' }, cancel]
   }
 
-  const abridged = abridgeQuestion(order, plan, services)
-  if (abridged) {
-    // If we are asking again, put the reason for that before the summary.
-    const parts = isChanged || remark || question ? [message.text, abridged.text] : [abridged.text, message.text]
-    message.abridged = { text: parts.join('\n\n').trim(), fields: [...dueFields(order), ...abridged.fields] }
-  }
+  // If we are asking again, put the reason for that before the summary.
+  const request = sentences.join('\n')
+  const paragraphs = isChanged || remark || question ? [request, summary] : [summary, request]
+  message.text = paragraphs.join('\n\n').trim()
 
   await askOnCard(pending, message, services)
   if (hasCountdown) await startCountdown(pending, services)
 }
 
-/**
- * Returns the short version of the plan that the requester sees, or `undefined` if the full plan must be shown. If
- * other users have to approve, the text ends by saying how many.
- */
-export function abridgeQuestion(order: Order, plan: ChangePlan, services: DispatchServices): AbridgedPlan | undefined {
-  const abridged = abridgePlan(plan)
-  const count = approvalsNeeded(order, plan, services)
-  if (!abridged || count === 0 || mayDecideAlone(order, services)) return abridged
+/** Returns a plan's summary with the fields that it doesn't replace, or all fields and no text if there is none. */
+const describePlan = (plan: ChangePlan, strings: Strings): PlanDescription =>
+  abridgePlan(plan) ?? { text: '', fields: planFields(plan, strings) }
 
-  const { common } = services.strings[order.language]
-  const approval = count === 1 ? common.needsApproval : interpolate(common.needsApprovals, { count })
-  return { ...abridged, text: `${abridged.text}\n${approval}` }
+/** Like `describePlan`, but if other users have to approve, a summary ends by saying how many. */
+export function describePlanToRequester(order: Order, plan: ChangePlan, services: DispatchServices): PlanDescription {
+  const strings = services.strings[order.language]
+  const { text, fields } = describePlan(plan, strings)
+  const count = approvalsNeeded(order, plan, services)
+  if (text === '' || count === 0 || mayDecideAlone(order, services)) return { text, fields }
+
+  const approval = count === 1 ? strings.common.needsApproval : interpolate(strings.common.needsApprovals, { count })
+  return { text: `${text}\n${approval}`, fields }
 }
 
 /** Builds the Confirm button. It carries the plan's hash, so that it confirms only this exact plan. */
@@ -269,18 +268,14 @@ function approvalQuestion(pending: PendingOrder, shownOrder: Order, plan: Change
   // Approvers must also know what the requester was told, such as that a backup was refused.
   const text = pending.remark === undefined ? request : `${pending.remark}\n${request}`
 
+  const { text: summary, fields } = describePlan(plan, strings)
+
   const question: Message & { actions: Action[] } = {
     title: plan.title,
     state: 'waiting',
-    text,
-    fields: [...dueFields(shownOrder), ...planFields(plan, strings)],
+    text: `${summary}\n\n${text}`.trim(),
+    fields: [...dueFields(shownOrder), ...fields],
     actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
-  }
-
-  const abridged = abridgePlan(plan)
-  if (abridged) {
-    const shortText = `${abridged.text}\n\n${text}`.trim()
-    question.abridged = { text: shortText, fields: [...dueFields(shownOrder), ...abridged.fields] }
   }
   return question
 }

@@ -2,18 +2,14 @@
  * Shows the user why a submitted form was rejected. Invalid values are reported next to their fields, and the form can
  * be submitted again. Any other error closes the form.
  *
- * The caller throws the error afterwards, so that the dispatcher records it in the audit trail and replies to the
- * click.
+ * The dispatcher records each rejection in the audit trail, and replies to the click unless the form shows the error.
  */
 
-import { replyCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import { UserError } from '../core/errors.ts'
 import { defineTexts } from '../core/language.ts'
-import { formButton, type Message, type MessageError } from '../core/message.ts'
+import { formButton, type Message } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
-import { fixButtons } from '../syntax/labels/fix-buttons.ts'
-import { repairHint, toRefusedLine } from '../syntax/repair-hint.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { describeFaults, fillForm, formCard, formTitle } from './form.ts'
 import { listObjectFaults, objectArgument } from './form-object.ts'
@@ -25,10 +21,21 @@ const texts = defineTexts({
   es: { refused: 'No se cambió nada.', edit: 'Editar' },
 })
 
+/** Thrown in place of a `UserError` that the form's card now shows, so that the user doesn't get it twice. */
+export class RefusalOnForm extends Error {
+  override readonly name = 'RefusalOnForm'
+  readonly code: string
+
+  constructor(refusal: UserError) {
+    super(refusal.message, { cause: refusal })
+    this.code = refusal.code
+  }
+}
+
 /**
  * Rejects the requester's submission if it names another object than the form was filled from, and shows that on the
  * form. Does nothing for any other click.
- * @throws UserError `form-of-other-object`
+ * @throws RefusalOnForm `form-of-other-object`
  */
 export async function refuseOtherObject(
   click: Click,
@@ -48,7 +55,10 @@ export async function refuseOtherObject(
   throw fault
 }
 
-/** Updates a form's card after a rejected submission, by either marking the invalid fields or closing the form. */
+/**
+ * Updates a form's card after a rejected submission, by either marking the invalid fields or closing the form.
+ * @throws RefusalOnForm if it has marked the fields. Otherwise the caller must throw `refusal`.
+ */
 export async function showFormRefusal(
   refusal: UserError,
   click: Click,
@@ -71,10 +81,13 @@ export async function showFormRefusal(
   await keepValidValues(filled, faults, stored, services)
   const form = await formCard(filled, services, { faults })
   await showOnCard(filled, form, CardStage.waiting, services)
-  await postHiddenReply(form.error!, click, filled, services)
+  throw new RefusalOnForm(refusal)
 }
 
-/** Shows an error on a confirmation that asks the user to type the target's name, if the name they entered is wrong. */
+/**
+ * Shows an error on a confirmation that asks the user to type the target's name, if the name they entered is wrong.
+ * @throws RefusalOnForm if the card now shows the error. Otherwise the caller must throw `fault`.
+ */
 export async function showNameFault(
   fault: UserError,
   click: Click,
@@ -87,7 +100,7 @@ export async function showNameFault(
 
   const error = describeFaults([fault], order, services)!
   await services.outbox.put({ ...card, message: { ...card.message, error } })
-  await postHiddenReply(error, click, order, services)
+  throw new RefusalOnForm(fault)
 }
 
 /**
@@ -132,29 +145,4 @@ async function closeForm(filled: Order, pending: PendingOrder, services: Dispatc
   const closed: Message = { title: formTitle(filled, services), state: 'refused', text: refused }
   closed.actions = [formButton(line, edit)]
   await showOnCard(filled, closed, CardStage.decided, services)
-}
-
-/**
- * Replies to the click with a card that is hidden from users, for scripts that wait for a reply to every click. Its
- * later stage also keeps the dispatcher's own error reply, which users would see, from being shown.
- */
-async function postHiddenReply(
-  fault: MessageError,
-  { event, identity, target }: Click,
-  order: Order,
-  services: DispatchServices,
-): Promise<void> {
-  const { catalogue, strings } = services
-  const refused = toRefusedLine(order, catalogue)
-  const repaired = repairHint(fault, refused, catalogue)
-  const actions = fixButtons(repaired, { refused, strings: strings[order.language], own: undefined, catalogue })
-  const answer: Message = {
-    title: formTitle(order, services),
-    state: 'refused',
-    error: repaired.error,
-    actions,
-    replacedBy: order.card,
-  }
-  const destination = { card: replyCardKey(services.hash(event)), thread: order.card, target, onlyTo: identity }
-  await showOnCard({ ...order, ...destination }, answer, CardStage.decided, services)
 }

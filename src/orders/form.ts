@@ -12,7 +12,7 @@ import { approvalClasses, type Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { findGuest } from '../core/guests/find.ts'
 import { defineTexts, interpolate, type Language } from '../core/language.ts'
-import { type FormField, type Message, type MessageError, offerCode } from '../core/message.ts'
+import { asksBack, type FormField, type Message, type MessageError } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
@@ -44,10 +44,10 @@ const texts = defineTexts({
  * present and the command always asks for confirmation anyway. On an offer or an error card the button is meant for
  * editing the values, so it always opens the form.
  */
-export function needsForm(order: Order, { state }: Message, { catalogue }: DispatchServices): boolean {
+export function needsForm(order: Order, card: Message, { catalogue }: DispatchServices): boolean {
   const command = catalogue.commandAt(order.path)
   const isComplete = Object.keys(order.values).length > 0 && listMissingArguments(order, command).length === 0
-  return state === 'refused' || !isComplete || approvalClasses(command).length === 0
+  return card.state === 'refused' || asksBack(card) || !isComplete || approvalClasses(command).length === 0
 }
 
 /** Returns the order with the submitted values merged in. An empty value clears the argument. */
@@ -80,8 +80,8 @@ export async function showForm(order: Order, services: DispatchServices, before?
 }
 
 /**
- * Adds an order's form to a card that asks the user a question. The card must have the order's key. Users see only the
- * form's buttons, but the question's buttons are kept for scripts.
+ * Adds an order's form to a card that asks the user a question. The card must have the order's key. The form's buttons
+ * replace the question's.
  */
 export async function withForm(question: Message, order: Order, services: DispatchServices): Promise<Message> {
   const { title, form, actions = [] } = await formCard(order, services, { faults: [] })
@@ -89,16 +89,8 @@ export async function withForm(question: Message, order: Order, services: Dispat
 
   // The form's title replaces the question's. An offer's title only names the action and can be dropped, but any other
   // title explains what is unclear, so move it into the text.
-  const lines = question.error?.code === offerCode ? [question.text] : [question.title, question.text]
-  const text = lines.filter(Boolean).join('\n')
-  return {
-    ...question,
-    title,
-    text,
-    form: form!,
-    actions: [...(question.actions ?? []), ...actions],
-    abridged: { text, actions },
-  }
+  const lines = question.kind === 'offer' ? [question.text] : [question.title, question.text]
+  return { ...question, title, text: lines.join('\n'), form: form!, actions }
 }
 
 export const formTitle = ({ path, language }: Order, { catalogue }: DispatchServices): string =>

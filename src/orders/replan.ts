@@ -12,7 +12,6 @@
  */
 
 import { type Answer, approvalClasses, type ChangePlan, type RunPlan } from '../core/command.ts'
-import { type Field, forPrograms } from '../core/message.ts'
 import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import { askToConfirm, type ConfirmOptions } from './approvals.ts'
@@ -128,16 +127,15 @@ async function describeMissedPrecautions(job: OrderedJob, services: DispatchServ
 function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): PlannedJob {
   const strings = services.strings[job.language]
   const decisions = job.shows.filter(({ name }) => name === strings.common.decision)
-  const fields = [...dueFields(job), ...planFields(plan, strings), ...decisions]
 
-  // Hide the warnings of a long plan (one with a summary) if the user already saw them when confirming. On a phone they
+  // Omit the warnings of a long plan (one with a summary) if the user already saw them when confirming. On a phone they
   // would push the job's progress off the screen.
-  const isSeenWarning = ({ name }: Field): boolean =>
-    job.isConfirmed === true && 'summary' in plan && name === strings.common.warning
+  const hasSeenWarnings = job.isConfirmed === true && 'summary' in plan
+  const fields = planFields(plan, strings).filter(({ name }) => !hasSeenWarnings || name !== strings.common.warning)
   return {
     payload: plan.job.payload,
     title: plan.running ?? plan.title,
-    shows: fields.map((field) => (isSeenWarning(field) ? forPrograms(field) : field)),
+    shows: [...dueFields(job), ...fields, ...decisions],
     lastingWarnings: listLastingWarnings(plan, job),
     shellLines: listRootShellLines(plan),
     placement: settlePlacement(plan.placement),

@@ -8,7 +8,7 @@
 
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
-import { type Field, type Message, rewriteFields } from '../core/message.ts'
+import type { Field, Message } from '../core/message.ts'
 import type { Identity } from '../core/roles.ts'
 import { putReply } from './audience.ts'
 import type { DispatchServices } from './events.ts'
@@ -70,8 +70,8 @@ async function showNote({ isQuestion, asker, thread, ...place }: NotePlace, serv
     await outbox.put({ ...card, message: { text: common.waitingForProxmox, ...card.message } })
   } else if (isQuestion) {
     const note: Field = { name: common.received, value: common.waitingForProxmox }
-    const addNote = (fields: Field[]): Field[] => [note, ...fields.filter(({ value }) => value !== note.value)]
-    await outbox.put({ ...card, message: rewriteFields(card.message, addNote) })
+    const others = (card.message.fields ?? []).filter(({ value }) => value !== note.value)
+    await outbox.put({ ...card, message: { ...card.message, fields: [note, ...others] } })
   }
 }
 
@@ -82,13 +82,10 @@ async function removeNote({ key, language }: NotePlace, { outbox, strings }: Dis
   if (!card) return
 
   const { message } = card
-  const [firstField] = message.fields ?? []
+  const [firstField, ...otherFields] = message.fields ?? []
   if (message.title === waitingForProxmox) {
     await outbox.put({ ...card, message: { ...message, title: waitEnded, state: 'info' } })
   } else if (firstField?.value === waitingForProxmox) {
-    await outbox.put({
-      ...card,
-      message: rewriteFields(message, (fields) => fields.filter(({ value }) => value !== waitingForProxmox)),
-    })
+    await outbox.put({ ...card, message: { ...message, fields: otherFields } })
   }
 }

@@ -59,8 +59,8 @@ function addReadableValues(strings: Strings, values: Values): Values {
 }
 
 /**
- * Returns the key of the error's text. API clients rely on the code, so `textCode` can select a different wording
- * instead.
+ * Returns the key of the error's text. That is its code, except in an error that an earlier release stored with a job
+ * under a more general code, and with the key in `textCode`.
  */
 function chooseTextCode(error: UserError | Unavailable): string {
   const textCode = error instanceof UserError ? error.values.textCode : undefined

@@ -1,11 +1,11 @@
 /**
- * Builds the short version of a plan, which users read before they confirm or approve it. Scripts and `--explain` get
- * the plan's full fields.
+ * Builds the short version of a plan, which users read before they confirm or approve it. `--explain` shows the
+ * plan's full fields.
  *
  * A summary lists the fields and warnings that it replaces. All others stay visible, so anything that is added to the
  * plan later, such as the cluster's name, can't get lost.
  */
-import type { Abridged, Field } from '../message.ts'
+import type { Field } from '../message.ts'
 
 export interface PlanSummary {
   /** What will happen, with the most important sentence first. */
@@ -20,7 +20,11 @@ export type Summarized<Plan> = Plan & { summary?: PlanSummary }
 
 export const withSummary = <Plan>(plan: Plan, summary: PlanSummary): Summarized<Plan> => ({ ...plan, summary })
 
-export type AbridgedPlan = Required<Pick<Abridged, 'text' | 'fields'>>
+/** What a card that asks about a plan shows of it. */
+export interface PlanDescription {
+  text: string
+  fields: Field[]
+}
 
 /** The maximum length of a summary. A chat platform may truncate a longer text, which would hide the last warnings. */
 const maxTextLength = 1500
@@ -29,7 +33,7 @@ const maxTextLength = 1500
  * Returns the summary together with the warnings and fields that it doesn't replace. Returns `undefined` if the plan
  * has no summary or the text would be too long, in which case users see the full plan.
  */
-export function abridgePlan(plan: Summarized<{ fields: Field[]; warnings: string[] }>): AbridgedPlan | undefined {
+export function abridgePlan(plan: Summarized<{ fields: Field[]; warnings: string[] }>): PlanDescription | undefined {
   const { summary, fields, warnings } = plan
   if (!summary) return undefined
 

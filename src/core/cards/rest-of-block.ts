@@ -1,8 +1,8 @@
 /**
  * When a pasted block of commands stops partway, shows the remaining lines on one card with a button to continue.
  *
- * `orders/waiting/drop-line.ts` drops each line separately, and scripts get a response for each. Users only see the
- * card of the first dropped line, which lists them all. `dialog/blocks/block-buttons.ts` handles the button.
+ * `orders/waiting/drop-line.ts` drops each line separately. The card of the first dropped line lists them all, and
+ * replaces the cards of the others. `dialog/blocks/block-buttons.ts` handles the button.
  */
 import { defineTexts } from '../language.ts'
 import type { Action, Message } from '../message.ts'
@@ -50,13 +50,8 @@ export async function presentRestOfBlock(
   const lines = [order.formLine ?? order.line, ...(await listLinesDroppedWith(order, stores))]
   const text = `${localTexts.rest}\n${listBlockLines(lines)}`
 
-  // Add the new button last, so that scripts find the one that runs only this line in its usual position.
   const continueButton: Action = { id: continueAction, label: localTexts.goOn, style: 'primary' }
-  const actions = [...(dropped.actions ?? []), continueButton]
-  return {
-    message: { ...dropped, text, actions, abridged: { text, actions: [continueButton] } },
-    block: { lines, after: order.follows },
-  }
+  return { message: { ...dropped, text, actions: [continueButton] }, block: { lines, after: order.follows } }
 }
 
 /** Formats command lines as a bulleted list for a card. */

@@ -69,7 +69,7 @@ function findBlockClick(card: Card, click: Click, locale: Locale, services: Disp
     // continued.
     if (click.action === 'confirm') return closeCard(started, { title: strings.repeated, state: 'info' }, services)
 
-    const { actions: _actions, abridged: _abridged, ...messageWithoutButtons } = message
+    const { actions: _actions, ...messageWithoutButtons } = message
     const text = `${interpolate(strings.continued, { who: access.nameOf(click.identity) })}\n${listBlockLines(offer.lines)}`
     await closeCard(started, { ...messageWithoutButtons, text }, services)
   }

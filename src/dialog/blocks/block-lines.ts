@@ -43,8 +43,8 @@ export function toRequest(line: TypedLine, locale: Locale, services: DispatchSer
 }
 
 /**
- * Marks a line as not run. This reply is only meant for API clients, because users already see the explanation for the
- * whole block on the card `shownCard`.
+ * Marks a line as not run. The chat shows the card `shownCard` in place of this reply, because that explains the whole
+ * block. The reply still records the line's outcome, for a redelivery and for the lines that follow it.
  */
 export async function answerAsNotRun(
   request: UserRequest,

@@ -10,7 +10,6 @@
 import { answerCardKey } from '../../core/cards/card-keys.ts'
 import { conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
 import type { Locale } from '../../core/language.ts'
-import { offerCode } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { writeLine } from '../../syntax/write-line.ts'
@@ -71,8 +70,9 @@ export async function rememberClick(clicked: Click, { language }: Locale, servic
   const card = await services.outbox.find(clicked.card)
   const button = card?.message.actions?.find(({ id }) => id === clicked.action)
   const line = button?.line
-  // Of a proposal's command buttons, only the `primary` one runs the proposed command. The others are alternatives.
-  const isOnlyOffer = card?.message.error?.code === offerCode && (line === undefined || button?.style === 'primary')
+  // An offer's other command buttons are alternatives to the proposed command.
+  const isAboutProposal = line === undefined || button?.id === 'confirm' || button?.style === 'primary'
+  const isOnlyOffer = card?.message.kind === 'offer' && isAboutProposal
   if (!card || (line === undefined && !isOnlyOffer)) return
 
   const commandDetails = isOnlyOffer ? {} : { sentence: line, line, cluster: card.cluster || undefined, language }

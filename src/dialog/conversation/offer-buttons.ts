@@ -3,8 +3,8 @@
  * shows what would change and asks whether that is what the user meant.
  *
  * The `confirm` action accepts the plan on the card, so the command doesn't ask again unless the plan has changed or
- * expired. The `run.` action is for API clients and for commands that weren't planned. It just runs the command, which
- * then asks for confirmation as if it had been typed.
+ * expired. A command that wasn't planned has a `run.` action instead. It just runs the command, which then asks for
+ * confirmation as if it had been typed.
  *
  * An offer can only be answered once. A double click must not add another 10 GB, even if two bot processes receive the
  * clicks at the same time.
@@ -35,7 +35,7 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
     clicked.action === 'cancel' ? { id: clicked.action, label: '' } : actions.find(({ id }) => id === clicked.action)
   if (!button) return undefined
 
-  // Confirm and Cancel have no command line of their own, so use the offered command, which is on the first button.
+  // Cancel has no command line of its own, so use that of the button that accepts the offer.
   const buttonLine = button.line ?? actions[0]?.line ?? title
   const line = withClusterOf(card, buttonLine, services)
   const { access, catalogue } = services
@@ -50,9 +50,10 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
     // Handling the click twice is safe, because `closeOffer` claims the offer first.
     isRepeatable: true,
     async take() {
-      // Anyone may press a button that has its own command line, since it runs with their own rights. Only the
-      // requester may confirm or cancel.
-      if (!button.line && !isRequester) throw new UserError('not-yours', { who: access.nameOf(card.onlyTo!), line })
+      // Anyone may press a button that only runs a command, since it runs with their own rights. Only the requester
+      // may confirm or cancel.
+      const isDecision = !button.id.startsWith('run.')
+      if (isDecision && !isRequester) throw new UserError('not-yours', { who: access.nameOf(card.onlyTo!), line })
 
       // A typed "no" gets its own reply, which replaces the offer. The Cancel button only updates the offer.
       const successor = { replacedBy: answerCardKey(clicked, services) }

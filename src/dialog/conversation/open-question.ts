@@ -11,7 +11,7 @@ import type { Card } from '../../core/cards/outbox.ts'
 import type { Turn } from '../../core/conversation.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Language } from '../../core/language.ts'
-import { type Action, asksBack, offerCode, questionCode } from '../../core/message.ts'
+import { type Action, asksBack } from '../../core/message.ts'
 import type { PendingOrder } from '../../core/order.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { decide } from '../../orders/flow/decisions.ts'
@@ -56,7 +56,7 @@ export async function findOpenQuestion(
 
     const waitsForRequester = pending?.kind === 'form' || pending?.kind === 'confirm'
     // A request for clarification counts as answered once the user has moved on.
-    const isAnswered = isLeftBehind && card?.message.error?.code === questionCode
+    const isAnswered = isLeftBehind && card?.message.kind === 'question'
     if (card && !isAnswered && (waitsForRequester || asksBack(card.message)))
       return { turn, card, pending: asksBack(card.message) ? undefined : pending, isLeftBehind }
 
@@ -165,10 +165,10 @@ export async function withdraw(
 
 /** Returns the button that "yes" stands for. There is none on a form, or on a card that offers several commands. */
 export function findAgreeButton({ card, pending }: OpenQuestion): Action | undefined {
-  const { actions = [], error } = card.message
+  const { actions = [], kind, form } = card.message
   if (pending && pending.kind !== 'confirm') return undefined
 
-  const run = error?.code === offerCode ? actions.find(({ style }) => style === 'primary') : undefined
+  const run = kind === 'offer' && !form ? actions.find(({ style }) => style === 'primary') : undefined
   return actions.find(({ id }) => id === 'confirm') ?? run
 }
 

@@ -221,7 +221,7 @@ function listRows(
   inventory: Inventory,
   catalogue: Catalogue,
 ): string[] | undefined {
-  const { table, actions = [], error } = card?.message ?? {}
+  const { table, actions = [], error, kind } = card?.message ?? {}
   const firstCells = table?.rows.map(([cell = '']) => cell)
 
   if (/^cluster (?:info|join)$/.test(path) && inventory.listed?.host?.length) return [...inventory.listed.host]
@@ -232,7 +232,7 @@ function listRows(
   if (partsPattern.test(path) && path !== 'ha status') return firstCells?.filter((cell) => /^[ij]-/.test(cell))
 
   const onButtons = actions.flatMap(({ line = '' }) => listReferences(line, catalogue).guests)
-  const things = findThings(firstCells ?? (path === 'down' && !error ? onButtons : []), inventory)
+  const things = findThings(firstCells ?? (path === 'down' && !error && !kind ? onButtons : []), inventory)
   return things.length === 0 ? undefined : things.map((thing) => nameOf(thing, inventory))
 }
 

@@ -23,13 +23,8 @@ export interface HelpContext {
   inPools: ReadonlyMap<Role, readonly string[]>
 }
 
-/**
- * Which version of a help card to build:
- * - `short` fits on a phone screen, and has a button that opens the `whole` version.
- * - `for-programs` is what API clients get in place of a short card: the whole version, plus the fields of earlier
- *   releases.
- */
-export type HelpLength = 'short' | 'whole' | 'for-programs'
+/** How much a help card shows. `short` fits on a phone screen, and has a button that opens the `whole` card. */
+export type HelpLength = 'short' | 'whole'
 
 /** Returns whether the user is on Discord, where commands only have English names and every argument must be named. */
 export const isDiscord = ({ place }: HelpContext): boolean => place.channel.startsWith('discord:')

@@ -136,9 +136,7 @@ export function aboutGroup(group: string, extent: HelpLength, context: HelpConte
   const fields: Field[] = []
   if (others.length > 0)
     fields.push({ name: translate('moreCommands'), value: listVerbs(others, context), weight: 'detail' })
-  const byLanguage = services.catalogue.groups.get(group)?.aliases ?? {}
-  const aliases = otherNames(byLanguage, name, context)
-  if (aliases.length === 0 && extent === 'for-programs') aliases.push(...Object.values(byLanguage).flat())
+  const aliases = otherNames(services.catalogue.groups.get(group)?.aliases, name, context)
   if (aliases.length > 0) fields.push({ name: translate('also'), value: aliases.join(', '), weight: 'detail' })
 
   const rows = shown.map((entry) => [

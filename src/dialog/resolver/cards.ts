@@ -4,8 +4,6 @@
  * A read-only question is answered immediately, with the exact command below the answer so that users can learn it. A
  * change is only proposed: the card (an "offer") shows the plan and the command, and nothing runs until the user
  * agrees. If we can't account for part of the message, the card asks about it instead.
- *
- * Offers and questions have the state `refused`, which tells API clients that nothing was done.
  */
 
 import { amendButtons, amendText } from '../../core/cards/amend.ts'
@@ -13,21 +11,13 @@ import { closestMatches } from '../../core/closest-matches.ts'
 import { type Answer, approvalClasses } from '../../core/command.ts'
 import type { Inventory } from '../../core/conversation.ts'
 import { interpolate, type Language } from '../../core/language.ts'
-import {
-  type Action,
-  commandButton,
-  formButton,
-  type Message,
-  offerCode,
-  optionalField,
-  questionCode,
-} from '../../core/message.ts'
+import { type Action, commandButton, formButton, type Message, optionalField } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import type { Template } from '../../core/placeholders.ts'
-import { abridgeQuestion, confirmButton, needsTypedName } from '../../orders/approvals.ts'
+import { confirmButton, describePlanToRequester, needsTypedName } from '../../orders/approvals.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeMissing } from '../../orders/form.ts'
-import { planFields, shortTitle } from '../../orders/order-card.ts'
+import { shortTitle } from '../../orders/order-card.ts'
 import { formatDueTime } from '../../orders/schedule.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { findRefusingArgument } from './addresses.ts'
@@ -51,7 +41,8 @@ export const editButtons = ({ line, entry }: Candidate, language: Language): Act
 export function withUnused(card: Message, words: string, language: Language): Message {
   if (words === '') return card
   const note = interpolate(resolverTexts[language].unused, { words })
-  return amendText({ ...card, isPartlyUnknown: true }, (text) => `${text}\n${note}`)
+  const state = card.state === 'ok' ? 'info' : card.state
+  return amendText({ ...card, state }, (text) => `${text}\n${note}`)
 }
 
 /** Adds the equivalent exact command to an answer, along with a note on any ignored words. */
@@ -73,80 +64,83 @@ export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {
  * Builds the card that asks before anything runs. It either proposes a single change, or lists several commands and
  * asks which one was meant.
  */
-export function offerCard(offers: readonly Offer[], { clusterArgument, locale, services }: InexactLine): Message {
-  const { language } = locale
-  const texts = resolverTexts[language]
-  const commands = offers.map(({ candidate }) => candidate.line + clusterArgument)
+export function offerCard(offers: readonly Offer[], inexactLine: InexactLine): Message {
+  const { clusterArgument, locale } = inexactLine
   const [first, ...others] = offers
 
   // Propose the best match if it is the only change. Read-only alternatives just get a button each.
-  if (first?.candidate.isChange && first.kind !== 'answer' && !others.some(({ candidate }) => candidate.isChange)) {
-    const { question, says, label } = phraseOffer(first.order)
-    const button = commandButton(first.candidate.line, first.kind === 'form' ? texts.openForm : label)
-    // Some plan titles are already questions, so strip their question marks.
-    const title = shortTitle(first.title).replace(/^¿|\?$/g, '')
-    const card: Message = {
-      title: interpolate(question, { title }),
-      state: 'refused',
-      error: { code: offerCode, says, hint: commands[0]!, commands },
-      actions: [{ ...button, style: 'primary' }, ...others.map(buttonOf)],
-    }
+  if (first?.candidate.isChange && first.kind !== 'answer' && !others.some(({ candidate }) => candidate.isChange))
+    return proposeChange(first, others.map(buttonOf), inexactLine)
 
-    const missing = listMissingArguments(first.order, first.candidate.entry.command)
-    if (missing.length > 0) card.text = `${describeMissing(first.order, missing, services)} ${texts.typeMissing}`
-    if (first.kind === 'ready') card.actions!.push(...editButtons(first.candidate, language))
-    return first.kind === 'planned' ? withPlan(card, first, services) : card
-  }
-
-  // Otherwise, list the commands and ask which one is meant.
+  const texts = resolverTexts[locale.language]
   const rows = offers.map(
-    ({ candidate }, index) => `\`${commands[index]}\`: ${candidate.entry.command.text[language].summary}`,
+    ({ candidate: { line, entry } }) =>
+      `${asCode(line + clusterArgument)}: ${entry.command.text[locale.language].summary}`,
   )
   return {
     title: texts.which,
-    state: 'refused',
-    error: { code: offerCode, says: texts.unsure, hint: rows.join('\n'), commands },
+    state: 'waiting',
+    kind: 'offer',
+    text: [texts.unsure, ...rows].join('\n'),
     actions: offers.map(buttonOf),
   }
 }
 
 /**
- * Adds the plan to an offer, with a button that confirms it. Chat users see the `abridged` version. API clients also
- * get the button that just runs the command, which then asks for confirmation.
+ * Builds the offer of one change. Its first button accepts the offer: it confirms the plan if there is one, and
+ * otherwise runs the command as if it had been typed.
  */
-function withPlan(
-  card: Message,
+function proposeChange(
+  offer: Exclude<Offer, { kind: 'answer' }>,
+  alternatives: readonly Action[],
+  { clusterArgument, services }: InexactLine,
+): Message {
+  const { candidate, order } = offer
+  const texts = resolverTexts[order.language]
+  const { question, says, label } = phraseOffer(order)
+  // Some plan titles are already questions, so strip their question marks.
+  const title = interpolate(question, { title: shortTitle(offer.title).replace(/^¿|\?$/g, '') })
+  const opening = `${says} ${asCode(candidate.line + clusterArgument)}`
+  const card: Message = { title, state: 'waiting', kind: 'offer', text: opening }
+  const edit = editButtons(candidate, order.language)
+
+  if (offer.kind === 'planned') {
+    const { text, fields } = describePlanToRequester(order, offer.plan, services)
+    const cancel: Action = { id: 'cancel', label: services.strings[order.language].actions.cancel }
+    return {
+      ...card,
+      text: `${opening}\n\n${text}`.trim(),
+      fields: [...fields, ...optionalField(texts.next, candidate.next.join(', '))],
+      actions: [confirmOfferButton(offer, services), cancel, ...edit, ...alternatives],
+    }
+  }
+
+  const run: Action = { ...commandButton(candidate.line, label), style: 'primary' }
+  if (offer.kind === 'ready') return { ...card, actions: [run, ...alternatives, ...edit] }
+
+  const missing = describeMissing(order, listMissingArguments(order, candidate.entry.command), services)
+  return {
+    ...card,
+    text: `${opening}\n\n${missing} ${texts.typeMissing}`,
+    actions: [{ ...run, label: texts.openForm }, ...alternatives],
+  }
+}
+
+/** Builds the button that confirms an offer's plan. It carries the command, since no pending order is stored yet. */
+function confirmOfferButton(
   { order, plan, candidate }: Extract<Offer, { kind: 'planned' }>,
   services: DispatchServices,
-): Message {
-  const strings = services.strings[order.language]
-  const confirm = confirmButton(order, plan, services)
+): Action {
+  const confirm = { ...confirmButton(order, plan, services), line: candidate.line }
   // Keep the confirm label only for a risky change. Say "run" or "schedule" otherwise, and also if the next card will
   // ask the user to type a name.
   if (approvalClasses(candidate.entry.command, plan).length === 0 || needsTypedName(order, plan, services))
     confirm.label = phraseOffer(order).label
-  const actions: Action[] = [
-    confirm,
-    { id: 'cancel', label: strings.actions.cancel },
-    ...editButtons(candidate, order.language),
-  ]
-
-  const texts = resolverTexts[order.language]
-  const notes = optionalField(texts.next, candidate.next.join(', '))
-  const fields = [...planFields(plan, strings), ...notes]
-  // Chat users get a shortened plan where there is one. They see Confirm instead of the first button, which only runs
-  // the command.
-  const summary = abridgeQuestion(order, plan, services)
-  const abridgedContent = summary ? { ...summary, fields: [...summary.fields, ...notes] } : { fields }
-  return {
-    ...card,
-    // Chat users see the ignored words in the card's text, but API clients written for earlier releases expect this
-    // field.
-    fields: [...fields, ...optionalField(texts.reason, candidate.unused)],
-    actions: [...(card.actions ?? []), ...actions],
-    abridged: { ...abridgedContent, actions: [...actions, ...(card.actions?.slice(1) ?? [])] },
-  }
+  return confirm
 }
+
+/** Formats a command as inline code. A backtick in one of its values would end the code early. */
+const asCode = (line: string): string => `\`${line.replaceAll('`', "'")}\``
 
 /** Builds the offer for the next command of a request that consists of several, such as "join pve2 and pve3". */
 export function nextCard(line: string, language: Language): Message {
@@ -155,8 +149,9 @@ export function nextCard(line: string, language: Language): Message {
   const name = line.split(' ')[2]
   return {
     title: name ? interpolate(texts.nextQuestion, { name }) : texts.alsoAcknowledge,
-    state: 'refused',
-    error: { code: offerCode, says: name ? texts.afterJob : texts.notRun, hint: line, commands: [line] },
+    state: 'waiting',
+    kind: 'offer',
+    text: `${name ? texts.afterJob : texts.notRun} ${asCode(line)}`,
     actions: [{ ...commandButton(line, texts.run), style: 'primary' }, formButton(line, texts.edit)],
   }
 }
@@ -164,8 +159,9 @@ export function nextCard(line: string, language: Language): Message {
 /** Builds a card that asks the user to clarify their message, without proposing a command. */
 export const questionCard = (title: string, says: string, hint: string): Message => ({
   title: shortTitle(title),
-  state: 'refused',
-  error: { code: questionCode, says, hint, commands: [] },
+  state: 'waiting',
+  kind: 'question',
+  text: `${says}\n${hint}`,
 })
 
 /**

@@ -127,7 +127,7 @@ async function findHolder(
  */
 export async function withPageButton(answer: Message, order: Order, services: DispatchServices): Promise<Message> {
   const [firstAction, ...otherActions] = answer.actions ?? []
-  if (!firstAction || answer.abridged) return answer
+  if (!firstAction) return answer
 
   const button = await bestEffort(createPageButton(firstAction, order, services), 'only a button is lost')
   return button ? { ...answer, actions: [firstAction, button, ...otherActions] } : answer

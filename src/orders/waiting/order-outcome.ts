@@ -6,7 +6,7 @@
  * or finish without any.
  */
 import { isDirectMessage } from '../../core/direct-messages.ts'
-import type { CardLink } from '../../core/message.ts'
+import { asksBack, type CardLink } from '../../core/message.ts'
 import type { PendingOrder } from '../../core/order.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
 import { awaitsAnswer } from '../../core/work/queue-place.ts'
@@ -80,8 +80,9 @@ async function readOutcomeOnce(card: string, services: DispatchServices): Promis
 
     // With no job and no result on the card, the command is still being processed.
     if (!message || message.state === 'running' || message.state === 'queued') return 'open'
-    // An error on a card that names no job means that the order never started.
-    const isRefusal = message.state === 'refused' || (message.error !== undefined && message.job === undefined)
+    // An offer, or an error on a card that names no job, means that the order never started.
+    const isRefusal =
+      message.state === 'refused' || asksBack(message) || (message.error !== undefined && message.job === undefined)
     return isRefusal ? 'refused' : 'done'
   }
 

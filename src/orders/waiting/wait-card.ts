@@ -5,16 +5,8 @@
 
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import type { UserError } from '../../core/errors.ts'
-import { shortJobId } from '../../core/job-id.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
-import {
-  type Abridged,
-  type Action,
-  commandButton,
-  type Field,
-  type Message,
-  rewriteFields,
-} from '../../core/message.ts'
+import { type Action, commandButton, type Field, type Message } from '../../core/message.ts'
 import { jobIdOf, type Order, type PendingOrder } from '../../core/order.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
@@ -26,9 +18,6 @@ import type { OrderOutcome } from './order-outcome.ts'
 const texts = defineTexts({
   en: {
     title: 'Waiting: {line}',
-    forLine: 'Waits for `{line}`.',
-    forJob: 'Waits for `{line}` (job {job}).',
-    forQuestion: 'Waits for `{line}`, whose card asks a question.',
     waitsFor: 'Waits for',
     waitsForAnswer: 'Waits for an answer to',
     refusedNow: 'Without that, it would be refused: {says}',
@@ -38,9 +27,6 @@ const texts = defineTexts({
   },
   es: {
     title: 'En espera: {line}',
-    forLine: 'Espera a `{line}`.',
-    forJob: 'Espera a `{line}` (trabajo {job}).',
-    forQuestion: 'Espera a `{line}`, cuya tarjeta tiene una pregunta.',
     waitsFor: 'Espera a',
     waitsForAnswer: 'Espera la respuesta a',
     refusedNow: 'Sin eso, se rechazaría: {says}',
@@ -63,7 +49,7 @@ export const isStopCommand = (path: string): boolean => / (?:stop|shutdown)$/.te
 
 /**
  * Returns the ID that the order's job will have, or `undefined` if the order doesn't change a cluster. The ID is known
- * before planning, so scripts can use it to track or cancel a change that is still waiting.
+ * before planning, so it can be used to track or cancel a change that is still waiting.
  */
 export function findComingJobId(order: Order, { catalogue }: DispatchServices): string | undefined {
   const command = catalogue.get(order.path)?.command
@@ -86,13 +72,6 @@ export function buildWaitingCard(
   const strings = services.strings[order.language]
   const listed = awaited.slice(-maxListedDependencies)
 
-  const remarks: string[] = []
-  if (refusal) {
-    const { errors } = services.catalogue.commandAt(order.path).text[order.language]
-    const { says } = toMessageError(strings, errors, refusal, { command: order.path })
-    remarks.push(interpolate(localized.refusedNow, { says }))
-  }
-
   const fields = listed.map((outcome) => linkField(outcome, order))
   if (answer) {
     const approvedBy = answer.action === 'approve' ? [answer.identity] : []
@@ -104,28 +83,20 @@ export function buildWaitingCard(
   // Offer "Run now" only if an unanswered question is holding the order up.
   if (heldBy.length > 0) unblockButtons.push({ id: runNowAction, label: localized.runNow })
 
-  // Scripts get the full message: they parse its text and expect Cancel to be the first action. Users see the abridged
-  // version, which has links to the same commands instead of that text.
-  const abridged: Abridged = { fields, actions: [...unblockButtons, cancel] }
-  if (remarks.length > 0) abridged.text = remarks.join('\n')
-
   const message: Message = {
     title: interpolate(localized.title, { line: shortTitle(describeRequest(order).line) }),
     state: 'queued',
-    text: [...listed.map((outcome) => describeDependency(outcome, order)), ...remarks].join('\n'),
     fields,
-    actions: [cancel, ...unblockButtons],
-    abridged,
+    actions: [...unblockButtons, cancel],
+  }
+  if (refusal) {
+    const { errors } = services.catalogue.commandAt(order.path).text[order.language]
+    const { says } = toMessageError(strings, errors, refusal, { command: order.path })
+    message.text = interpolate(localized.refusedNow, { says })
   }
   const job = findComingJobId(order, services)
   if (job !== undefined) message.job = job
   return message
-}
-
-function describeDependency({ line, job, isQuestion }: OrderOutcome, { language }: Order): string {
-  const { forQuestion, forJob, forLine } = texts[language]
-  if (isQuestion) return interpolate(forQuestion, { line })
-  return job === undefined ? interpolate(forLine, { line }) : interpolate(forJob, { line, job: shortJobId(job.id) })
 }
 
 function linkField({ line, link, isDirect, isQuestion }: OrderOutcome, { language, target }: Order): Field {
@@ -175,10 +146,8 @@ export async function showHeldLines(
   const shownValue = card.message.fields?.find((field) => field.name === name)?.value ?? ''
   if (value === shownValue) return
 
-  const message = rewriteFields(card.message, (fields) => {
-    const others = fields.filter((field) => field.name !== name)
-    return held.length > 0 ? [...others, { name, value }] : others
-  })
+  const others = (card.message.fields ?? []).filter((field) => field.name !== name)
+  const message = { ...card.message, fields: held.length > 0 ? [...others, { name, value }] : others }
   // Only write if the card is unchanged, because a click may have replaced the question since we read it.
   await outbox.put({ ...card, message }, { ifVersion: card.version })
 }

@@ -44,7 +44,7 @@ export function fixButtons({ error, suggestions }: RepairedHint, context: Contex
 }
 
 function createButton(suggestion: Suggestion, customLabel: string | undefined, context: Context): Action {
-  const { entry, written, values, removed, opens } = suggestion
+  const { entry, values, removed, opens } = suggestion
   const language = getLanguage(context.strings)
   if (opens === 'form') return formButton(writeArguments(entry, values), texts[language].edit)
 
@@ -55,8 +55,7 @@ function createButton(suggestion: Suggestion, customLabel: string | undefined, c
   const mayHideChanges = isOtherCommand && removed.length > 0 && customLabel === undefined
   if (opens === 'confirmation' || mayHideChanges) return proposalButton(line, label)
 
-  // Base the button's ID on the original hint, without the merged arguments, because scripts press buttons by ID.
-  return { ...commandButton(withoutPrefix(written), label), line }
+  return commandButton(line, label)
 }
 
 /**

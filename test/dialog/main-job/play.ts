@@ -6,7 +6,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Language } from '../../../src/core/language.ts'
-import { type Action, asksBack, forPeople, type Message, offerCode, opensForm } from '../../../src/core/message.ts'
+import { type Action, forPeople, type Message, opensForm } from '../../../src/core/message.ts'
 import type { Order } from '../../../src/core/order.ts'
 import { resolverTexts } from '../../../src/dialog/resolver/texts.ts'
 import { tryReadLine } from '../../../src/orders/read-order.ts'
@@ -218,13 +218,13 @@ const lineOf = ({ path, values }: Order): string => writeLine(catalogue.get(path
 const destroys = (line: string): boolean => tryReadLine(line, catalogue)?.entry.command.risk === 'destroys'
 
 const isOpen = (card: Message): boolean =>
-  card.state === 'waiting' || asksBack(card) || (card.actions ?? []).some(({ id }) => opensForm(id))
+  card.state === 'waiting' || (card.actions ?? []).some(({ id }) => opensForm(id))
 
 /** Returns the button that means "yes": Confirm, or the primary button of a "did you mean this?" offer. */
-function findConsentButton({ form, error, actions = [] }: Message): Action | undefined {
+function findConsentButton({ form, kind, actions = [] }: Message): Action | undefined {
   if (form) return undefined
   const run = actions.find(({ id, style }) => style === 'primary' && id.startsWith('run.') && !opensForm(id))
-  return actions.find(({ id }) => id === 'confirm') ?? (error?.code === offerCode ? run : undefined)
+  return actions.find(({ id }) => id === 'confirm') ?? (kind === 'offer' ? run : undefined)
 }
 
 const needsClearYes = ({ title, text, error }: Message): boolean =>
