@@ -105,9 +105,8 @@ export default defineCommand({
 
       const job = await findDeletion(context)
       if (!job) throw error
-      throw context
-        .userError('guest-deleted', { ...error.values, given: args.guest, job: describeJob(job, caller.language) })
-        .withCode(error.code)
+      const values = { ...error.values, given: args.guest, job: describeJob(job, caller.language) }
+      throw context.userError('guest-deleted', values)
     }
 
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())

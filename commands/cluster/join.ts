@@ -242,7 +242,7 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
   if (!configuredHost) {
     const hosts = services.hosts.map(({ name }) => name).join(', ') || strings.common.none
     // A student has no quorum.yaml, so the text for students doesn't mention that file.
-    if (services.student) throw new UserError('unknown-practice-host', { given: host, hosts }).withCode('unknown-host')
+    if (services.student) throw new UserError('unknown-practice-host', { given: host, hosts })
     throw new UserError('unknown-host', { given: host, hosts })
   }
   if (fingerprint !== undefined) throw userError('fingerprint-of-listed-host', { host })

@@ -23,7 +23,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   // In a pasted block of commands, a rule that is already gone counts as deleted.
-  absentErrors: ['ha-no-rule'],
+  absentErrors: ['ha-no-rule', 'ha-no-group'],
   subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ rule: arg.text() }),
@@ -65,8 +65,8 @@ export default defineCommand({
     const group = groups.find(({ name }) => name === rule)
     if (group) return planDeletingGroup(haConfig, facts, group)
 
-    // Before Proxmox VE 9 there are only groups, so say "group" in the message, but keep the same error code.
-    if (!snapshot.rules) throw new UserError('ha-no-group', { group: rule }).withCode('ha-no-rule')
+    // Before Proxmox VE 9 there are only groups.
+    if (!snapshot.rules) throw new UserError('ha-no-group', { group: rule })
 
     const affinityRule = snapshot.rules.find((candidate) => candidate.rule === rule)
     if (!affinityRule) throw new UserError('ha-no-rule', { rule })

@@ -114,7 +114,7 @@ export default defineCommand({
     if (isUp(target)) throw userError('host-is-on', { node }).withMetGoal()
 
     const isCutOff = (await proxmox.cutOffNodes([node], { signal })).includes(node)
-    if (isCutOff) throw userError('host-is-cut-off', { node }).withCode('host-is-on')
+    if (isCutOff) throw userError('host-is-cut-off', { node })
 
     const sender = pickOnlineNode(resources.nodes)
     const powerControl = powerDevices.powerControl(node)

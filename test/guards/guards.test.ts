@@ -44,9 +44,7 @@ const changingFolders = [
  * `kind === 'vm' ? 'one' : 'other'`.
  */
 function findCodes(source: string): string[] {
-  // The first code in `new UserError('a', …).withCode('b')` only chooses the text.
-  const withOwnCodes = source.replace(/Error\([^()]*\)\.withCode/g, 'Error')
-  const firstArguments = withOwnCodes.match(/(?:new User|\b[a-z]\w*)Error\([^,)]*/g) ?? []
+  const firstArguments = source.match(/(?:new User|\b[a-z]\w*)Error\([^,)]*/g) ?? []
   return firstArguments.flatMap((argument) => argument.match(/(?<=[(?:]\s*')[\w-]+/g) ?? [])
 }
 

@@ -132,14 +132,14 @@ export default defineWorker({
     const login = { host: first, cluster: job.cluster }
     const password = await readRootPassword({ root, strings, secret }, 'password', login)
     const rootClient = await logInAsRoot(root, login, password).catch((error: unknown) => {
-      const wasMistyped = error instanceof UserError && error.code === 'root-password' && !root.password(login)
+      const wasMistyped = error instanceof UserError && error.code === 'entered-root-password'
       if (!wasMistyped) throw error
 
       // The standard error suggests `job retry`, which doesn't work for a job that needed confirmation. Suggest the
       // full `cluster create` command instead.
       const typedLinks = Object.entries({ link0, link1 }).flatMap(([link, ip]) => (ip ? `${link}:${ip}` : []))
       const nameAndLinks = [name, ...typedLinks].join(' ')
-      throw userError('create-mistyped-password', { place: first, nameAndLinks }).withCode('root-password')
+      throw userError('create-mistyped-password', { place: first, nameAndLinks })
     })
 
     try {
@@ -217,7 +217,7 @@ async function checkHost(
 
   // Check for two-factor authentication now, so that the user isn't asked for a password that we can't log in with.
   const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')
-  if (hasSecondFactor) throw new UserError('second-factor-in-job', { place: first }).withCode('root-second-factor')
+  if (hasSecondFactor) throw new UserError('second-factor-in-job', { place: first })
 
   return { links: completeLinks(payload, { name: first, ip: localNode?.ip }) }
 }

@@ -127,7 +127,8 @@ function rewordError(error: unknown, endpoint: string): unknown {
   if (!(error instanceof UserError)) return error
 
   const { code, values, raw } = error
-  if (code === 'root-password') return UserError.unchecked(code, { ...values, address }, { raw })
+  if (code === 'root-password' || code === 'entered-root-password')
+    return UserError.unchecked(code, { ...values, address }, { raw })
   if (codesSuggestingJoin.has(code)) return UserError.unchecked(code, { ...values, host: address }, { raw })
   return error
 }

@@ -168,7 +168,7 @@ export default defineWorker({
       const raw = findTaskError(migrations.at(-1))
       if (finalLocation.isFailing) {
         const failure = await describeFailingMove(proxmox, { sid, name, node }, job.language)
-        throw userError('ha-move-fails', { ...values, failure }, { raw }).withCode('move-failed')
+        throw userError('ha-move-fails', { ...values, failure }, { raw })
       }
       if (finalLocation.state === 'error') {
         const startError = await readStartError(proxmox, { node, vmid: guest }, job.ordered.at)

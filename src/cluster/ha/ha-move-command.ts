@@ -341,7 +341,7 @@ function refuseByRules(
 ): void {
   const [barred] = effects.barred
   if (barred && groups.some(({ group }) => group === barred.rule)) {
-    throw moveError('ha-group-restricted', { ...values, group: barred.rule }).withCode('ha-not-allowed')
+    throw moveError('ha-group-restricted', { ...values, group: barred.rule })
   }
   if (barred) throw new UserError('ha-not-allowed', { ...values, sid: barred.sid, rule: barred.rule })
 

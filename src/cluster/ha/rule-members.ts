@@ -42,7 +42,7 @@ export function leaveRules(
  * @param drafts the empty node affinities that Quorum stores because Proxmox can't. The first guest turns one into a
  *   rule.
  * @param name if `undefined`, the guests only leave their current node affinity
- * @throws UserError `ha-no-rule` if there is no such rule, draft or group
+ * @throws UserError `ha-no-rule` if there is no such rule or draft, `ha-no-group` if there is no such group
  */
 export function joinNodeAffinity(
   { rules, groups = [] }: { rules?: readonly Rule[]; groups?: readonly { group: string }[] },
@@ -52,7 +52,7 @@ export function joinNodeAffinity(
 ): HaChange[] {
   if (!rules) {
     const isUnknownGroup = name !== undefined && groups.every(({ group }) => group !== name)
-    if (isUnknownGroup) throw new UserError('ha-no-group', { group: name }).withCode('ha-no-rule')
+    if (isUnknownGroup) throw new UserError('ha-no-group', { group: name })
     return []
   }
 

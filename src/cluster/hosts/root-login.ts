@@ -53,7 +53,8 @@ export async function readRootPassword(
  * The caller must close the returned client.
  * @param errorValues values for the error messages: `host` is the host that joins or leaves, and `member` is the node
  *   that it joins
- * @throws UserError `root-password`, `root-second-factor` or `root-other-host`
+ * @throws UserError `root-password`, `entered-root-password`, `root-second-factor`, `second-factor-in-job` or
+ *   `root-other-host`
  */
 export async function logInAsRoot(
   root: RootLogins,
@@ -69,18 +70,13 @@ export async function logInAsRoot(
     const values = { host: place.host, member: place.host, ...errorValues, place: place.host }
     if (result === 'wrong-password') {
       const wasEntered = root.password(place) === undefined
-      throw wasEntered
-        ? // `withCode` keeps the first error's text but reports the general code, on which API clients rely.
-          new UserError('entered-root-password', values).withCode('root-password')
-        : new UserError('root-password', values)
+      throw new UserError(wasEntered ? 'entered-root-password' : 'root-password', values)
     }
 
     // The account has a second factor. The usual advice is to run the plan's shell command by hand, but for a join that
     // command would log in through the API too, so a join gets different advice.
     const isJoin = errorValues.member !== undefined
-    throw isJoin
-      ? new UserError('root-second-factor', values)
-      : new UserError('second-factor-in-job', values).withCode('root-second-factor')
+    throw new UserError(isJoin ? 'root-second-factor' : 'second-factor-in-job', values)
   } catch (error) {
     await client.close()
     throw error

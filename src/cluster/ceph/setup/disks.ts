@@ -148,7 +148,7 @@ export function requireEmpty(disk: HostDisk): void {
 
   const values = { node: disk.node, disk: describeDisk(disk) }
   if (disk.state === 'has-data') throw new UserError('ceph-disk-has-data', values)
-  if (disk.state === 'osd') throw new UserError('ceph-disk-is-osd', values).withCode('ceph-disk-in-use')
+  if (disk.state === 'osd') throw new UserError('ceph-disk-is-osd', values)
   if (disk.state === 'in-use') throw new UserError('ceph-disk-in-use', values)
   throw new UserError('ceph-disk-unsuited', values)
 }

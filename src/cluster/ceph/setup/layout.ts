@@ -90,7 +90,7 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
 
 /**
  * Throws `ceph-monitor-outside` if one of the nodes has a monitor that is out of quorum. If that monitor's data is
- * lost, the error also explains how to remove it.
+ * lost, throws `ceph-monitor-lost`, which explains how to remove it.
  */
 function requireMonitorsInQuorum({ nodes, monitors }: Survey): void {
   for (const { name: node, cephState } of nodes) {
@@ -101,7 +101,7 @@ function requireMonitorsInQuorum({ nodes, monitors }: Survey): void {
     const isLost = cephState === 'not-installed' || !monitor.hasDirectory
     const member = monitors.find(({ isInQuorum }) => isInQuorum)?.node
     if (!isLost || member === undefined) throw new UserError('ceph-monitor-outside', { node })
-    throw new UserError('ceph-monitor-lost', { node, member, monitor: monitor.name }).withCode('ceph-monitor-outside')
+    throw new UserError('ceph-monitor-lost', { node, member, monitor: monitor.name })
   }
 }
 

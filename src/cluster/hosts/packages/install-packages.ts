@@ -197,7 +197,7 @@ export async function requireAptFinished(
 
 /** Throws if the terminal's WebSocket never opened, in which case the program hasn't started. */
 function requireSocket({ hasNoSocket }: Terminal, values: Pick<PackageInstall, 'node' | 'retryLine'>): void {
-  if (hasNoSocket) throw new UserError('no-websocket', { ...values }).withCode('apt-disconnected')
+  if (hasNoSocket) throw new UserError('no-websocket', { ...values })
 }
 
 async function withRootClient<T>(

@@ -132,6 +132,6 @@ async function refuseMember(
   // If the node still has its old certificate, it wasn't reinstalled. It's only cut off, and must remain a member.
   const certificate = await bestEffort(readHostCertificate(endpoint), 'the host may not be installed yet')
   const isOldInstallation = certificate !== undefined && certificate.fingerprint === member.fingerprint
-  if (isOldInstallation) throw new UserError('node-still-answers', { node: member.name }).withCode(refusal.code)
+  if (isOldInstallation) throw new UserError('node-still-answers', { node: member.name })
   throw advice
 }

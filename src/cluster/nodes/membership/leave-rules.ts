@@ -128,7 +128,7 @@ async function askMember(proxmox: ProxmoxPort, node: string, options: Options & 
     const { guests } = await proxmox.resources(options)
     const hasGuests = guests.some((guest) => guest.node === node && !guest.template)
     const needsDrain = hasGuests && onlineNodes.length > 1
-    throw new UserError(needsDrain ? 'leave-online-guests' : 'leave-online', values).withCode('leave-online')
+    throw new UserError(needsDrain ? 'leave-online-guests' : 'leave-online', values)
   }
   if (!cluster.quorate) throw new UserError('no-quorum', { cluster: cluster.name })
 
@@ -152,8 +152,8 @@ function refuseIfInHaGroup(
 
   const others = formatRankedNodes(first.nodes.filter((ranked) => ranked.node !== node))
   const values = { node, rules: lists.map(({ name }) => name).join(', '), first: first.name, others }
-  if (others === '') throw new UserError('leave-ha-alone', values).withCode('leave-ha')
-  throw new UserError(first.isEditable ? 'leave-ha' : 'leave-ha-in-shell', values).withCode('leave-ha')
+  if (others === '') throw new UserError('leave-ha-alone', values)
+  throw new UserError(first.isEditable ? 'leave-ha' : 'leave-ha-in-shell', values)
 }
 
 /** Throws if the node still has guests, appears in an HA rule or group, or is part of Ceph. */

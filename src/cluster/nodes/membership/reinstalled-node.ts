@@ -30,8 +30,6 @@ interface Rejoin {
  * - If the member is offline and has Ceph services, an error with the steps for a reinstalled node.
  * - If those steps aren't safe right now, an error that says why.
  * - Otherwise, `refusal` itself.
- *
- * The returned error always has the same code as `refusal`.
  */
 export async function explainRejoin(
   proxmox: ProxmoxPort,
@@ -48,7 +46,7 @@ export async function explainRejoin(
   const ceph = await readCeph(proxmox, viaOtherNodes)
   if (ceph.state === 'absent') return refusal
 
-  const cephUnreadableError = new UserError('rejoin-ceph-unread', { node }).withCode(refusal.code)
+  const cephUnreadableError = new UserError('rejoin-ceph-unread', { node })
   if (ceph.state !== 'running') return cephUnreadableError
 
   const { members } = await proxmox.clusterStatus(viaOtherNodes)
@@ -72,10 +70,10 @@ export async function explainRejoin(
     const values = { ...rejoin, member, nodes }
 
     const monitor = monitors.find((candidate) => candidate.node === node)?.name
-    if (monitor === undefined) return new UserError('rejoin-ceph', values).withCode(refusal.code)
-    return new UserError('rejoin-ceph-monitor', { ...values, monitor }).withCode(refusal.code)
+    if (monitor === undefined) return new UserError('rejoin-ceph', values)
+    return new UserError('rejoin-ceph-monitor', { ...values, monitor })
   } catch (error) {
     if (!(error instanceof UserError)) throw error
-    return error.code === 'leave-online' ? refusal : error.withCode(refusal.code)
+    return error.code.startsWith('leave-online') ? refusal : error
   }
 }
