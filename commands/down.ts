@@ -58,7 +58,6 @@ const text = defineTexts({
       runningCutOff: 'Still running on a node that is cut off',
       failed: 'Stopped, but should be running',
       frozen: 'Frozen by an I/O error',
-      nothing: 'No node or guest is known to have failed.',
       broken: 'Listed as running, but not working',
       silent: 'Listed as running, but their probe fails',
       agentSilent: 'Their guest agent does not answer',
@@ -99,7 +98,6 @@ const text = defineTexts({
       runningCutOff: 'Aún en ejecución en un nodo desconectado',
       failed: 'Detenidos, pero deberían estar en ejecución',
       frozen: 'Congelados por un error de E/S',
-      nothing: 'No se conoce ninguna falla de un nodo o guest.',
       broken: 'Figuran en ejecución, pero no funcionan',
       silent: 'Figuran en ejecución, pero su sonda falla',
       agentSilent: 'Su agente QEMU no responde',
@@ -165,9 +163,7 @@ export default defineCommand({
     if (!facts.isQuorate) return answer({ ...card, state: 'failed', text: translate('noQuorum') })
     if (isAnythingDown || facts.outage?.state === 'failed') return answer({ ...card, state: 'failed' })
     if (problems.length > 0) return answer({ ...card, state: 'warning' })
-
-    // The text only repeats the title, so hide it in the chat (`abridged`) and keep it for API clients.
-    return answer({ ...card, state: 'ok', text: translate('nothing'), abridged: { fields: card.fields } })
+    return answer({ ...card, state: 'ok' })
   },
 })
 

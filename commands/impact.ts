@@ -9,7 +9,7 @@
  * - `impact pve1` shows which guests HA would restart where, and whether the cluster and Ceph would keep working.
  */
 import { z } from 'zod'
-import { disarmedState, judgeHaSnapshot } from '../src/cluster/guests/ha-state.ts'
+import { judgeHaSnapshot } from '../src/cluster/guests/ha-state.ts'
 import { type PlacementFacts, readPlacementAhead, readPlacementFacts } from '../src/cluster/guests/prediction.ts'
 import { withoutOfflineNodes } from '../src/cluster/guests/storage-users.ts'
 import { listWrongClocks } from '../src/cluster/ha/describe-protection.ts'
@@ -24,7 +24,6 @@ import { closestMatches } from '../src/core/closest-matches.ts'
 import { type Answer, answer, defineCommand, type PlanContext } from '../src/core/command.ts'
 import { hasLeftCluster, listRemainingNodes, pickClockNode } from '../src/core/evidence/node-liveness.ts'
 import { defineTexts, type Language } from '../src/core/language.ts'
-import { rewriteFields } from '../src/core/message.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
@@ -119,11 +118,10 @@ export default defineCommand({
       proxmox.storageConfig({ signal }),
     ])
 
-    // Adds where Quorum itself runs (`own`) and whether HA is disarmed.
+    // Adds where Quorum itself runs (`own`).
     const readFacts = async (placement: PlacementFacts): Promise<ImpactFacts> => ({
       placement,
       own: await locateQuorumIn(placement, services.power, cluster),
-      isHaDisarmed: disarmedState(placement.ha) !== undefined,
     })
 
     const { kind } = args
@@ -179,7 +177,7 @@ function withWrongClocks(card: Answer, { ha }: PlacementFacts, language: Languag
   if (faults.length === 0) return card
 
   const field = { name: 'HA', value: faults.map(({ text }) => text).join('\n'), tone: 'warning' } as const
-  return rewriteFields({ state: 'info', ...card }, (fields) => [...fields, field])
+  return { ...card, fields: [...(card.fields ?? []), field] }
 }
 
 /**

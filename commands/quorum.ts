@@ -10,7 +10,6 @@ import { z } from 'zod'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
 import { describeQdevice } from '../src/cluster/hosts/describe-qdevice.ts'
-import { listFormerQuorumFields } from '../src/cluster/hosts/former-fields.ts'
 import {
   computeQuorum,
   isQdeviceFaulty,
@@ -21,7 +20,7 @@ import {
 import { listSpareFields, readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
-import { type Answer, answer, defineCommand, type PlanContext } from '../src/core/command.ts'
+import { answer, defineCommand, type PlanContext } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../src/core/evidence/second-node.ts'
 import { defineTexts } from '../src/core/language.ts'
@@ -127,8 +126,6 @@ export default defineCommand({
     fields.push(...listSpareFields(spares, strings))
     for (const value of advice) fields.push({ name: strings.common.warning, value })
     if (qdeviceNote?.state === 'info') fields.push({ name: 'QDevice', value: qdeviceNote.text, tone: 'unknown' })
-    // The "Votes" and "Margin" fields.
-    fields.push(...listFormerQuorumFields(quorum, caller.language))
 
     const countVotes = (node: string): number =>
       areVotesKnown ? (votes.find(({ name }) => name === node)?.votes ?? 0) : 1
@@ -152,16 +149,13 @@ export default defineCommand({
     }
 
     const isAlone = quorum.quorate && !hasSecondNode(members)
-    const card: Answer = {
+    return answer({
       title: describeQuorum(quorum, strings),
       state: isAlone ? 'info' : chooseReplyState(quorum, advice),
       text: translate(isAlone ? 'loneText' : 'explained'),
       fields,
       table: tableOf([labels.node, labels.status, translate('votes'), 'IP'], rows),
-    }
-    // We couldn't ask these nodes whether they have the QDevice's vote, and have assumed that they do.
-    if (quorum.assumedNodes) card.isPartlyUnknown = true
-    return answer(card)
+    })
   },
 })
 
@@ -186,9 +180,12 @@ function adviseOnVotes(voters: Voters, { expected }: Quorum, translate: Context[
 }
 
 /** Returns the status of the reply. `margin` is how many more nodes can fail without the cluster losing quorum. */
-function chooseReplyState({ quorate, margin = 0 }: Quorum, advice: readonly string[]): State {
+function chooseReplyState({ quorate, margin = 0, assumedNodes }: Quorum, advice: readonly string[]): State {
   if (!quorate) return 'failed'
 
   const survivesNodeFailure = margin > 0
-  return survivesNodeFailure && advice.length === 0 ? 'ok' : 'warning'
+  if (!survivesNodeFailure || advice.length > 0) return 'warning'
+
+  // Don't show green if we couldn't ask some nodes whether they have the QDevice's vote, and assumed that they do.
+  return assumedNodes ? 'info' : 'ok'
 }

@@ -5,12 +5,11 @@
  * An OSD is "up" while its daemon runs and "in" while Ceph assigns data to it, and the two are independent. Without a
  * majority of its monitors Ceph doesn't respond at all, and we then only show that problem.
  *
- * If one of Quorum's jobs is working on Ceph, the chat shows that job instead of advising the user to do what the job
- * is about to do. That version of the message goes in `abridged`. The regular text and fields stay the same for scripts
- * that parse the output.
+ * If one of Quorum's jobs is working on Ceph, we show that job instead of advising the user to do what the job is about
+ * to do.
  */
 import { z } from 'zod'
-import { type CephProblem, listProblems, maxCephNames, stateOfProblems } from '../../src/cluster/ceph/problems.ts'
+import { listProblems, maxCephNames, stateOfProblems } from '../../src/cluster/ceph/problems.ts'
 import { type CephReading, readCeph } from '../../src/cluster/ceph/read.ts'
 import { describeRedundancy, judgeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
 import { copyCount } from '../../src/cluster/ceph/setup/layout.ts'
@@ -19,7 +18,7 @@ import { cephStatusTexts } from '../../src/cluster/ceph/status/texts.ts'
 import { describeForecast } from '../../src/cluster/storage/forecast.ts'
 import { asDetail, percentOf } from '../../src/core/cards/marks.ts'
 import { joinFirstNames } from '../../src/core/cards/name-list.ts'
-import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
@@ -116,41 +115,32 @@ export default defineCommand({
     const cephJobs = await readCephActs({ proxmox, services, cluster, signal }, facts)
     const jobSentences = describeCephActs(cephJobs, caller.language)
 
-    // Ceph isn't set up. Suggest `ceph plan`.
+    // Ceph isn't set up. Suggest `ceph plan`, unless a setup is under way or there are too few nodes.
     if (reading.state === 'absent') {
+      const title = translate('absent', { cluster })
+      if (cephJobs.setup) return answer({ title, text: describeAct(cephJobs.setup, caller.language) })
+
       const { nodes } = await proxmox.resources({ signal })
-      const card: Answer = {
-        title: translate('absent', { cluster }),
-        text: translate('plan'),
-        actions: [commandButton('ceph plan', translate('planButton'))],
-      }
-      // Hide the button in the chat if there are too few nodes or a setup is under way. Scripts still get it.
-      if (nodes.length < copyCount)
-        card.abridged = { text: translate('tooFewNodes', { count: copyCount }), actions: [] }
-      if (cephJobs.setup) card.abridged = { text: describeAct(cephJobs.setup, caller.language), actions: [] }
-      return answer(card)
+      if (nodes.length < copyCount) return answer({ title, text: translate('tooFewNodes', { count: copyCount }) })
+      return answer({ title, text: translate('plan'), actions: [commandButton('ceph plan', translate('planButton'))] })
     }
 
     const problems = listProblems(reading, caller.language)
     const state = stateOfProblems(problems)
     const title = translate('title', { cluster, health: texts.health[state] })
-    const toField = ({ code, cause, next, severity }: CephProblem): Field => ({
-      name: code,
-      value: translate('problem', { cause, next }),
-      tone: severity === 'critical' ? 'bad' : 'warning',
+    const problemFields = problems.map((problem): Field => {
+      // The advice is to wait if a job is already taking care of the problem.
+      const next = adviseOnCeph(problem, cephJobs, facts, caller.language)
+      return {
+        name: problem.code,
+        value: translate('problem', { cause: problem.cause, next }),
+        tone: problem.severity === 'critical' ? 'bad' : 'warning',
+      }
     })
-    const problemFields = problems.map(toField)
-    // The same problems for the chat, with the advice to wait if a job is already taking care of them.
-    const chatProblemFields = problems.map((problem) =>
-      toField({ ...problem, next: adviseOnCeph(problem, cephJobs, facts, caller.language) }),
-    )
 
     // Ceph isn't running normally, so the problems are all that we can show.
     if (reading.state !== 'running' || !details) {
-      const card: Answer = { title, state, text: problemFields.map(({ value }) => value).join('\n') }
-      const chatLines = [...jobSentences, ...chatProblemFields.map(({ value }) => value)]
-      if (jobSentences.length > 0) card.abridged = { text: chatLines.join('\n') }
-      return answer(card)
+      return answer({ title, state, text: [...jobSentences, ...problemFields.map(({ value }) => value)].join('\n') })
     }
 
     // Ceph is running. Build the full report.
@@ -168,14 +158,13 @@ export default defineCommand({
     }
 
     const formatOsd = ({ id, node = unknown }: CephOsd): string => `osd.${id} (${node})`
-    /** Lists all OSDs that are down, and may suggest replacing the first of `mayHaveFailed` whose node is online. */
-    const describeDownOsds = (mayHaveFailed: readonly CephOsd[]): Field[] => {
-      const lines = [joinFirstNames(downOsds.map(formatOsd), caller.language, maxCephNames)]
-      const replaceable = mayHaveFailed.find(({ node }) => onlineNodes.some((name) => name === node))
-      // Don't suggest a replacement while data is unavailable, because the disk may hold its last copy.
-      if (replaceable && state !== 'failed') lines.push(translate('replace', { id: replaceable.id }))
-      return optionalField(translate('down'), lines.join('\n'))
-    }
+    const downLines = [joinFirstNames(downOsds.map(formatOsd), caller.language, maxCephNames)]
+    // An OSD's disk may have failed if its node is online and none of our jobs has taken it down.
+    const replaceable = downOsds.find(
+      (osd) => onlineNodes.some((name) => name === osd.node) && !findOsdJob(osd, cephJobs, facts),
+    )
+    // Don't suggest a replacement while data is unavailable, because the disk may hold its last copy.
+    if (replaceable && state !== 'failed') downLines.push(translate('replace', { id: replaceable.id }))
 
     const outOsdNames = joinFirstNames(
       osds.filter(({ isUp, isIn }) => isUp && !isIn).map(formatOsd),
@@ -203,7 +192,9 @@ export default defineCommand({
       return { ...field, value: `${field.value}; ${describeForecast(forecast, caller)}` }
     })
 
-    const otherFields: Field[] = [
+    const fields: Field[] = [
+      ...problemFields,
+      ...optionalField(translate('down'), downLines.join('\n')),
       ...optionalField(translate('out'), outOsdNames),
       ...optionalField(translate('slow'), slowOsdNames && translate('slowAdvice', { osds: slowOsdNames })),
       {
@@ -214,23 +205,14 @@ export default defineCommand({
       ...storageFields,
       asDetail(describeUsage(translate('raw'), status.rawUsedBytes, status.rawTotalBytes)),
     ]
-    const text = status.poolCount === 0 ? translate('noPool') : describeRedundancy(status, caller.language)
-    const card: Answer = {
+    const noPoolText = translate(cephJobs.setup ? 'noPoolYet' : 'noPool')
+    const poolText = status.poolCount === 0 ? noPoolText : describeRedundancy(status, caller.language)
+    return answer({
       title: areAllOsdsUp ? title : `${title}, ${osdSummary}`,
       state,
-      text,
-      fields: [...problemFields, ...describeDownOsds(downOsds), ...otherFields],
-    }
-    if (jobSentences.length === 0) return answer(card)
-
-    // A job is working on Ceph, so add the chat version. It doesn't suggest replacing an OSD that a job has taken down.
-    const chatText = status.poolCount === 0 && cephJobs.setup ? translate('noPoolYet') : text
-    const osdsWithoutJob = downOsds.filter((osd) => !findOsdJob(osd, cephJobs, facts))
-    card.abridged = {
-      text: [chatText, ...jobSentences].join('\n'),
-      fields: [...chatProblemFields, ...describeDownOsds(osdsWithoutJob), ...otherFields],
-    }
-    return answer(card)
+      text: [poolText, ...jobSentences].join('\n'),
+      fields,
+    })
   },
 })
 

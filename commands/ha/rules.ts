@@ -14,7 +14,7 @@ import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { type Cell, tableOf } from '../../src/core/table.ts'
+import { tableOf } from '../../src/core/table.ts'
 
 export default defineCommand({
   aliases: { es: ['reglas'] },
@@ -75,14 +75,8 @@ export default defineCommand({
     ]
 
     const names = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
-    /** Builds the cell with a rule's guests. Scripts get the HA IDs (`text`), and the chat adds the names (`short`). */
-    const guestsCell = (sids: readonly string[]): Cell => {
-      if (sids.length === 0) return { text: common.none }
-      return {
-        text: sids.join(', '),
-        short: sids.map((sid) => (names.has(sid) ? `${names.get(sid)} (${sid})` : sid)).join(', '),
-      }
-    }
+    const nameGuests = (sids: readonly string[]): string =>
+      sids.map((sid) => (names.has(sid) ? `${names.get(sid)} (${sid})` : sid)).join(', ') || common.none
 
     const describeEffect = ({ effect, disabled, unknownKeys }: (typeof rules)[number]): string => {
       const notes: string[] = []
@@ -92,7 +86,7 @@ export default defineCommand({
     }
 
     const rows = [
-      ...rules.map((rule) => [rule.name, describeEffect(rule), guestsCell(rule.sids)]),
+      ...rules.map((rule) => [rule.name, describeEffect(rule), nameGuests(rule.sids)]),
       ...drafts
         .filter((draft) => !rules.some(({ name }) => name === draft.name))
         .map((draft) => [draft.name, describeNodeEffect(draft, strings), translate('draft', { rule: draft.name })]),
@@ -120,11 +114,7 @@ export default defineCommand({
     if (rows.length === 0)
       return answer({ ...card, text: translate('none', { order: suggestRanking(snapshot.nodes) }) })
 
-    const otherColumns = [translate('does'), labels.guests]
-    card.table = tableOf([ha.labels.rule, ...otherColumns], rows)
-    // Before Proxmox VE 9, label the first column "Group", but only in the chat. Scripts find columns by their heading.
-    if (hasNativeGroups)
-      card.abridged = { fields, table: { ...card.table, columns: [ha.labels.group, ...otherColumns] } }
-    return answer(card)
+    const nameColumn = hasNativeGroups ? ha.labels.group : ha.labels.rule
+    return answer({ ...card, table: tableOf([nameColumn, translate('does'), labels.guests], rows) })
   },
 })

@@ -215,11 +215,10 @@ export default defineCommand({
 
     if (status.haGuests.length > 0) {
       card.table = tabulateGuests(status, texts)
-      if (snapshot.groups) card.abridged = { fields: card.fields ?? [], table: withGroupHeading(card.table, strings) }
     } else if (!hasSecondNode(snapshot.nodes)) {
       card.text = strings.ha.onlyNode
-      // With a single node the fields mean nothing to a user, so hide them in the chat. Scripts still get them.
-      if (status.faults.length === 0) card.abridged = { text: card.text, fields: [] }
+      // With a single node the fields mean nothing, unless something is wrong.
+      if (status.faults.length === 0) card.fields = []
     } else if (snapshot.managed.length === 0) {
       card.text = translate('empty', { nodes: snapshot.nodes.map(({ name }) => name).join(',') })
     }
@@ -367,39 +366,34 @@ function describeFencing({ snapshot, haGuests, master }: HaStatus, { strings, tr
   return { name: translate('fencing'), value: interpolate(text, { mode }) }
 }
 
-/**
- * Builds the field that lists the nodes. Scripts get each LRM's raw state (`value`), and the chat shows it the way the
- * Proxmox web interface does (`short`).
- */
 function describeNodes(status: HaStatus, texts: Texts): Field {
-  const { nodes, manager } = status.snapshot
-  const listNodes = (formatLrmState: (node: string) => string | undefined): string =>
-    nodes.map((node) => describeNode(status, node, formatLrmState(node.name), texts)).join('\n')
+  const lines = status.snapshot.nodes.map((node) => describeNode(status, node, texts))
+  return { name: texts.strings.ha.labels.nodes, value: lines.join('\n') }
+}
 
-  const getStoredState = (node: string): string | undefined => manager?.lrms[node]?.state
-  const getShownState = (node: string): string | undefined => {
-    const state = getStoredState(node)
-    if (state === 'lost_agent_lock') return texts.translate('lrmLostLock')
-    if (state !== 'wait_for_agent_lock') return state
+/** Returns the state of a node's LRM the way the Proxmox web interface shows it. */
+function describeLrm({ manager, entries }: HaSnapshot, node: string, { translate }: Texts): string | undefined {
+  const { state, mode = 'active' } = manager?.lrms[node] ?? {}
+  // An unusual mode, such as `maintenance`, is shown instead of the LRM's state.
+  if (mode !== 'active') return `${mode} mode`
+  if (state === 'lost_agent_lock') return translate('lrmLostLock')
+  if (state !== 'wait_for_agent_lock') return state
 
-    // An LRM only acquires its lock when it has work to do, so it may just be idle. Proxmox's status text says which.
-    const entry = status.snapshot.entries.find((candidate) => candidate.type === 'lrm' && candidate.node === node)
-    return texts.translate(entry?.status.includes('(idle') ? 'lrmIdle' : 'lrmWaiting')
-  }
-
-  return { name: texts.strings.ha.labels.nodes, value: listNodes(getStoredState), short: listNodes(getShownState) }
+  // An LRM only acquires its lock when it has work to do, so it may just be idle. Proxmox's status text says which.
+  const entry = entries.find((candidate) => candidate.type === 'lrm' && candidate.node === node)
+  return translate(entry?.status.includes('(idle') ? 'lrmIdle' : 'lrmWaiting')
 }
 
 /** Formats one node with its LRM's state in parentheses, such as `pve1: online (active)`. */
 function describeNode(
-  { snapshot: { manager }, ha, spares }: HaStatus,
+  { snapshot, ha, spares }: HaStatus,
   { name, status }: HaSnapshot['nodes'][number],
-  lrmStateName: string | undefined,
-  { strings, translate }: Texts,
+  texts: Texts,
 ): string {
+  const { strings, translate } = texts
   if (spares.includes(name)) return `${name}: ${strings.nodeStates.offline} (${strings.hosts.spare.state})`
 
-  const haState = manager?.nodes[name]
+  const haState = snapshot.manager?.nodes[name]
   // Show a node that has dropped out as offline, unless HA is fencing it, which is the more useful thing to know.
   if (hasLeftCluster({ status }) && haState !== 'fence') return `${name}: ${strings.nodeStates.offline}`
 
@@ -409,9 +403,7 @@ function describeNode(
   if (verdict === 'dead') return `${name}: ${state} (${translate('lrmDead')})`
   if (verdict === 'unknown') return `${name}: ${state} (${strings.common.unknown})`
 
-  const lrm = manager?.lrms[name]
-  // An unusual mode, such as `maintenance`, is shown instead of the LRM's state.
-  const lrmState = lrm?.mode !== undefined && lrm.mode !== 'active' ? `${lrm.mode} mode` : lrmStateName
+  const lrmState = describeLrm(snapshot, name, texts)
   return lrmState === undefined ? `${name}: ${state}` : `${name}: ${state} (${lrmState})`
 }
 
@@ -427,33 +419,22 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
 
     return [
       name ? `${name} (${sid})` : sid,
-      node,
       state,
+      node,
       translateState(ha.wanted, requestState),
       describeAffinity(findNodeAffinity(affinities, sid), texts.strings),
     ]
   })
 
-  const guestColumn = texts.translate('guest')
-  const columns = [guestColumn, labels.node, labels.status, ha.labels.wanted, ha.labels.prefers]
-  return tableOf(columns, rows, [guestColumn, labels.status])
+  // Before Proxmox VE 9 there are groups instead of rules.
+  const ruleColumn = status.snapshot.groups ? ha.labels.group : ha.labels.prefers
+  return tableOf([texts.translate('guest'), labels.status, labels.node, ha.labels.wanted, ruleColumn], rows)
 }
 
-/**
- * Builds the cell with the name of a guest's rule. Users assume that a rule prefers its nodes, so the chat points out
- * if it avoids them.
- */
-function describeAffinity(affinity: NodeAffinity | undefined, strings: Strings): string | Cell {
+/** Returns the name of a guest's rule. Users assume that a rule prefers its nodes, so point out if it avoids them. */
+function describeAffinity(affinity: NodeAffinity | undefined, strings: Strings): string {
   if (!affinity?.avoidsNodes) return affinity?.name ?? ''
-  return { text: affinity.name, short: `${affinity.name} (${describeNodeEffect(affinity, strings)})` }
-}
-
-/**
- * Renames the rule column to "Group", for the chat before Proxmox VE 9. Scripts find columns by their heading, so their
- * table keeps the original one.
- */
-function withGroupHeading(table: Table, { ha: { labels } }: Strings): Table {
-  return { ...table, columns: table.columns.map((heading) => (heading === labels.prefers ? labels.group : heading)) }
+  return `${affinity.name} (${describeNodeEffect(affinity, strings)})`
 }
 
 /**

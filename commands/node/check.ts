@@ -25,7 +25,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { interpolateUnchecked } from '../../src/core/language.ts'
-import { type Message, withTextForPrograms } from '../../src/core/message.ts'
+import type { Message } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
@@ -111,11 +111,7 @@ export default defineCommand({
     }
     if (spares.length > 0) card.fields = listSpareFields(spares, strings)
     if (standaloneNames.length > 0) card.text = translate('outside', { names: standaloneNames.join(', ') })
-    if (findings.length === allFindings.length) return answer(withTextForPrograms(card))
-
-    // The chat shows the filtered table, but scripts still get all rows.
-    const table = tabulateTopics(allFindings, standaloneNames, strings)
-    return answer({ ...withTextForPrograms(card), table })
+    return answer(card)
   },
 })
 

@@ -30,7 +30,7 @@ import { describeHiddenEntries, requireWholeLists } from '../../src/core/evidenc
 import { isUp, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
-import { type Field, withField } from '../../src/core/message.ts'
+import type { Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -192,7 +192,7 @@ export default defineCommand({
     if (iface === undefined) {
       const card = listNetworks(networks, translate, strings)
       const [hiddenField] = await describeHiddenEntries({ proxmox, caller, signal }, ['bridges'])
-      return answer(hiddenField ? withField(card, hiddenField) : card)
+      return answer(hiddenField ? { ...card, fields: [...(card.fields ?? []), hiddenField] } : card)
     }
 
     // The checks below aren't reliable unless our API token can see all bridges.

@@ -256,8 +256,8 @@ function addGuestTable(card: Answer, guests: readonly Guest[], strings: Strings)
   if (guests.length === 0) return card
 
   const { labels } = strings
-  const rows = guests.map((guest) => [String(guest.vmid), guest.name, guestStateCell(guest, strings)])
-  return { ...card, table: tableOf(['VMID', labels.name, labels.status], rows, [labels.name, labels.status]) }
+  const rows = guests.map((guest) => [guest.name, guestStateCell(guest, strings), String(guest.vmid)])
+  return { ...card, table: tableOf([labels.name, labels.status, 'VMID'], rows) }
 }
 
 function describeLoad(node: Node, { labels, common }: Strings): Field[] {

@@ -14,7 +14,7 @@ import { interpolate } from '../../../src/core/language.ts'
 import { formButton } from '../../../src/core/message.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { isRoleAtLeast } from '../../../src/core/roles.ts'
-import { type Cell, tableOf } from '../../../src/core/table.ts'
+import { tableOf } from '../../../src/core/table.ts'
 
 /**
  * How many groups get a "Change" button, given that Slack and Discord only show ten buttons. Each group needs its own,
@@ -113,18 +113,15 @@ export default defineCommand({
   },
 })
 
-/**
- * Builds the `nofailback` cell. Scripts get the plain setting, and the chat also mentions any drained node that caused
- * it.
- */
-function buildNofailbackCell(facts: GroupFacts, group: NodeGroup, holds: readonly DrainHold[]): string | Cell {
+/** Builds the `nofailback` cell, which also mentions any drained node that caused the setting. */
+function buildNofailbackCell(facts: GroupFacts, group: NodeGroup, holds: readonly DrainHold[]): string {
   const setting = describeNofailback(facts, group)
   // A drain turns failback off on the group before Proxmox VE 9, and on each guest since then, so look for both.
   const ids = new Set([group.name, ...group.sids])
   const nodes = new Set(holds.filter(({ id }) => ids.has(id)).map(({ node }) => node))
   if (nodes.size === 0) return setting
 
-  return { text: setting, short: interpolate(facts.strings.ha.drains.cell, { setting, nodes: [...nodes].join(', ') }) }
+  return interpolate(facts.strings.ha.drains.cell, { setting, nodes: [...nodes].join(', ') })
 }
 
 /**

@@ -5,7 +5,7 @@
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { HaChange } from './changes.ts'
-import { describeChanges } from './describe-changes.ts'
+import { listChangedSettings } from './describe-changes.ts'
 import { hasDrainMark } from './drain/drain.ts'
 import { findEndedHolds } from './drain/drain-holds.ts'
 
@@ -26,10 +26,7 @@ function describeClick(change: HaChange, strings: Strings): string {
 /** Returns the settings that the user would enter in the web interface for this change. */
 function listSettings(change: HaChange, strings: Strings): string[] {
   const { clicks } = strings.ha
-  // Reuse the fields that the chat shows, without the `vm:100: ` prefix in their names.
-  const settings = describeChanges([change], strings)
-    .filter(({ isForPrograms }) => !isForPrograms)
-    .map(({ name, value }) => `${name.replace(`${change.id}: `, '')} ${value}`)
+  const settings = listChangedSettings(change, strings)
 
   if (change.what === 'rule' && !change.was && change.to?.avoidsNodes) settings.unshift(clicks.avoidNodes)
 

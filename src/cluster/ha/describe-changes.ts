@@ -6,7 +6,7 @@
  *   are only displayed, never run.
  */
 import { interpolate } from '../../core/language.ts'
-import { type Field, forPrograms } from '../../core/message.ts'
+import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { formatRankedNodes } from './affinity.ts'
@@ -23,6 +23,8 @@ const defaultResource: ResourceSettings = { state: 'started', maxRestart: 1, max
 /** Which terms to use for labels: those of affinity rules (Proxmox VE 9) or of HA groups (earlier versions). */
 type Vocabulary = 'rules' | 'groups'
 
+const chooseVocabulary = ({ what }: HaChange): Vocabulary => (what === 'rule' ? 'rules' : 'groups')
+
 /**
  * Returns a field for each changed setting, as `before → after`, or with just the value for a new guest, rule or group.
  * Default values, and the settings of something that is being deleted, are marked as details (shown in small print).
@@ -31,15 +33,8 @@ export function describeChanges(changes: readonly HaChange[], strings: Strings, 
   return changes.flatMap((change) => {
     // Prefix the labels with the ID, unless only one guest changes, in which case the plan's title already names it.
     const prefix = changes.length > 1 || change.what !== 'resource' ? `${change.id}: ` : ''
-    const describeIn = (vocabulary: Vocabulary): Field[] =>
-      describeChange(change, vocabulary, strings, nameOf).map((field) => ({ ...field, name: prefix + field.name }))
-
-    // Earlier releases used the rule terms for groups too. Scripts look fields up by name, so we still include those
-    // fields, but hide them in the chat with `forPrograms`.
-    const ruleFields = describeIn('rules')
-    const shownFields = change.what === 'rule' ? ruleFields : describeIn('groups')
-    const isAmong = (fields: Field[], { name }: Field): boolean => fields.some((field) => field.name === name)
-    return [...shownFields, ...ruleFields.filter((field) => !isAmong(shownFields, field)).map(forPrograms)]
+    const fields = describeChange(change, chooseVocabulary(change), strings, nameOf)
+    return fields.map((field) => ({ ...field, name: prefix + field.name }))
   })
 }
 
@@ -49,32 +44,39 @@ export function describeDraft({ name, ...settings }: SavedDraft, strings: String
   return fields.map((field) => ({ ...field, name: `${name}: ${field.name}` }))
 }
 
+/** Returns each changed setting with Proxmox's own values, such as `Max. restarts 1 → 3`. */
+export const listChangedSettings = (change: HaChange, strings: Strings): string[] =>
+  compareSettings(change, chooseVocabulary(change), strings).map(({ name, value }) => `${name} ${value}`)
+
 function describeChange(change: HaChange, vocabulary: Vocabulary, strings: Strings, nameOf: NameOf): Field[] {
   const { labels } = strings.ha
-  const { no, none } = strings.common
-  // All these records map a label to a formatted value, as in `{ 'Max. restarts': '1' }`.
+  const { no } = strings.common
+  // Both records map a label to a formatted value, as in `{ 'Max. restarts': '1' }`.
   const defaults: Record<string, string> = {
-    ...describeSettings(defaultResource, vocabulary, strings),
+    ...describeResourceSettings(defaultResource, strings),
     [labels.strict]: no,
     restricted: no,
   }
+  const readableValues = describeReadably(change, strings, nameOf)
 
-  const oldValues = describeSettings(change.was, vocabulary, strings)
-  const newValues = describeSettings(change.to, vocabulary, strings)
-  const shortValues = describeReadably(change, strings, nameOf)
+  return compareSettings(change, vocabulary, strings).map(({ name, value }) => {
+    const field: Field = { name, value: readableValues[name] || value }
+    const isDefault = !change.was && value === defaults[name]
+    if (isDefault || (!change.to && name !== labels.guests)) field.weight = 'detail'
+    return field
+  })
+}
+
+/** Returns each setting that changes, as `before → after`, or with just its value if there was nothing before. */
+function compareSettings({ was, to }: HaChange, vocabulary: Vocabulary, strings: Strings): Field[] {
+  const { none } = strings.common
+  const oldValues = describeSettings(was, vocabulary, strings)
+  const newValues = describeSettings(to, vocabulary, strings)
   const changedLabels = Object.keys({ ...oldValues, ...newValues }).filter((key) => oldValues[key] !== newValues[key])
 
-  return changedLabels.map((label) => {
-    const oldValue = oldValues[label] ?? none
-    const newValue = newValues[label] ?? none
-    const field: Field = { name: label, value: change.was ? `${oldValue} → ${newValue}` : newValue }
-
-    // Users see `short` if it is set, while scripts get `value`.
-    const short = shortValues[label]
-    if (short && short !== field.value) field.short = short
-    const isDefault = !change.was && newValue === defaults[label]
-    if (isDefault || (!change.to && label !== labels.guests)) field.weight = 'detail'
-    return field
+  return changedLabels.map((name) => {
+    const newValue = newValues[name] ?? none
+    return { name, value: was ? `${oldValues[name] ?? none} → ${newValue}` : newValue }
   })
 }
 
@@ -114,7 +116,7 @@ function describeMembers(before: readonly string[], after: readonly string[], { 
 /** Returns the formatted value of each setting, keyed by its label. */
 function describeSettings(settings: HaChange['to'], vocabulary: Vocabulary, strings: Strings): Record<string, string> {
   if (!settings) return {}
-  if ('state' in settings) return describeResourceSettings(settings, vocabulary, strings)
+  if ('state' in settings) return describeResourceSettings(settings, strings)
 
   const { labels } = strings.ha
   const { yes, no } = strings.common
@@ -133,11 +135,7 @@ function describeSettings(settings: HaChange['to'], vocabulary: Vocabulary, stri
   return values
 }
 
-function describeResourceSettings(
-  settings: ResourceSettings,
-  vocabulary: Vocabulary,
-  { ha, common }: Strings,
-): Record<string, string> {
+function describeResourceSettings(settings: ResourceSettings, { ha, common }: Strings): Record<string, string> {
   const { state, maxRestart, maxRelocate, failback, group, comment } = settings
   const { labels } = ha
 
@@ -147,7 +145,7 @@ function describeResourceSettings(
     [labels.relocate]: String(maxRelocate),
   }
   if (failback !== undefined) values[labels.failback] = failback ? common.yes : common.no
-  if (group !== undefined) values[vocabulary === 'groups' ? labels.group : labels.prefers] = group
+  if (group !== undefined) values[labels.group] = group
 
   // Show only the user's own text, without the marks that `node drain` adds. `describeDrainEffects` reports on those.
   const userComment = setDrainMarks(comment, [])

@@ -215,8 +215,8 @@ function describeFailback(changes: readonly HaChange[], { ha, common }: Strings)
 /** Returns the other settings that changed for one guest. Its group and failback are already shown. */
 function describeGuestSettings(sid: string, changes: readonly HaChange[], strings: Strings): Field[] {
   const guestChanges = changes.filter(({ what, id }) => what === 'resource' && id === sid)
-  const { prefers, group, failback } = strings.ha.labels
+  const { group, failback } = strings.ha.labels
   return describeChanges(guestChanges, strings).filter(
-    ({ name, weight }) => weight !== 'detail' && ![prefers, group, failback].some((label) => label === name),
+    ({ name, weight }) => weight !== 'detail' && name !== group && name !== failback,
   )
 }

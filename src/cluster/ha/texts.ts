@@ -39,7 +39,7 @@ export const haEn = {
     disabled: 'disabled',
     ignored: 'ignored',
   },
-  /** The requested state as it is displayed in the chat when a plan changes it. */
+  /** The requested state as a plan that changes it shows it. */
   wantedInWords: {
     started: 'started',
     enabled: 'started',

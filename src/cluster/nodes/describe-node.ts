@@ -18,9 +18,9 @@ export function describeNodeState({ name, status }: Node, drains: readonly Drain
 
 const nodeTones: Record<Node['status'], Tone> = { online: 'good', offline: 'bad', unknown: 'unknown' }
 
-function nodeCpuCell({ cpu, cpus }: Node, { labels }: Strings): Cell {
+function nodeCpuCell({ cpu }: Node): Cell {
   const percent = percentOf(cpu, 1)
-  return { text: interpolate(labels.cpuShare, { percent, cores: cpus }), short: `${percent} %`, percent }
+  return { text: `${percent} %`, percent }
 }
 
 /** What Quorum knows about the nodes beyond Proxmox's own list. */
@@ -40,16 +40,15 @@ export function nodeRow(node: Node, { drains, spares, cutOffNodes }: NodeNotes, 
   const state: Cell = { text: describeNodeState(node, drains, strings), tone: nodeTones[node.status] }
   const isDrained = drains.some((drain) => drain.node === node.name)
   if (isDrained && isUp(node)) state.tone = 'warning'
-  // `short` replaces the text in the chat, while API clients still get `text`.
-  if (hasLeftCluster(node) && cutOffNodes.includes(node.name)) state.short = strings.hosts.cutOffState
+  if (hasLeftCluster(node) && cutOffNodes.includes(node.name)) state.text = strings.hosts.cutOffState
   if (spares.includes(node.name)) {
-    state.short = strings.hosts.spare.state
+    state.text = strings.hosts.spare.state
     state.tone = 'off'
   }
 
   if (!hasStatistics(node)) return [node.name, state, strings.common.unknown, strings.common.unknown, '']
   const memory = usageCell(node.memory, node.maxMemory)
-  return [node.name, state, nodeCpuCell(node, strings), memory, formatDuration(node.uptime)]
+  return [node.name, state, nodeCpuCell(node), memory, formatDuration(node.uptime)]
 }
 
 /** Builds the reply to a question about a spare node (one that is powered off on purpose). */

@@ -18,7 +18,7 @@ import { isUp } from '../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { findNode, readResources } from '../../core/guests/find.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
-import { type Field, forPrograms } from '../../core/message.ts'
+import type { Field } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -198,15 +198,14 @@ export function nodePowerCommand(
       // The `lastMargin` warning already says that one more failure would lose quorum.
       if (usesLastSpareVote && votes.tone === 'warning' && !hasLoweredVotes(impact.before)) replacedFields.push(votes)
 
-      const clusterFields = snapshot.status.cluster ? [...quorumFields, ...lossFields(cephLoss, caller.language)] : []
-      // With a single node, only API clients get the fields about the cluster.
-      const shownClusterFields = hasOtherNodes ? clusterFields : clusterFields.map(forPrograms)
+      const isInCluster = hasOtherNodes && snapshot.status.cluster !== undefined
+      const clusterFields = isInCluster ? [...quorumFields, ...lossFields(cephLoss, caller.language)] : []
       // `lone` tells the worker that no other node is online to report this node's state.
       const job = planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: interpolate(power.titles[action], { node }),
         // This node's clock timestamps the job, so prefer one that stays up.
         node: otherNodes[0] ?? node,
-        fields: [...guardFields, ...shownClusterFields, ...guestFields],
+        fields: [...guardFields, ...clusterFields, ...guestFields],
         warnings,
         explain: {
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],
@@ -224,17 +223,17 @@ export function nodePowerCommand(
   })
 }
 
-/** Builds the card field that shows the cluster's votes before and after the node stops. */
+/** Builds the card field that shows the cluster's votes after the node stops. */
 function describeVotes({ before, after }: Impact, strings: Strings): Field {
   const { power } = strings.hosts
   if (before.unread) return { name: power.votes, value: describeQuorum(before, strings), tone: 'unknown' }
 
-  const votes = { before: before.present, after: after.present, needed: after.needed, expected: after.expected }
-  const field: Field = { name: power.votes, value: interpolate(power.votesLowered, votes), tone: 'warning' }
-  if (hasLoweredVotes(before)) return field
+  if (hasLoweredVotes(before)) {
+    const value = interpolate(power.votesLowered, { before: before.present, after: after.present })
+    return { name: power.votes, value, tone: 'warning' }
+  }
 
-  field.value = interpolate(power.votesAre, votes)
-  field.short = describeQuorum(after, strings)
+  const field: Field = { name: power.votes, value: describeQuorum(after, strings), tone: 'warning' }
   if (!after.quorate) field.tone = 'bad'
   else if (after.assumedNodes) field.tone = 'unknown'
   else if (after.margin) field.tone = 'good'

@@ -116,7 +116,6 @@ export const hostsEn = {
   power: {
     titles: { shutdown: 'Shut down node {node}', reboot: 'Reboot node {node}' },
     votes: 'Votes',
-    votesAre: '{before} → {after} of {expected}, {needed} needed',
     policy: 'Shutdown policy',
     quorumLost: 'Quorum will be LOST: the cluster becomes read-only and HA recovers nothing.',
     lastMargin: 'One more failure then loses quorum.',
@@ -345,7 +344,6 @@ export const hostsEs = defineTranslation(hostsEn, {
   power: {
     titles: { shutdown: 'Apagar el nodo {node}', reboot: 'Reiniciar el nodo {node}' },
     votes: 'Votos',
-    votesAre: '{before} → {after} de {expected}, hacen falta {needed}',
     policy: 'Política de apagado',
     quorumLost: 'Se PERDERÁ el quórum: el clúster queda en solo lectura y HA no recupera nada.',
     lastMargin: 'Después, con otra falla se pierde el quórum.',

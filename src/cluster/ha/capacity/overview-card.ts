@@ -3,8 +3,8 @@
  * storages are, and whether the cluster could survive the loss of its largest node.
  *
  * The totals only include nodes that report statistics. If a node is unexpectedly missing from them, the card lists it
- * and becomes a warning, so that nobody mistakes a partial sum for the total. For a large cluster, the card also has an
- * abridged version that shows only the fullest nodes.
+ * and becomes a warning, so that nobody mistakes a partial sum for the total. For a large cluster, the table shows only
+ * the fullest nodes, and the card says so.
  */
 import { cellToField, nearlyFullPercent, percentOf, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
@@ -43,8 +43,10 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
   const { texts, strings } = context
   const measured = facts.nodes.filter(hasStatistics)
   const usages = sumNodeUsages(facts)
-  const table = tabulateNodes(usages, facts, context)
-  if (measured.length === 0) return { title: interpolate(texts.titleUnknown, { cluster }), state: 'warning', table }
+  if (measured.length === 0) {
+    const table = tabulateNodes(usages, facts, context)
+    return { title: interpolate(texts.titleUnknown, { cluster }), state: 'warning', table }
+  }
 
   const loss = judgeNodeLoss(facts)
   const storages = listStorageUsages(facts.storages)
@@ -55,6 +57,11 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
 
   const excludedNodeLines = describeLeftOutNodes(facts, texts)
   const lines = [describeLoss(loss, texts), ...describeMostFree(facts, texts), ...excludedNodeLines]
+  const shownUsages = chooseShownNodes(usages)
+  if (shownUsages.length < usages.length) {
+    lines.push(interpolate(texts.fullestNodes, { shown: shownUsages.length, count: usages.length }))
+  }
+
   const fields = [
     cellToField(strings.labels.memory, memory),
     cellToField(strings.labels.cpu, sumCpu(measured, texts)),
@@ -63,24 +70,24 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
   ]
 
   const isNearlyFull = storageVerdicts.length > 0 || measured.some((node) => isShortOfMemory(node, facts))
-  const card: Answer = {
+  return {
     title: [interpolate(texts.title, { cluster, percent: memory.percent }), ...titleSuffixes].join('; '),
     state: isLossAWarning(loss, facts) || isNearlyFull || excludedNodeLines.length > 0 ? 'warning' : 'ok',
     text: lines.join('\n'),
     fields,
-    table,
+    table: tabulateNodes(shownUsages, facts, context),
     actions: suggestImpact(loss, texts),
   }
-  // For a large cluster, add the abridged version.
-  if (usages.length <= maxShownNodes) return card
+}
 
-  const fullest = usages
+/** Returns all nodes if they fit in the table, and otherwise the fullest. */
+function chooseShownNodes(usages: readonly NodeLoad[]): readonly NodeLoad[] {
+  if (usages.length <= maxShownNodes) return usages
+
+  return usages
     .filter(({ node }) => hasStatistics(node))
     .sort((a, b) => getMemoryPercent(b.node) - getMemoryPercent(a.node))
     .slice(0, maxShownNodes)
-  const truncationNote = interpolate(texts.fullestNodes, { shown: fullest.length, count: usages.length })
-  card.abridged = { text: [...lines, truncationNote].join('\n'), fields, table: tabulateNodes(fullest, facts, context) }
-  return card
 }
 
 const getMemoryPercent = ({ memory, maxMemory }: Node): number => percentOf(memory, maxMemory)
@@ -159,8 +166,7 @@ function tabulateNodes(
 ): Table {
   const rows = usages.map(({ node, assignedBytes, assignedCores }): (string | Cell)[] => {
     // A spare node is off on purpose, so it isn't shown as a fault.
-    if (spares.includes(node.name))
-      return [node.name, { text: texts.nodeStates.offline, short: strings.hosts.spare.state, tone: 'off' }, '', '']
+    if (spares.includes(node.name)) return [node.name, { text: strings.hosts.spare.state, tone: 'off' }, '', '']
     if (hasLeftCluster(node)) return [node.name, { text: texts.nodeStates.offline, tone: 'bad' }, '', '']
     if (!hasStatistics(node)) return [node.name, { text: texts.nodeStates.unmeasured, tone: 'unknown' }, '', '']
 

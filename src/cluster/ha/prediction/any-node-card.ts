@@ -12,8 +12,8 @@ import { commandButton, type Field } from '../../../core/message.ts'
 import { describeQdevice } from '../../hosts/describe-qdevice.ts'
 import { listSpareFields, withoutSpares } from '../../hosts/spare-nodes.ts'
 import type { NodeStop } from '../node-stop.ts'
-import { addResults, type ImpactFacts, listVerdicts, rateSurvival } from './impact-card.ts'
-import { nameOutlookGuests, type OutlookContext } from './outlook.ts'
+import { addResults, type ImpactFacts, rateSurvival } from './impact-card.ts'
+import type { OutlookContext } from './outlook.ts'
 import { listStoppedParts } from './own-loss.ts'
 import { listNodeResults } from './summary.ts'
 
@@ -21,13 +21,10 @@ const en = {
   survives: 'The cluster would survive the loss of any one node: no guest would stay down',
   worst: '{loss} (the worst case)',
   offline: 'Already offline: {nodes}',
-  down: 'Without service: {guests}',
   tight: 'memory may not suffice',
   stale: 'a replica is outdated',
-  ownPart: 'Quorum itself stops',
   ownWouldStop: 'Quorum itself would stop',
   onlyNode: 'there is no other node',
-  nobody: 'no guest is affected',
   details: 'Details: {node}',
 } as const
 
@@ -37,13 +34,10 @@ const texts = defineTexts({
     survives: 'El clúster sobreviviría a la pérdida de cualquier nodo: ningún guest quedaría caído',
     worst: '{loss} (el peor caso)',
     offline: 'Ya fuera de línea: {nodes}',
-    down: 'Sin servicio: {guests}',
     tight: 'puede faltar memoria',
     stale: 'una réplica está desactualizada',
-    ownPart: 'Quorum mismo se detiene',
     ownWouldStop: 'Quorum mismo se detendría',
     onlyNode: 'no hay otro nodo',
-    nobody: 'ningún guest se ve afectado',
     details: 'Detalles: {node}',
   },
 })
@@ -94,48 +88,31 @@ export function anyNodeImpactCard(
   const qdeviceNote = describeQdevice(facts.placement.voters.qdevice, context.language)
   if (qdeviceNote) card.text = `${card.text ?? ''}\n${qdeviceNote.text}`.trim()
 
-  // Add the shorter version of the card, with each node's results on a single line.
-  const fields = rated.map(
-    ({ field, results, warnings }): Field => ({ ...field, value: [...results, ...warnings].join('; ') }),
-  )
-  card.abridged = { fields: [...fields, ...listSpareFields(spares, context.strings)] }
-  if (card.text !== undefined) card.abridged.text = card.text
-
   if (worst.state !== 'ok') return card
   // Every loss is survivable, but only say so in the title if no node is offline already.
   return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: strings.survives }
 }
 
 /**
- * Rates the loss of one node. Returns its field for the full card, its sort key `harmedCount`, and the clauses
- * (`results` and `warnings`) from which the title and the short card are built.
+ * Rates the loss of one node. Returns its field, its sort key `harmedCount`, and the clauses (`results` and `warnings`)
+ * from which the title is built.
  */
 function rateLoss({ stop, facts }: PredictedLoss, context: OutlookContext) {
   const strings = texts[context.language]
   const { node, predictions } = stop.impact
-  const { guests, hidden } = facts.placement.ha
   const state = rateSurvival(stop, facts)
-
-  const flaws: string[] = []
-  if (stop.objections.includes('only-node')) flaws.push(strings.onlyNode)
-  if (listStoppedParts(facts.own, stop.impact).length > 0) flaws.push(strings.ownPart)
-  if (predictions.some(({ tight }) => tight)) flaws.push(strings.tight)
-  if (predictions.some(({ replica }) => replica === 'stale')) flaws.push(strings.stale)
-
-  const parts = [...listVerdicts(stop, context.strings), ...flaws]
-  // If our API token can't see all guests (`hidden`), we can't claim that no guest is affected.
-  const verdicts = parts.join(', ') || (hidden ? context.strings.common.unknown : strings.nobody)
   const results = listNodeResults(stop, facts.placement.ha, context)
-  // The title and the short card list the same flaws, but say "would stop" instead of "stops".
-  const warnings = flaws.map((flaw) => (flaw === strings.ownPart ? strings.ownWouldStop : flaw))
 
-  const downGuests = predictions
-    .filter(({ outcome }) => outcome === 'down' || outcome === 'waits')
-    .map(({ sid, name }) => ({ guest: sid, name }))
-  const field: Field = { name: node, value: verdicts, tone: toneByState[state] }
-  if (downGuests.length > 0)
-    field.value += `\n${interpolate(strings.down, { guests: nameOutlookGuests(downGuests, context) })}`
+  const warnings: string[] = []
+  if (stop.objections.includes('only-node')) warnings.push(strings.onlyNode)
+  if (listStoppedParts(facts.own, stop.impact).length > 0) warnings.push(strings.ownWouldStop)
+  if (predictions.some(({ tight }) => tight)) warnings.push(strings.tight)
+  if (predictions.some(({ replica }) => replica === 'stale')) warnings.push(strings.stale)
 
+  const downCount = predictions.filter(({ outcome }) => outcome === 'down' || outcome === 'waits').length
   const harmsAll = stop.objections.includes('quorum-lost') || stop.objections.includes('ceph-unsafe')
-  return { node, state, results, warnings, field, harmedCount: downGuests.length + (harmsAll ? guests.length : 0) }
+  const harmedCount = downCount + (harmsAll ? facts.placement.ha.guests.length : 0)
+
+  const field: Field = { name: node, value: [...results, ...warnings].join('; '), tone: toneByState[state] }
+  return { node, state, results, warnings, field, harmedCount }
 }

@@ -66,8 +66,6 @@ export interface OutlookFacts {
   node: OutlookNode
   guests: readonly OutlookGuest[]
   hasQuorum: boolean
-  /** The node hasn't really failed. A user is asking what would happen if it did. */
-  isHypothetical?: boolean
   /** HA is disarmed, so it restarts nothing. */
   isHaDisarmed?: boolean
   /** The online nodes whose HA service (LRM) isn't working, so that nothing starts their guests. */

@@ -11,11 +11,10 @@ import type { HaObstacle } from '../../guests/site-advice.ts'
 import { computeQuorum, type Quorum, quorumWithout } from '../../hosts/quorum.ts'
 import { type ClusterModel, votersOf } from '../cluster-model.ts'
 import type { Obstacle } from '../obstacles/obstacle.ts'
-import { type OutlookGuest, type RecoveryTime, recoveryTime } from './forecast.ts'
+import { type RecoveryTime, recoveryTime } from './forecast.ts'
 import { indexModel } from './model-index.ts'
 import { predictGuests } from './predict-guests.ts'
 import { predictQuorum } from './quorum-outcome.ts'
-import { toRecovery } from './recovery.ts'
 import type { impactEn } from './texts.ts'
 
 /**
@@ -149,21 +148,4 @@ function predictDowntime(kind: LossKind, { isMaster }: { isMaster: boolean }): R
 
   // After a planned shutdown, HA doesn't have to wait for the node's lock to expire, so recovery can be sooner.
   return { from: isMaster ? 60 : 55, to: recoveryTime(isMaster).to }
-}
-
-/**
- * Converts a prediction into input for `describeOutlook`, as a list of at most one guest. The list is empty if the
- * guest is stopped, if HA hasn't picked it up yet, or if we can't say what will happen.
- */
-export function toOutlookGuests(prediction: Prediction): OutlookGuest[] {
-  const { sid, name, to: target, outcome, code } = prediction
-  if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken' || code === 'dead-lrm') return []
-  // A guest without `haState` is treated as one that HA doesn't manage.
-  if (code === 'not-ha' || code === 'not-ha-boots' || code === 'ignored') return [{ guest: sid, name }]
-
-  const haState = code === 'in-error' ? 'error' : 'started'
-  const guest: OutlookGuest = { guest: sid, name, haState, recovery: toRecovery(prediction) }
-  if (code === 'no-manager') guest.protection = { verdict: 'unprotected', gap: code }
-  if (target !== undefined) guest.target = target
-  return [guest]
 }

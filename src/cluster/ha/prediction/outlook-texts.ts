@@ -88,26 +88,6 @@ export const outlookEn = {
     keptApart: '{guests} stay down: the rule {rule} keeps them apart from guests on every node that HA would choose.',
     frozen: '{guests} start when {node} is back from its reboot. No other node takes them over.',
   },
-  /** Replacements for the sentences above when a user asks about a failure that hasn't happened. */
-  hypothetical: {
-    withoutQuorum:
-      'The cluster would have no quorum: nothing would be started or recovered, and nodes that run HA guests would reset themselves after 60 s.',
-    forecasts: {
-      restarts: 'HA would restart {guests} on {target} {when}.',
-      needsNode: 'HA does not manage {guests}, so no other node would take over.',
-      error: 'HA would do nothing for {guests}, because of the HA state "error".',
-      disarmed: 'HA is disarmed and would not restart {guests}.',
-      noTarget: 'HA would find no node that may run {guests}.',
-      barred: 'HA would find no node that may run {guests}.',
-      keptApart: 'HA would find no node that may run {guests}.',
-      maintenance: 'HA would not restart {guests}: the nodes that could take over are in maintenance mode.',
-      tied: 'HA would fail to start {guests} on another node: a disk, CD image or device is unavailable outside {node}.',
-      startFails:
-        'HA would fail to start {guests}: it would try only {unfit}, where a disk, bridge or device is missing.',
-      frozen: '{guests} would start only when {node} is back. No other node would take over.',
-      noManager: 'HA has no working manager, so it would not recover {guests}.',
-    },
-  },
   actions: {
     overdue: 'Look at what keeps HA from restarting {guests}.',
     moving: 'If that takes more than a minute, look at what keeps {guests} on {node}.',
@@ -222,25 +202,6 @@ export const outlookEs = defineTranslation(outlookEn, {
     keptApart:
       '{guests} seguirán sin funcionar: la regla {rule} exige separación de los guests de cada nodo que HA elegiría.',
     frozen: '{guests} se iniciarán cuando {node} vuelva de su reinicio. Ningún otro nodo toma su lugar.',
-  },
-  hypothetical: {
-    withoutQuorum:
-      'El clúster se quedaría sin quórum: nada se iniciaría ni se recuperaría, y los nodos con guests en HA se reiniciarían solos a los 60 s.',
-    forecasts: {
-      restarts: 'HA reiniciaría {guests} en {target} {when}.',
-      needsNode: 'HA no gestiona {guests}, así que ningún otro nodo tomaría su lugar.',
-      error: 'HA no haría nada por {guests}, debido al estado «error» de HA.',
-      disarmed: 'HA está desarmada y no reiniciaría {guests}.',
-      noTarget: 'HA no encontraría un nodo que pueda ejecutar {guests}.',
-      barred: 'HA no encontraría un nodo que pueda ejecutar {guests}.',
-      keptApart: 'HA no encontraría un nodo que pueda ejecutar {guests}.',
-      maintenance: 'HA no reiniciaría {guests}: los nodos que podrían servir están en modo de mantenimiento.',
-      tied: 'HA no podría iniciar {guests} en otro nodo: un disco, una imagen de CD o un dispositivo no está disponible fuera de {node}.',
-      startFails:
-        'HA no podría iniciar {guests}: solo probaría en {unfit}, donde falta un disco, un bridge o un dispositivo.',
-      frozen: 'HA solo iniciaría {guests} al volver {node}. Ningún otro nodo tomaría su lugar.',
-      noManager: 'HA no tiene un gestor que funcione, así que no recuperaría {guests}.',
-    },
   },
   actions: {
     overdue: 'Mira qué le impide a HA reiniciar {guests}.',

@@ -53,7 +53,7 @@ interface Advice {
   commands: string[]
 }
 
-/** Describes a node and its guests. Incident cards and the `why` and `impact` commands all use this, so they agree. */
+/** Describes a node and its guests. Incident cards and the `why` command both use this, so they agree. */
 export function describeOutlook(facts: OutlookFacts, context: OutlookContext): Outlook {
   const { node, hasQuorum } = facts
   const texts = context.strings.ha.outlook
@@ -62,7 +62,7 @@ export function describeOutlook(facts: OutlookFacts, context: OutlookContext): O
   const nextSentences: string[] = []
   const advice: Advice = { actions: [], commands: [] }
   if (!hasQuorum) {
-    nextSentences.push(facts.isHypothetical ? texts.hypothetical.withoutQuorum : texts.withoutQuorum)
+    nextSentences.push(texts.withoutQuorum)
     if (!node.isCutOff) advice.actions.push(texts.restoreQuorum)
     advice.commands.push('quorum')
   } else if (isAboutToReset(facts)) {
@@ -140,8 +140,7 @@ export function describeGroup(
 
   const pluralTexts: Partial<Record<GuestForecast, Template<keyof typeof values>>> = texts.forecastsMany
   const pluralText = guests.length > 1 ? pluralTexts[forecast] : undefined
-  const hypotheticalTexts: typeof pluralTexts = facts.isHypothetical ? texts.hypothetical.forecasts : {}
-  let sentence = interpolate(hypotheticalTexts[forecast] ?? pluralText ?? texts.forecasts[forecast], values)
+  let sentence = interpolate(pluralText ?? texts.forecasts[forecast], values)
 
   const protection = guests[0]?.protection
   if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, context.strings)}`

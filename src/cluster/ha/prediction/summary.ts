@@ -178,7 +178,7 @@ export function listNodeResults(stop: NodeStop, ha: { hidden?: unknown }, contex
 
 type ClusterRisk = 'quorumLost' | 'quorumUnknown' | 'cephUnsafe' | 'cephUnknown'
 
-export function listClusterRisks({ objections, cephLoss }: NodeStop): ClusterRisk[] {
+function listClusterRisks({ objections, cephLoss }: NodeStop): ClusterRisk[] {
   const risks: ClusterRisk[] = []
   if (objections.includes('quorum-lost')) risks.push('quorumLost')
   if (objections.includes('quorum-unknown')) risks.push('quorumUnknown')
