@@ -164,6 +164,10 @@ export const errorsEn = {
   'no-ups-rule': { says: 'quorum.yaml no longer has the UPS rule that ordered this.', hint: 'status' },
   'lock-lost': { says: 'No worker was running for a while, and another job has begun since.', hint: 'job list' },
   'decide-again': { says: 'This needs a new confirmation, because the cluster may have changed.', hint: '{line}' },
+  'unknown-worker': {
+    says: 'This version of Quorum cannot run jobs of the kind "{worker}". Check that all its processes have the same version.',
+    hint: 'doctor',
+  },
   'not-ended': { says: 'Job {job} has not ended yet, so there is nothing to retry.', hint: 'job show {job}' },
   'task-failed': { says: 'The Proxmox task {type} failed.', hint: 'job log {job}' },
   'task-vanished': { says: 'Proxmox no longer has the task {upid}, so its result is unknown.', hint: 'vm list' },

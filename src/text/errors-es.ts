@@ -134,6 +134,8 @@ export const errorsEs = defineTranslation(errorsEn, {
   'no-ups-rule': 'quorum.yaml ya no tiene la regla del UPS que ordenó esto.',
   'lock-lost': 'Durante un rato no hubo ningún worker en ejecución, y desde entonces empezó otro trabajo.',
   'decide-again': 'Esto necesita una nueva confirmación, porque el clúster puede haber cambiado.',
+  'unknown-worker':
+    'Esta versión de Quorum no puede ejecutar trabajos de tipo «{worker}». Revisa que todos sus procesos tengan la misma versión.',
   'not-ended': 'El trabajo {job} todavía no termina, así que no hay nada que reintentar.',
   'task-failed': 'La tarea {type} de Proxmox falló.',
   'task-vanished': 'Proxmox ya no tiene la tarea {upid}, así que no se conoce su resultado.',
