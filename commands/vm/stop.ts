@@ -39,7 +39,7 @@ export default powerCommand(guestPower, {
   },
   examples: [
     { input: 'vm stop web1', plans: 'guest-power' },
-    { input: 'vm stop tag:lab limit:1', plans: 'guest-bulk' },
+    { input: 'vm stop tag:lab parallel:1', plans: 'guest-bulk' },
     { input: 'vm stop db1', refuses: 'not-running' },
   ],
 })

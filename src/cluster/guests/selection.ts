@@ -38,8 +38,6 @@ export const selectionArgs = {
   pool: arg.pool().optional(),
   vmids: arg.text().optional(),
   parallel: arg.integer({ min: 1, max: 50 }).optional(),
-  // An alias of `parallel`. It is declared as a separate argument so that Discord offers both names.
-  limit: arg.integer({ min: 1, max: 50 }).optional(),
 }
 export type SelectionArgs = z.output<z.ZodObject<typeof selectionArgs>>
 
@@ -60,8 +58,8 @@ export const bulkCommandDefaults = {
   // `guest` is required unless there is a filter, in which case it doesn't apply.
   dependentArguments: (values: Readonly<Record<string, string>>): DependentArguments<keyof SelectionArgs> =>
     filterText(values) === ''
-      ? { required: ['guest'], hidden: [...filters, 'parallel', 'limit'] }
-      : { required: [], hidden: ['guest', 'limit'] },
+      ? { required: ['guest'], hidden: [...filters, 'parallel'] }
+      : { required: [], hidden: ['guest'] },
 } as const
 
 /**
@@ -171,7 +169,7 @@ export function planBulkJob<Name extends string = never>(
   const values = mergeValues<'guest', Name>({ guest: subject }, plan.values)
   const title = translate('title', values)
 
-  const parallelCount = args.parallel ?? args.limit ?? defaultParallelCount
+  const parallelCount = args.parallel ?? defaultParallelCount
   const job = bulk.job({ worker, options, guests: guests.map(toGuestId), limit: parallelCount, title })
 
   const details: PlanDetails = {

@@ -27,7 +27,7 @@ test('kill -9 during a migration, a restore, a snapshot and a bulk stop: each is
     'vm migrate vm0 pve2 local:true',
     'backup restore vm1',
     'vm snapshot vm2 s1 memory:true',
-    'vm stop tag:lab limit:2',
+    'vm stop tag:lab parallel:2',
   ]
   const channels = lines.map(() => new Channel(chat))
   const ends = Promise.all(lines.map((line, i) => channels[i]!.done(line)))

@@ -334,7 +334,7 @@ describe.concurrent('many guests, and expiry dates', () => {
   test('one card lists the failures, and no more than the limit run at a time', async () => {
     const channel = await withVms('many1 many2 many3 many4', { config: { tags: 'many' } })
     guest('many2').config.lock = 'backup'
-    const card = await channel.type('vm start tag:many limit:1')
+    const card = await channel.type('vm start tag:many parallel:1')
     expect(card).toMatchObject({ state: 'warning', title: 'Start 4 guests (tag:many): 3 of 4 done' })
     expect(card.table?.rows).toEqual([
       [
@@ -360,7 +360,7 @@ describe.concurrent('many guests, and expiry dates', () => {
       await chat.say('admin', `job cancel ${message.job}`, 'cancelling')
       await chat.card(({ state }) => state !== 'running', 'the cancel', 'cancelling')
     })
-    const card = await channel.type('vm snapshot tag:few name:s1 limit:1')
+    const card = await channel.type('vm snapshot tag:few name:s1 parallel:1')
     expect(fieldOf(card, 'Left on the cluster')).toMatch(
       /^Done: few1, few2\nNot begun: few3\nSteps done: Take the snapshot \(/,
     )

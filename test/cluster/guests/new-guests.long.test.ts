@@ -203,7 +203,7 @@ describe('on Proxmox VE 9.2', () => {
     })
     expect(fieldOf(none, 'At a time')).toBe('2')
     failingStarts.delete('520')
-    const some = await channel.type('vm start vmids:520,521 limit:1')
+    const some = await channel.type('vm start vmids:520,521 parallel:1')
     expect([some.state, fieldOf(some, 'At a time')]).toEqual(['warning', '1'])
   })
 })
