@@ -83,20 +83,19 @@ export default defineCommand({
       'second',
     )
     const rows = entries.map(({ seq, record }, index) => {
-      if (!record) return [String(seq), '', '', { text: translate('changed'), tone: 'bad' } as const, '', '']
+      if (!record) return [{ text: translate('changed'), tone: 'bad' } as const, '', '', '', String(seq), '']
       const who = record.who?.person ?? record.who?.identity ?? ''
-      return [String(seq), times[index]!, who, audit.kinds[record.kind], describeEntry(record), record.result ?? '']
+      return [audit.kinds[record.kind], describeEntry(record), who, times[index]!, String(seq), record.result ?? '']
     })
     const columns = [
-      translate('number'),
-      translate('when'),
-      translate('who'),
       translate('event'),
       translate('about'),
+      translate('who'),
+      translate('when'),
+      translate('number'),
       translate('result'),
     ]
-    // The last argument lists the columns to display first.
-    const table = tableOf(columns, rows, [translate('event'), translate('about'), translate('who'), translate('when')])
+    const table = tableOf(columns, rows)
 
     const hasChangedEntries = entries.some(({ record }) => !record)
     if (hasChangedEntries) return answer({ title, state: 'failed', text: translate('broken'), table })

@@ -20,7 +20,7 @@ import { answer, defineCommand, type Plan, type PlanContext } from '../../src/co
 import { UserError } from '../../src/core/errors.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
-import { type Field, optionalField } from '../../src/core/message.ts'
+import { type Field, optionalField, type Table } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
@@ -195,7 +195,7 @@ function refuseIfNothingRead({ storages }: Resources, { backups, unread }: Owned
 
 /** Builds the reply: a table of backups, preceded by fields for missing, damaged and doubtful ones. */
 function buildReply(context: Context, overview: Overview, { isIncomplete }: { isIncomplete: boolean }): Plan {
-  const { translate, strings, caller } = context
+  const { translate, strings } = context
   const { list, rows, guest } = overview
   const title = isIncomplete ? translate('partly', { title: overview.title }) : overview.title
 
@@ -222,34 +222,44 @@ function buildReply(context: Context, overview: Overview, { isIncomplete }: { is
   const nextStep = translate('next', { vmid: exampleBackup.vmid, id: backupId(exampleBackup) })
   const note = rows.length > maxRows ? `${translate('more', { count: maxRows })} ${nextStep}` : nextStep
 
-  const { labels, guests: texts } = strings
-  const testColumn = restoreTestTexts[caller.language].test
-  const columns = ['VMID', texts.notes, translate('made'), labels.size, labels.storage, texts.backup, testColumn]
-  const leadingColumns =
-    overview.scope === 'cluster' ? ['VMID', texts.notes, translate('made')] : [translate('made'), labels.size]
+  return answer({ title, text: note, fields, table: buildTable(context, overview) })
+}
 
-  // Only move the test column forward if some backup has been tested. Space on a phone is too tight otherwise.
-  const testsByVmid = new Map(overview.histories.map(({ vmid, tests }) => [vmid, tests]))
+function buildTable({ translate, strings, caller }: Context, { rows, histories, scope }: Overview): Table {
+  const testsByVmid = new Map(histories.map(({ vmid, tests }) => [vmid, tests]))
   const findTest = (backup: Backup) => findTestOfBackup(testsByVmid.get(backup.vmid) ?? [], backup)
-  if (rows.some(findTest)) leadingColumns.push(testColumn)
 
-  const cells = rows
-    .slice(0, maxRows)
-    .map((backup) => [...buildRow(context, backup), datedResultCell(findTest(backup), caller)])
-  return answer({ title, text: note, fields, table: tableOf(columns, cells, leadingColumns) })
+  const { labels, guests: texts } = strings
+  const vmid: Column = { heading: 'VMID', cellOf: (backup) => String(backup.vmid) }
+  const notes: Column = { heading: texts.notes, cellOf: (backup) => buildNotesCell(backup, strings) }
+  const made: Column = { heading: translate('made'), cellOf: ({ madeAt }) => timestampMarkup(madeAt * 1000, caller) }
+  const size: Column = { heading: labels.size, cellOf: ({ bytes }) => formatSize(bytes) }
+  const storage: Column = { heading: labels.storage, cellOf: (backup) => storageLabel(backup.storage) }
+  const id: Column = { heading: texts.backup, cellOf: backupId }
+  const test: Column = {
+    heading: restoreTestTexts[caller.language].test,
+    cellOf: (backup) => datedResultCell(findTest(backup), caller),
+  }
+
+  // A phone only has room for the first columns. They name the guest if the list covers the whole cluster, and they
+  // include the restore test only if some backup has been tested.
+  const first = scope === 'cluster' ? [vmid, notes, made] : [made, size]
+  const others = scope === 'cluster' ? [size, storage, id] : [vmid, notes, storage, id]
+  const columns = rows.some(findTest) ? [...first, test, ...others] : [...first, ...others, test]
+
+  return tableOf(
+    columns.map(({ heading }) => heading),
+    rows.slice(0, maxRows).map((backup) => columns.map(({ cellOf }) => cellOf(backup))),
+  )
 }
 
-function buildRow({ strings, caller }: Context, backup: Backup): (string | Cell)[] {
-  const { damaged } = strings.backups
-  return [
-    String(backup.vmid),
-    backup.isDamaged ? { text: `${backup.notes} (${damaged})`.trim(), tone: 'bad' } : backup.notes,
-    timestampMarkup(backup.madeAt * 1000, caller),
-    formatSize(backup.bytes),
-    storageLabel(backup.storage),
-    backupId(backup),
-  ]
+interface Column {
+  heading: string
+  cellOf(backup: Backup): string | Cell
 }
+
+const buildNotesCell = ({ isDamaged, notes }: Backup, { backups }: Context['strings']): string | Cell =>
+  isDamaged ? { text: `${notes} (${backups.damaged})`.trim(), tone: 'bad' } : notes
 
 function listIds(backups: readonly Backup[]): string {
   const ids = backups.slice(0, maxNamedBackups).map((backup) => `${backup.vmid} ${backupId(backup)}`)

@@ -33,7 +33,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
-import { type Field, withTextForPrograms } from '../../src/core/message.ts'
+import type { Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Node, StorageConfig } from '../../src/proxmox/port.ts'
@@ -350,7 +350,7 @@ function answerForExisting(
 
   const differences = listDifferences(existing, params)
   if (differences.length > 0) throw userError('storage-differs', { ...values, differs: differences.join(' ') })
-  return answer(withTextForPrograms({ title: translate('there', values), state: 'ok' }))
+  return answer({ title: translate('there', values), state: 'ok' })
 }
 
 function warnOfLimits(

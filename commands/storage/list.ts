@@ -100,10 +100,9 @@ export default defineCommand({
     }
     if (warnings.length > 0) card.text = warnings.join('\n')
 
-    const columns = [labels.storage, labels.type, labels.content, translate('shared'), labels.used, translate('nodes')]
-    const leadingColumns = [labels.storage, labels.used, translate('nodes')]
+    const columns = [labels.storage, labels.used, translate('nodes'), labels.type, labels.content, translate('shared')]
     const rows = groups.map((group) => buildRow(context, group))
-    card.table = tableOf(columns, rows, leadingColumns)
+    card.table = tableOf(columns, rows)
     return answer(card)
   },
 })
@@ -127,7 +126,7 @@ function buildRow(
   const withUsage = group.find(hasUsage)
   const usage: Cell = withUsage ? describeUsage(withUsage) : { text: unknown, tone: 'unknown' }
   const nodeNames = group.map((entry) => (hasUsage(entry) ? entry.node : translate('cannotRead', { node: entry.node })))
-  return [storage, type, content.join(', '), shared ? yes : no, usage, nodeNames.join(', ')]
+  return [storage, usage, nodeNames.join(', '), type, content.join(', '), shared ? yes : no]
 }
 
 function findFullest(entries: readonly StorageOnNode[]): { storage: string; percent: number } | undefined {

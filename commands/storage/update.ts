@@ -21,7 +21,6 @@ import { sharingSupport } from '../../src/cluster/storage/storage-features.ts'
 import { parseSettings } from '../../src/cluster/storage/storage-params.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
-import { withTextForPrograms } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
@@ -125,8 +124,7 @@ export default defineCommand({
     if (shared !== undefined && sharingSupport(type) !== 'possible') throw userError('shared-by-type', { type })
 
     const changed = changedSettings(current, wanted)
-    if (Object.keys(changed).length === 0)
-      return answer(withTextForPrograms({ title: translate('same', { storage }), state: 'ok' }))
+    if (Object.keys(changed).length === 0) return answer({ title: translate('same', { storage }), state: 'ok' })
     await refuseUsedStorage(proxmox, storage, { changes: changed, signal })
 
     const warnings = await warnOfBackupJobs(proxmox, current, changed, { language: caller.language, signal })

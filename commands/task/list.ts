@@ -19,7 +19,6 @@ import {
   readTasksWithoutScreenshots,
   shownTaskId,
   taskResult,
-  taskTitle,
   taskTone,
   taskUser,
   toShortTaskId,
@@ -171,18 +170,18 @@ export default defineCommand({
     )
     // `guestsAtTimeOf` avoids naming the wrong guest if the task's guest was deleted and its VMID has been reused.
     const rows = listed.map((task, index) => [
-      { text: toShortTaskId(task.upid), short: shownTaskId(task.upid) },
-      times[index]!,
-      { text: taskTitle(task), short: describeTask(task, guestsAtTimeOf(task, tasks, resources.guests), strings) },
-      taskUser(task),
+      describeTask(task, guestsAtTimeOf(task, tasks, resources.guests), strings),
       { text: taskResult(task, strings), tone: taskTone(task) },
+      times[index]!,
+      { text: toShortTaskId(task.upid), short: shownTaskId(task.upid) },
+      taskUser(task),
     ])
-    const columns = ['ID', translate('started'), translate('task'), translate('user'), translate('result')]
+    const columns = [translate('task'), translate('result'), translate('started'), 'ID', translate('user')]
     return answer({
       title,
       fields,
       text: translate('showLog', { id: shownTaskId(newest.upid) }),
-      table: tableOf(columns, rows, [translate('task'), translate('result'), translate('started')]),
+      table: tableOf(columns, rows),
     })
   },
 })

@@ -28,7 +28,7 @@ import { findIso, isDriversIso, isIsoNamed, isosOn } from '../../src/cluster/sto
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { createErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
-import { optionalField, withTextForPrograms } from '../../src/core/message.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -173,9 +173,7 @@ export default defineCommand({
     const hasDiscAlready =
       existingDrive?.disc === newDisc && !isMissingFromBootOrder(config, existingDrive.key, newDisc)
     if (choice === 'nothing-to-eject' || hasDiscAlready) {
-      return answer(
-        withTextForPrograms({ title: translate(isEject ? 'emptyAlready' : 'thereAlready', values), state: 'ok' }),
-      )
+      return answer({ title: translate(isEject ? 'emptyAlready' : 'thereAlready', values), state: 'ok' })
     }
 
     refuseLocked(facts)

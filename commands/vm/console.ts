@@ -2,8 +2,8 @@
  * The `vm console` command, which replies with a link to a guest's console in the Proxmox web interface: noVNC for a
  * VM, or xterm.js for a container.
  *
- * The link contains no login ticket, so users need their own Proxmox account. The chat only shows the links. Scripts
- * also get the full output of `vm show`, which this command has always returned.
+ * The link contains no login ticket, so users need their own Proxmox account. The title, the chart and the buttons
+ * are those of `vm show`.
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -74,10 +74,10 @@ export default defineCommand({
     })
     // There is no `guest` if its node isn't responding. The message then explains the problem.
     if (!guest) return answer(card)
-    if (guest.template || services.isSimulated) {
-      const text = translate(guest.template ? 'template' : 'simulated')
-      return answer({ ...card, text, abridged: { text } })
-    }
+
+    const { fields: _fields, ...heading } = card
+    if (guest.template || services.isSimulated)
+      return answer({ ...heading, text: translate(guest.template ? 'template' : 'simulated') })
 
     const link: Field = {
       name: guest.kind === 'qemu' ? 'noVNC' : 'xterm.js',
@@ -90,6 +90,6 @@ export default defineCommand({
       url: guestPageUrl(proxmox.webUrl, guest),
       weight: 'detail',
     }
-    return answer({ ...card, fields: [...(card.fields ?? []), link], abridged: { fields: [link, signIn] } })
+    return answer({ ...heading, fields: [link, signIn] })
   },
 })

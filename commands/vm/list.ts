@@ -213,9 +213,8 @@ export default defineCommand({
     card.state = groups.includes('unknown') || listed.some(isTroubled) ? 'warning' : 'info'
     if (listed.length > maxRows) card.text = translate('more', { count: maxRows })
     card.table = tableOf(
-      ['VMID', labels.name, labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, 'HA'],
+      [labels.name, labels.status, labels.node, 'VMID', labels.cpu, labels.memory, labels.uptime, 'HA'],
       listed.slice(0, maxRows).map((guest) => buildRow(guest, strings)),
-      [labels.name, labels.status, labels.node],
     )
     return answer(card)
   },
@@ -242,10 +241,10 @@ function findTitleGroup(guest: Guest): (typeof groupsInTitle)[number] {
 
 function buildRow(guest: Guest, strings: Strings): (string | Cell)[] {
   return [
-    String(guest.vmid),
     guest.name,
-    guest.node,
     guestStateCell(guest, strings),
+    guest.node,
+    String(guest.vmid),
     // Proxmox doesn't report sizes yet for a guest that was created seconds ago.
     guest.cpus === 0 ? '' : String(guest.cpus),
     guestMemoryCell(guest),
@@ -256,7 +255,7 @@ function buildRow(guest: Guest, strings: Strings): (string | Cell)[] {
 
 function haCell({ haState, status }: Guest, strings: Strings): Cell {
   if (haState === undefined) return { text: '' }
-  // HA keeps listing a guest as started for minutes after its node has failed, so the chat shows "unknown".
-  if (haState === 'started' && status === 'unknown') return { text: haState, short: strings.common.unknown }
+  // HA keeps listing a guest as started for minutes after its node has failed.
+  if (haState === 'started' && status === 'unknown') return { text: strings.common.unknown }
   return haTone(haState) === 'bad' ? { text: haState, tone: 'bad' } : { text: haState }
 }

@@ -205,7 +205,7 @@ export default defineCommand({
       obstacles.map(({ why, isLate, key, storage }) => {
         const values = { key, storage, vmid, node }
         // If the obstacle is only unknown because Proxmox didn't respond in time, suggest trying again.
-        if (isLate) return userError('migrate-late', values).withCode('migrate-unknown')
+        if (isLate) return userError('migrate-late', values)
         return userError(`migrate-${why}`, values)
       }),
     )

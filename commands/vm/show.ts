@@ -7,7 +7,7 @@
  * briefly.
  *
  * If the guest's node is offline, we show the output of the `why` command instead, unless the user's role is limited to
- * pools. Scripts also get the error.
+ * pools.
  */
 
 import { z } from 'zod'
@@ -29,14 +29,13 @@ import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import { isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
-import { describeFormerType } from '../../src/cluster/hosts/former-fields.ts'
 import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isSwitchedOff, isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { findGuest, readResources } from '../../src/core/guests/find.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
-import { type Field, forPrograms, optionalField, withField } from '../../src/core/message.ts'
+import { type Field, optionalField, withField } from '../../src/core/message.ts'
 import { bestEffort, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
@@ -53,7 +52,6 @@ import { listNotesButton, planNotes } from '../../src/features/screen/notes.ts'
 import { describeAnswers } from '../../src/features/watch/signals/describe.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
-import { toMessageError } from '../../src/syntax/error-message.ts'
 
 const maxAddresses = 6
 /** The longest value, in characters, that can share a line with other details on a phone. */
@@ -155,12 +153,11 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   } catch (error) {
     // Fall back to `why`, which works without the guest's node. Its output may mention other guests, so don't show it
     // to users whose role is limited to pools.
-    const isNodeOffline = error instanceof UserError && /^(?:node-offline|guest-names-unknown)/.test(error.code)
+    const isNodeOffline = error instanceof UserError && /^(?:guest-node-offline|guest-names-unknown)/.test(error.code)
     if (!isNodeOffline || caller.pools !== undefined) throw error
 
     const explanation = await explainGuest(context, await readGuestContext(context), args.guest)
-    const card = withField(explanation, asDetail(describeUnreadAddress(caller.language)))
-    return { card: { ...card, error: forPrograms(toMessageError(strings, {}, error)) } }
+    return { card: withField(explanation, asDetail(describeUnreadAddress(caller.language))) }
   }
   const [details, muteFields, signals] = await Promise.all([
     readDetails(context, facts, backups),
@@ -173,10 +170,10 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   // Add the monitoring result, if any, that says whether the guest responds.
   const responseFields = describeAnswers(signals, toCurrentGuest(facts), caller)
   const isUnresponsive = responseFields.some(({ tone = 'good' }) => tone !== 'good')
-  // Build the message. `describeFormerType` adds the kind of guest in a field that only scripts get.
+
   const fields = [
     ...describeState(context, current, details),
-    ...responseFields,
+    ...(isUnresponsive ? responseFields : responseFields.map(asDetail)),
     ...muteFields,
     ...describeConfig(context, current).map(asDetail),
   ]
@@ -184,7 +181,7 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
 
   const card: Answer = {
     title: buildTitle(context, facts),
-    fields: [...fields, describeFormerType(guest.kind, caller.language)],
+    fields: putLongDetailsLast(withoutSizesInBars(fields, strings)),
   }
   if (isTroubled(toCurrentGuest(facts)) || isUnresponsive) card.state = 'warning'
   if (details.chart)
@@ -192,34 +189,21 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   card.actions = listActions(facts).map((action) => guestButton(action, guest.vmid, strings))
   if (isUnresponsive && guest.kind === 'qemu') card.actions.unshift(guestButton('vm screen', guest.vmid, strings))
   card.actions.push(...listNotesButton(guest.vmid, facts.config, caller))
-
-  // The chat gets a more compact version of the fields than scripts do.
-  const minorNames = [translate('lastBackup')]
-  if (!isUnresponsive) minorNames.push(...responseFields.map(({ name }) => name))
-  card.abridged = { fields: fitToPhone(withoutRepeats(fields, strings), minorNames) }
   return { card, guest }
 }
 
-/**
- * Compacts the fields for a phone screen. It demotes the minor fields to details, and moves long details to the end so
- * that the short ones can share lines.
- */
-function fitToPhone(fields: readonly Field[], minorNames: readonly string[]): Field[] {
+/** Moves long details to the end, so that the short ones can share lines on a phone. */
+function putLongDetailsLast(fields: readonly Field[]): Field[] {
   const isLongDetail = ({ weight, value }: Field): boolean => weight === 'detail' && value.length > maxShortDetailLength
-  return fields
-    .map((field) => (minorNames.includes(field.name) ? asDetail(field) : field))
-    .sort((a, b) => Number(isLongDetail(a)) - Number(isLongDetail(b)))
+  return fields.toSorted((a, b) => Number(isLongDetail(a)) - Number(isLongDetail(b)))
 }
 
-/**
- * Drops the fields that repeat something: the node, which is in the title, and the CPU or memory size if a usage bar
- * already shows it.
- */
-function withoutRepeats(fields: readonly Field[], { labels }: Strings): Field[] {
+/** Drops the CPU and memory size if a usage bar already shows it. */
+function withoutSizesInBars(fields: readonly Field[], { labels }: Strings): Field[] {
   const bars = fields.filter(({ percent }) => percent !== undefined)
   const isInBar = ({ name, value }: Field): boolean =>
     (name === labels.cpu || name === labels.memory) && bars.some((bar) => bar.value.includes(` ${value}`))
-  return fields.filter((field) => field.name !== labels.node && !isInBar(field))
+  return fields.filter((field) => !isInBar(field))
 }
 
 /**
@@ -321,8 +305,12 @@ function buildTitle({ translate, strings }: Context, facts: GuestFacts): string 
   const isStopped = isSwitchedOff(state) && !guest.template
   const stoppedText = translate(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
   const current = toCurrentGuest(facts)
-  let stateText = isStopped ? stoppedText : guestStateCell(current, strings).text
-  if (judgeGuest(current) === 'in-backup') stateText = interpolate(strings.ha.outlook.inBackup, { state: stateText })
+  let stateText = guestStateCell(current, strings).text
+  // A stopped guest has its own texts, because the Spanish word differs between a VM and a container.
+  if (isStopped) {
+    const isInBackup = judgeGuest(current) === 'in-backup'
+    stateText = isInBackup ? interpolate(strings.ha.outlook.inBackup, { state: stoppedText }) : stoppedText
+  }
 
   const values = { guest: guestTitle(guest), node: guest.node, state: stateText }
   return translate(state.status === 'unknown' ? 'titleUnknown' : 'title', values)
@@ -343,11 +331,10 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
 
   const fields = [
     cellToField(strings.labels.status, { ...status, text: statusText }),
-    asDetail({ name: strings.labels.node, value: guest.node }),
     describeHa(facts, translate),
     ...optionalField(translate('lock'), config.lock),
     ...describeAccess(context, facts, details),
-    { name: translate('lastBackup'), value: describeLastBackup(context, details) },
+    asDetail({ name: translate('lastBackup'), value: describeLastBackup(context, details) }),
     // If there are backups but their restore test couldn't be read, show it as unknown.
     ...(details.testFields ?? optionalField(restoreTestTexts[caller.language].test, details.backups && unknown)),
     asDetail({ name: 'Snapshots', value: snapshotNames }),
@@ -366,17 +353,19 @@ function describeConsole({ proxmox, translate, services }: Context, guest: Guest
   return { name: translate('console'), value: translate('open'), url: guestPageUrl(proxmox.webUrl, guest) }
 }
 
-/** Builds the address and login fields. If the guest reports no address, the chat shows the configured one instead. */
+/** Builds the address and login fields. If the guest reports no address, the configured one is shown instead. */
 function describeAccess(context: Context, facts: GuestFacts, details: Details): Field[] {
   const { strings, caller } = context
   const reported = details.addresses?.isKnown ? details.addresses.value : []
   const configuredFields = describeConfiguredLogin(facts, reported, caller.language)
   if (!isWorking(toCurrentGuest(facts))) return configuredFields
 
-  const name = strings.guests.address
-  const reportedField: Field = { name, value: describeAddresses(context, facts.guest, details) }
-  const isReplaced = reported.length === 0 && listConfiguredAddresses(facts).length > 0
-  return [isReplaced ? forPrograms(reportedField) : reportedField, ...configuredFields]
+  if (reported.length === 0 && listConfiguredAddresses(facts).length > 0) return configuredFields
+
+  return [
+    { name: strings.guests.address, value: describeAddresses(context, facts.guest, details) },
+    ...configuredFields,
+  ]
 }
 
 function describeAddresses({ translate, strings }: Context, guest: Guest, { addresses }: Details): string {

@@ -170,18 +170,19 @@ async function listForAllGuests(context: Context): Promise<Answer> {
   if (notes.length > 0) card.text = notes.join('\n')
   if (listed.length === 0) return card
 
-  const leading = [translate('guest'), strings.labels.name, translate('age')]
+  const { labels, guests: texts } = strings
+  const columns = [translate('guest'), labels.name, translate('age'), 'VMID', translate('taken'), texts.expires]
   const rows = listed
     .slice(0, maxRows)
     .map(({ guest, snapshot: { name, takenAt, description } }) => [
-      String(guest.vmid),
       guest.name,
       name,
       takenAt ? formatDuration(nowSeconds - takenAt) : strings.common.unknown,
+      String(guest.vmid),
       formatTime(takenAt, context),
       formatTime(parseExpiry(description), context),
     ])
-  card.table = tableOf(['VMID', ...leading, translate('taken'), strings.guests.expires], rows, leading)
+  card.table = tableOf(columns, rows)
   return card
 }
 

@@ -115,7 +115,7 @@ const outsideOfChat: Record<string, string[]> = {
   'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],
   'no API installs Proxmox or its updates': ['src/app/install.ts parts', 'join-version', 'join-version-line'],
   'no API edits corosync.conf': ['join-invalid-config'],
-  'no API moves the configuration of a guest': ['guest-on-former-node', 'ha-guest-on-former-node'],
+  'no API moves the configuration of a guest': ['guest-on-removed-node', 'ha-guest-on-removed-node'],
   'no token clones a device that has no mapping': ['clone-of-device'],
   'no API joins with a second factor': ['root-second-factor'],
   'no API resets the cluster files of a host': ['join-in-cluster', 'join-in-cluster-found', 'join-half-done'],

@@ -240,7 +240,7 @@ async function findGuestAfterHaMove(context: Context): Promise<Guest> {
   if (end !== 'fails') throw userError('ha-moving', { name, vmid })
 
   const failure = await describeFailure(context, after.node)
-  throw userError('stop-in-failing-move', { failure, vmid }).withCode('ha-moving')
+  throw userError('stop-in-failing-move', { failure, vmid })
 }
 
 const describeFailure = ({ payload, proxmox, job }: Context, node: string): Promise<string> =>

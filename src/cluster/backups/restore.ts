@@ -9,7 +9,6 @@
  * instead of starting a second one. Bind mounts are added after the restore, unless they are already configured.
  */
 import { z } from 'zod'
-import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 import type { RunContext } from '../../core/worker.ts'
@@ -21,7 +20,7 @@ import { createGuest } from '../guests/create/create-guest.ts'
 import { nameKey } from '../guests/guest.ts'
 import { createPermissions } from '../guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
-import { backupId, backupPermissions } from './backups.ts'
+import { backupPermissions } from './backups.ts'
 
 /** The step iteration under which adding the bind mounts is stored. The restore itself uses 1 and up. */
 const configIteration = 0
@@ -89,7 +88,7 @@ export function restoreLine(order: RestorePayload, vmid: number | undefined, opt
 /**
  * Calls `restore` with the API token, or logged in as root@pam if the backup needs that. In the latter case, it also
  * adds the bind mounts afterwards.
- * @throws UserError the errors of `logInAsRoot`, except that `root-second-factor` becomes `restore-second-factor`
+ * @throws UserError the errors of `logInAsRoot`
  */
 export async function withRestoreRights<Step extends string, Payload extends RestorePayload>(
   context: Context<Step, Payload>,
@@ -100,16 +99,7 @@ export async function withRestoreRights<Step extends string, Payload extends Res
   if (!needsRoot(payload)) return restore(context)
 
   const loginTarget = { host: payload.node, cluster: job.cluster }
-  const proxmox = await logInAsRoot(root, loginTarget, await readRootPassword(context, step, loginTarget)).catch(
-    (error) => {
-      // Scripts that parse the output expect a restore-specific code and values for the two-factor error.
-      const hasSecondFactor = error instanceof UserError && error.code === 'root-second-factor'
-      // Get the VMID from `vzdump-qemu-100-…` or `…/vm/100/…`. A renamed archive may match neither.
-      const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1] ?? 'VMID'
-      const values = { place: payload.node, vmid, id: backupId(payload) }
-      throw hasSecondFactor ? new UserError('second-factor-in-job', values).withCode('restore-second-factor') : error
-    },
-  )
+  const proxmox = await logInAsRoot(root, loginTarget, await readRootPassword(context, step, loginTarget))
 
   try {
     // Pass the root client as `by`, so that `startTaskOnce` looks for an earlier attempt among root's tasks.

@@ -106,8 +106,7 @@ function describeHardware(facts: GuestFacts, translate: TranslateField, { labels
   return [
     { name: labels.cpu, value: describeCores(facts, translate) },
     { name: labels.memory, value: minMemory === memory ? memory : translate('memory', { memory, least: minMemory }) },
-    // Users see `short`, a readable name, instead of Proxmox's code, such as `l26`.
-    { name: translate('system'), value: ostype, short: nameOsType(ostype) },
+    { name: translate('system'), value: nameOsType(ostype) },
   ]
 }
 

@@ -58,10 +58,7 @@ export const describePower = (guest: ConditionFacts, strings: Strings): string =
 export function guestStateCell(guest: ConditionFacts & Pick<Guest, 'template'>, strings: Strings): Cell {
   if (guest.template) return { text: strings.guestStates.template, tone: 'off' }
 
-  const condition = judgeGuest(guest)
-  const cell = { text: describeCondition(guest, strings), tone: conditionTones[condition] }
-  // Keep `text` as the plain state, because scripts compare against it. Users see `short`, which mentions the backup.
-  return condition === 'in-backup' ? { ...cell, text: describePower(guest, strings), short: cell.text } : cell
+  return { text: describeCondition(guest, strings), tone: conditionTones[judgeGuest(guest)] }
 }
 
 export function haTone(state: string): Tone {
@@ -83,10 +80,11 @@ export function describeLoad(guest: Guest): { cpuPercent: number; memory: Cell }
   return { cpuPercent: percentOf(cpu, 1), memory: usageCell(memory, maxMemory) }
 }
 
-/** Builds a cell whose `text` is the guest's memory size. For a running guest, users also see how much is in use. */
+/** Builds a cell with the guest's memory size, and for a running guest also how much of it is in use. */
 export function guestMemoryCell(guest: Guest): Cell {
-  // Proxmox reports a size of 0 for a guest that was created seconds ago.
-  const text = guest.maxMemory === 0 ? '' : formatSize(guest.maxMemory)
   const load = describeLoad(guest)
-  return load === 'unknown' ? { text } : { ...load.memory, text }
+  if (load !== 'unknown') return load.memory
+
+  // Proxmox reports a size of 0 for a guest that was created seconds ago.
+  return { text: guest.maxMemory === 0 ? '' : formatSize(guest.maxMemory) }
 }

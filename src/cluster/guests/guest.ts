@@ -15,7 +15,7 @@ import { refuseOldName } from '../../core/guests/renamed-guests.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, GuestConfig, GuestState, Proxmox, Resources } from '../../proxmox/port.ts'
 import { parseConfig } from './config/parse.ts'
-import { requireReachableGuest } from './former-nodes.ts'
+import { requireReachableGuest } from './removed-nodes.ts'
 
 /** A guest with its configuration and state, read from its own node, and the rest of the cluster's resources. */
 export interface GuestFacts extends Resources {
@@ -55,7 +55,7 @@ export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hos
  * kind, so `vm start` also finds containers and `ct start` also finds VMs.
  * @param cloneNode the node that a clone will be created on. It selects among templates with the same name, which users
  *   without shared storage keep on each node.
- * @throws UserError `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `node-offline`, `guest-on-former-node`
+ * @throws UserError `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, or an error of `requireReachableGuest`
  */
 export async function readGuest(
   proxmox: Proxmox,
@@ -133,15 +133,17 @@ export function getPlanEssentials(facts: GuestFacts, { payload }: JobRequest): u
   return { ...getConfirmedState(facts), digest: null, config, work: jobPayload }
 }
 
-/** Throws the user error `guest-locked` if the guest has a Proxmox lock. */
+/** The codes with which `refuseLocked` refuses. */
+export const lockedCodes: readonly string[] = ['guest-locked', 'guest-in-backup', 'container-locked']
+
+/** Throws a user error if the guest has a Proxmox lock. */
 export function refuseLocked({ guest, config: { lock } }: GuestFacts): void {
   if (lock === undefined) return
 
   const values = { lock, vmid: guest.vmid }
-  // `withCode` keeps the specific message, but reports the general error code that API clients rely on.
-  if (lock === 'backup' && guest.backup) throw new UserError('guest-in-backup', values).withCode('guest-locked')
+  if (lock === 'backup' && guest.backup) throw new UserError('guest-in-backup', values)
   // Containers get a different message, because Proxmox has no API for unlocking them.
-  if (guest.kind === 'lxc') throw new UserError('container-locked', values).withCode('guest-locked')
+  if (guest.kind === 'lxc') throw new UserError('container-locked', values)
   throw new UserError('guest-locked', values)
 }
 

@@ -41,7 +41,7 @@ export function refuseImpossible(action: PowerAction, facts: GuestFacts, conditi
   // Reject every action except `start` if the guest is stopped. A stop is still needed if HA is about to start it.
   const isStop = stateAfter[action] === 'stopped'
   if (status === 'stopped' && action !== 'start') {
-    if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
+    if (guest.backup) throw new UserError('guest-in-backup', { vmid })
 
     const refusal = new UserError('not-running', { vmid })
     if (!isStop) throw refusal

@@ -204,8 +204,7 @@ async function refuseStranded({ proxmox, services, cluster, signal }: PowerConte
     key: stranding.key,
     storage: stranding.storage,
   }
-  if (stranding.lacks === 'storage') throw powerError('is-stranded', values)
-  throw powerError('lacks-disk', values).withCode('is-stranded')
+  throw powerError(stranding.lacks === 'storage' ? 'is-stranded' : 'lacks-disk', values)
 }
 
 /**
@@ -266,10 +265,9 @@ function planForGuest(
     { name: labels.status, value: before === after ? before : `${before} → ${after}` },
   ]
   if (state.uptime > 0) {
-    const uptime: Field = { name: labels.uptime, value: formatDuration(state.uptime) }
+    const uptime = formatDuration(state.uptime)
     // Label the uptime as "before the reboot", because this field is still shown with the job's result.
-    if (action === 'reboot') uptime.short = translate('beforeReboot', { uptime: uptime.value })
-    fields.push(uptime)
+    fields.push({ name: labels.uptime, value: action === 'reboot' ? translate('beforeReboot', { uptime }) : uptime })
   }
   if (seconds !== undefined) {
     fields.push({ name: translate('timeout'), value: translate(force ? 'thenStopped' : 'thenRunning', { seconds }) })

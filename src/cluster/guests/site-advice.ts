@@ -5,8 +5,8 @@
  * standalone host has no other node, and a small cluster often has ZFS but no shared storage. So "move the disk to
  * shared storage" is useless advice there, and we suggest a replication job instead where that is possible.
  *
- * The `word…` functions return values to add to a `UserError`. Their `textCode` selects a different message, while the
- * error's code stays the same everywhere, because scripts rely on it.
+ * The `word…` functions return values to add to a `UserError`. Their `textCode` selects the advice for this kind of
+ * site. The error's code still says why the command was refused, which is the same on every site.
  */
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { interpolate } from '../../core/language.ts'

@@ -5,10 +5,11 @@
 import { defineTranslation } from '../../core/language.ts'
 
 export const guestsEn = {
-  formerNode: {
-    label: 'Former node',
+  formerNode: { label: 'Removed node', title: '{guest} is on no node of the cluster' },
+  removedNode: {
+    label: 'Removed node',
     title: '{guest} is on no node of the cluster',
-    problem: '{count} guests on a former node',
+    problem: '{count} guests on a removed node',
     others: 'Also {count} guests. See: `why {vmid}`',
   },
   clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
@@ -90,7 +91,6 @@ export const guestsEn = {
     pool: 'All guests in this pool',
     vmids: 'Several VMIDs, with commas',
     parallel: 'How many at a time. Default: 5',
-    limit: 'Alias of parallel',
   },
   nicArgs: {
     bridge: 'Bridge, such as vmbr0',
@@ -110,10 +110,11 @@ export const guestsEn = {
 } as const
 
 export const guestsEs = defineTranslation(guestsEn, {
-  formerNode: {
-    label: 'Nodo anterior',
+  formerNode: { label: 'Nodo quitado', title: '{guest} no está en ningún nodo del clúster' },
+  removedNode: {
+    label: 'Nodo quitado',
     title: '{guest} no está en ningún nodo del clúster',
-    problem: '{count} guests en un nodo anterior',
+    problem: '{count} guests en un nodo quitado',
     others: 'Además, {count} guests. Mira: `why {vmid}`',
   },
   clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
@@ -195,7 +196,6 @@ export const guestsEs = defineTranslation(guestsEn, {
     pool: 'Todos los guests de este pool',
     vmids: 'Varios VMID, con comas',
     parallel: 'Cuántos a la vez. Por defecto: 5',
-    limit: 'Alias de parallel',
   },
   nicArgs: {
     bridge: 'Bridge, como vmbr0',
@@ -215,11 +215,11 @@ export const guestsEs = defineTranslation(guestsEn, {
 })
 
 export const guestErrorsEn = {
-  'guest-on-former-node': {
+  'guest-on-removed-node': {
     says: 'The file of guest {vmid} needs moving: it lies under {node}, a node that was removed or renamed.',
     hint: 'Make sure that the guest runs nowhere, and that {target} has its disks. Then, as root on {target}: `mv /etc/pve/nodes/{node}/{folder}/{vmid}.conf /etc/pve/nodes/{target}/{folder}/`',
   },
-  'ha-guest-on-former-node': {
+  'ha-guest-on-removed-node': {
     says: 'The file of guest {vmid} needs moving: it lies under {node}, a node that was removed or renamed.',
     hint: 'HA normally moves it within three minutes. If not: `ha remove {vmid}`. Make sure that the guest runs nowhere, and that {target} has its disks. Then, as root on {target}: `mv /etc/pve/nodes/{node}/{folder}/{vmid}.conf /etc/pve/nodes/{target}/{folder}/`',
   },
@@ -421,11 +421,11 @@ export const guestErrorsEn = {
 } as const
 
 export const guestErrorsEs = defineTranslation(guestErrorsEn, {
-  'guest-on-former-node': {
+  'guest-on-removed-node': {
     says: 'Hay que mover el archivo del guest {vmid}: está bajo {node}, un nodo que se quitó o cambió de nombre.',
     hint: 'Comprueba que el guest no se ejecute en ningún lado y que {target} tenga sus discos. Después, como root en {target}: `mv /etc/pve/nodes/{node}/{folder}/{vmid}.conf /etc/pve/nodes/{target}/{folder}/`',
   },
-  'ha-guest-on-former-node': {
+  'ha-guest-on-removed-node': {
     says: 'Hay que mover el archivo del guest {vmid}: está bajo {node}, un nodo que se quitó o cambió de nombre.',
     hint: 'HA suele moverlo en tres minutos. Si no: `ha remove {vmid}`. Comprueba que el guest no se ejecute en ningún lado y que {target} tenga sus discos. Después, como root en {target}: `mv /etc/pve/nodes/{node}/{folder}/{vmid}.conf /etc/pve/nodes/{target}/{folder}/`',
   },

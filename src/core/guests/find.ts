@@ -169,7 +169,7 @@ export function findNode<N extends { name: string; status: string }>(
 
 /**
  * Throws if the guest's node isn't online. The error message explains how to get the guest back.
- * @throws UserError `node-offline`
+ * @throws UserError `guest-node-offline`
  */
 export function requireNodeOfGuest(
   nodes: readonly { name: string; status: string }[],
@@ -177,8 +177,7 @@ export function requireNodeOfGuest(
   cluster: string,
 ): void {
   if (isUp(findAnyNode(nodes, node, cluster))) return
-  // Show the text for a guest, but keep the general code that API clients expect.
-  throw new UserError('guest-node-offline', { name, node }).withCode('node-offline')
+  throw new UserError('guest-node-offline', { name, node })
 }
 
 /**

@@ -178,8 +178,7 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
   if (wanted.storage !== undefined) throw new UserError('linked-stays', { ...values, storage: wanted.storage })
   if (storageWithoutLinks)
     throw new UserError('no-links', { ...values, storage: storageWithoutLinks.storage, type: storageWithoutLinks.type })
-  if (diskWithoutBase)
-    throw new UserError('no-base-volume', { ...values, volid: diskWithoutBase.volid }).withCode('no-links')
+  if (diskWithoutBase) throw new UserError('no-base-volume', { ...values, volid: diskWithoutBase.volid })
   return false
 }
 

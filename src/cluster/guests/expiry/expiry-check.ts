@@ -29,7 +29,7 @@ import { locateOrder, requireRequesterRole } from '../../../orders/rights.ts'
 import type { Clusters } from '../../../proxmox/port.ts'
 import { toMessageError } from '../../../syntax/error-message.ts'
 import { isOwnGuest } from '../../hosts/own-place.ts'
-import { guestTitle } from '../guest.ts'
+import { guestTitle, lockedCodes } from '../guest.ts'
 import { guestButton } from '../guest-job.ts'
 import { filterText, joinGuestNames } from '../selection.ts'
 import { readGuestSnapshot } from '../snapshots/snapshots.ts'
@@ -197,7 +197,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     if (!(error instanceof UserError)) throw error
 
     // The guest is locked, for example by a backup. Keep the reminder so that the next check tries again.
-    if (error.code === 'guest-locked') return
+    if (lockedCodes.includes(error.code)) return
     // A guest that is already off still gets the plain "has expired" message.
     if (error.code !== 'not-running') {
       message.state = 'warning'
