@@ -119,11 +119,14 @@ const loadPagerState = async ({ redis, prefix, recordCrypto }: Keyspace, id: str
 
 const retentionSeconds = 180 * 24 * 3600
 
+/** A job sends what is due for an incident, or one signed `PagerEvent` that a migration has queued. */
+type PagerJob = { incident: string } | { event: string }
+
 /** Sends incident changes to the pager. Owns the BullMQ queue and this process's worker for it. */
 export class PagerSync {
   readonly #options: Options
   readonly #queue: Queue
-  readonly #worker: Worker<{ incident: string }>
+  readonly #worker: Worker<PagerJob>
 
   constructor(options: Options) {
     this.#options = options
@@ -135,9 +138,10 @@ export class PagerSync {
       backoff: { type: 'pager' },
     })
 
-    const processJob = async (job: Job<{ incident: string }>, token?: string) => {
+    const processJob = async (job: Job<PagerJob>, token?: string) => {
       try {
-        await this.#sendAll(job.data.incident)
+        if ('event' in job.data) await this.#sendSigned(job.data.event)
+        else await this.#sendAll(job.data.incident)
       } catch (error) {
         const retryAfterMs = error instanceof PagerUnavailable ? error.retryAfterMs : undefined
         if (retryAfterMs === undefined) throw error
@@ -154,6 +158,19 @@ export class PagerSync {
     const isUpToDate = pagerDue(incident, await loadPagerState(this.#options, id), context) === undefined
     if (!isUpToDate) await this.#queue.add('pager', { incident: id }, { deduplication: { id } })
     return isUpToDate
+  }
+
+  async #sendSigned(sealed: string): Promise<void> {
+    const { send, recordCrypto } = this.#options
+    const event = recordCrypto.unwrap<PagerEvent>('pager event', '', sealed)
+    if (!event) return
+
+    try {
+      await send(event)
+    } catch (error) {
+      // The pager would reject a retry too, so treat the event as sent.
+      if (!(error instanceof PagerRefused)) throw error
+    }
   }
 
   /** Sends actions for an incident until none is due, and records each result in the incident's timeline. */
