@@ -20,7 +20,6 @@ import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
 import { sequences } from './scenarios/sequences.ts'
 import { sites, slowCluster } from './scenarios/sites.ts'
-import { upgrade } from './scenarios/upgrade.ts'
 
 /** The scenarios in the order of the results table. */
 export const scenarios: readonly Scenario[] = [
@@ -30,7 +29,6 @@ export const scenarios: readonly Scenario[] = [
   sentinel,
   redisFailover,
   hosts,
-  upgrade,
   proxmoxFaults,
   doubtfulReads,
   failedJobs,

@@ -26,7 +26,6 @@ import { checkStart } from './check-start.ts'
 import { findEarlierJob } from './earlier-job.ts'
 import { AlreadyEnded } from './effects.ts'
 import type { EndedJobs } from './ended-jobs.ts'
-import { buildWaitingForVersionCard } from './job-card.ts'
 import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
@@ -39,6 +38,7 @@ import { Run } from './run.ts'
 import { RunningJobs } from './running-jobs.ts'
 import { type JobRecord, readyAtOf } from './runs.ts'
 import type { RedisTaskBoard } from './task-board.ts'
+import { failUnknownJob } from './unknown-job.ts'
 
 export interface JobRunnerOptions extends Planning {
   redis: Redis
@@ -182,9 +182,8 @@ export class JobRunner {
 
     const worker = catalogue.worker(record.worker)
     if (!worker) {
-      // During an upgrade, an old process can receive a kind of job that only newer processes know.
-      await ports.outbox.put(buildWaitingForVersionCard(record, ports.strings[record.language]))
-      return { kind: 'not-yet', delayMs: recheckDelayMs }
+      await failUnknownJob(record, this.#options)
+      return { kind: 'ended' }
     }
 
     // The job may already have finished on another host, or on this one just before a crash. In that case the run only
@@ -334,10 +333,10 @@ export class JobRunner {
   }
 }
 
-/** Throws `decide-again` if an older release queued the job with data that the current worker would misread. */
+/** Throws `decide-again` if the job's payload doesn't fit its worker's schema, because the worker would misread it. */
 function requireReadablePayload({ record, scope }: Run): void {
   const isReadable = scope.worker.payload.safeParse(record.payload).success
-  if (record.askedAt === undefined || !isReadable) throw new UserError('decide-again', { line: record.line })
+  if (!isReadable) throw new UserError('decide-again', { line: record.line })
 }
 
 /**

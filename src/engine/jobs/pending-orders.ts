@@ -103,9 +103,7 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
   async find(card: string): Promise<PendingOrder | undefined> {
     const sealed = await this.redis.hget(this.#key(card), 'sealed')
     const pending = this.recordCrypto.unwrap<PendingOrder>('pending', card, sealed)
-    // Ignore orders from earlier Quorum versions, which didn't store `askedAt`. Without that time, an order would match
-    // every Proxmox task.
-    if (pending?.order.askedAt === undefined) return undefined
+    if (!pending) return undefined
 
     // Ignore an order that is known to have been rejected or cancelled, in case someone has restored it in Redis.
     const hasEnded = await this.#hasEnded(toEndedOrderId(jobIdOf(pending.order)))

@@ -25,8 +25,8 @@ import { type JobRecord, jobCard, type View } from './runs.ts'
 const updateIntervalMs = 400
 const shownLogLines = 5
 /**
- * An `order` value with which the latest write always wins. The outbox ignores an edit whose `order` is lower than the
- * stored one, and earlier releases stored a timestamp there.
+ * An `order` value with which the latest write always wins, because the outbox only ignores an edit whose `order` is
+ * lower than the stored one.
  */
 const lastCallWins = Number.MAX_SAFE_INTEGER
 
@@ -159,8 +159,7 @@ export class RunCard {
     // Mention the requester when the job is waiting for them to act, but not again in reminders.
     if (message.state === 'waiting' && !isReminder) replyCard.mentions = [requester]
 
-    // For Slack and Discord, drop replies that are only meant for scripts, and let replies with the same `topic` share
-    // a message.
+    // In Slack and Discord, replies with the same `topic` share a message.
     const routed = routeReply(replyCard)
     if (routed) await this.#ports.outbox.put(routed)
   }

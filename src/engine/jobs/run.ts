@@ -133,8 +133,8 @@ export class Run {
     // Don't cancel a job that must restore something, because a cancelled job may make no more changes. Such a job
     // polls `readStopRequest` instead.
     if (!(await this.mustRestore())) this.cancellation.request()
-    // Skip the card update if the payload is from an older release. `predictCourse` passes it to the worker, which
-    // could throw.
+    // Skip the card update if the payload doesn't fit the worker's schema. `predictCourse` passes it to the worker,
+    // which could throw.
     if (!this.scope.worker.payload.safeParse(this.record.payload).success) return
 
     const texts = strings[this.record.language].common.cancelling

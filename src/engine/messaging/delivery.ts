@@ -14,7 +14,7 @@ import { DelayedError } from 'bullmq'
 import { backoffMs } from '../../core/backoff.ts'
 import { Gone, isTransientState, Throttled } from '../../core/cards/sending.ts'
 import type { Log } from '../../core/log.ts'
-import { type Message, withHiddenActions } from '../../core/message.ts'
+import type { Message } from '../../core/message.ts'
 import type { Loops } from '../loops/loops.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, startQueueWorker, type Worker } from '../store/queues.ts'
@@ -259,11 +259,18 @@ async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T>
   }
 }
 
-/** Returns the card as it should be shown, with its hidden buttons and the `present` option applied. */
+/** Returns the card as it should be shown, without its hidden buttons and with the `present` option applied. */
 async function presentCard(stored: StoredCard, { present }: DeliveryOptions): Promise<StoredCard> {
-  const { message, hiddenActions } = stored
-  const card = hiddenActions ? { ...stored, message: withHiddenActions(message, hiddenActions) } : stored
+  const card = withoutHiddenButtons(stored)
   return present ? { ...card, message: await present(card) } : card
+}
+
+function withoutHiddenButtons(card: StoredCard): StoredCard {
+  const { message, hiddenActions } = card
+  if (!hiddenActions || !message.actions) return card
+
+  const actions = message.actions.filter(({ id }) => !hiddenActions.includes(id))
+  return { ...card, message: { ...message, actions } }
 }
 
 /**

@@ -17,7 +17,7 @@
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import { type Card, keepCardsSeconds, type Outbox, type PutCondition } from '../../core/cards/outbox.ts'
 import { isTransientState } from '../../core/cards/sending.ts'
-import { type ActionId, listActionIds } from '../../core/message.ts'
+import type { ActionId } from '../../core/message.ts'
 import type { PressedButton } from '../../core/order.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
@@ -62,6 +62,8 @@ export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
 export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
 export const deliveryQueue = (platform: string) => `deliver-${platform}`
 
+const listButtonIds = ({ message }: Card): ActionId[] => (message.actions ?? []).map(({ id }) => id)
+
 /** Stores cards, and queues the BullMQ jobs that deliver them. */
 export class BullOutbox implements Outbox {
   readonly #cards: CardStore
@@ -96,7 +98,7 @@ export class BullOutbox implements Outbox {
 
   async #showButtonAs(visibility: ButtonVisibility, { card: key, action }: PressedButton): Promise<void> {
     const card = await this.#cards.get(key)
-    if (!card || !listActionIds(card.message).includes(action)) return
+    if (!card || !listButtonIds(card).includes(action)) return
 
     await this.#cards.setButtonVisibility(card, action, visibility)
     await this.queueLane(laneOf(card))
@@ -251,7 +253,7 @@ export class CardStore {
 
     const keys = this.#listScriptKeys(card)
     const sealed = this.#recordCrypto.wrap('card', key, content)
-    const actionIds = ` ${listActionIds(card.message).join(' ')} `
+    const actionIds = ` ${listButtonIds(card).join(' ')} `
     const args = [key, sealed, order, lane, keepSeconds, ifVersion ?? '', actionIds]
     const [result, version] = (await this.#redis.eval(putScript, keys.length, ...keys, ...args)) as [PutResult, number]
     if (result === 'stored') this.#track(key, { revision: version })

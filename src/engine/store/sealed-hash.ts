@@ -138,7 +138,7 @@ export class SealedHash<T extends object> {
     const stored = recordCrypto.unwrap<{ revision?: number }>(purpose, this.#toRecordId(field), sealed)
     if (!stored) return undefined
 
-    // Records from earlier releases have no revision.
+    // A record without a revision counts as older than any write that has one.
     const { revision = 0, ...value } = stored
     return { value: value as T, state: { revision } }
   }

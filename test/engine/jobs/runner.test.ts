@@ -58,7 +58,6 @@ describe('a job', () => {
   test.each<[string, string, Partial<JobRecord>]>([
     ['its deadline has passed', 'too-late', { startBy: 1 }],
     ['its worker cannot read its payload', 'decide-again', { payload: { size: '10G' } }],
-    ['an old release stored it without the time of its order', 'decide-again', { askedAt: undefined as never }],
   ])('does not start if %s', async (_, code, order) => {
     const script = newScript()
 

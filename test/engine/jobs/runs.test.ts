@@ -225,16 +225,18 @@ describe.concurrent('a job', () => {
     expect(cluster.sent('guestPower')).toBe(1)
   })
 
-  test('of a kind that an older process does not know stays in the queue until a newer one comes', async () => {
+  test('of a kind that the process does not know fails with the reason, and blocks no later job', async () => {
     const { worker, order, ended, card, cluster, trail } = installationWith()
-    const older = worker({ catalogue: new Catalogue({ commands: new Map(), groups: new Map(), workers: new Map() }) })
+    const other = worker({ catalogue: new Catalogue({ commands: new Map(), groups: new Map(), workers: new Map() }) })
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await until(async () => (await card(id))?.text?.includes('newer version'), 'the card to say why it waits')
-    expect(await trail.list(({ kind }) => kind === 'forged', 1)).toEqual([])
+    expect(await ended(id)).toMatchObject({ state: 'failed' })
+    expect((await card(id))?.error?.says).toContain('cannot run jobs of the kind "start"')
+    expect(await trail.list(({ kind, job }) => kind === 'ended' && job === id, 2)).toHaveLength(1)
+    await other.stop()
+
     worker()
-    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(await ended(await order({ worker: 'start', payload: { vmid: 100 } }))).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
-    await older.stop()
   })
 
   test('finds its effect on another node too, by that node’s own clock, when Redis lost the intent', async () => {

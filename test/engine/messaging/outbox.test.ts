@@ -110,13 +110,11 @@ describe.concurrent('the outbox', () => {
     const log = commandButton('vm log 100', 'Log')
     const pressed = { card: 'a', action: start.id }
     const put = (title: string, actions: Action[]) => {
-      const message: Message = { title, state: 'failed', actions, abridged: { actions } }
+      const message: Message = { title, state: 'failed', actions }
       return outbox.put({ key: 'a', target: 'toy:room', order: CardStage.waiting, message })
     }
     const waitForButtons = (title: string, actions: Action[]) => {
-      // Programs go on reading the hidden button.
-      const offered = [start, log]
-      const expected = { title, state: 'failed', actions: offered, abridged: { actions } }
+      const expected = { title, state: 'failed', actions }
       return until(() => isDeepStrictEqual(chat.shown.get('ts-1')?.message, expected), title)
     }
     deliver()
