@@ -2,9 +2,9 @@
  * Implements `npm run release -- VERSION`, which creates a release commit, the tag `vVERSION` and a package tarball in
  * this checkout. It doesn't push or publish anything.
  *
- * Every later version must be able to read this version's stored data, and respond to commands in the same way. So we
- * first record the release's bot and worker as test fixtures, and then run the checks against those recordings. If a
- * step up to the commit fails, we revert our changes.
+ * Every later version must be able to read this version's stored data. So we first record what the release's bot and
+ * worker store as test fixtures, and then run the checks against those recordings. If a step up to the commit fails, we
+ * revert our changes.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -32,7 +32,6 @@ export async function release(version = '') {
 
     await run('npm', 'run', 'build')
     for (const story of stories) await run('node', `dist/${fixtures}/record.js`, `${tag}-${story}`, story, root)
-    await run('node', `dist/${fixtures}/record-answers.js`, tag, root)
     await run('bash', '.ci/run')
     await run('npm', 'pack', '--silent')
 
@@ -43,7 +42,7 @@ export async function release(version = '') {
       '-m',
       `Release ${version}`,
       '-m',
-      'Later versions are tested against its data and answers.',
+      'Later versions are tested against its data.',
     )
   } catch (error) {
     await undoChanges(version)

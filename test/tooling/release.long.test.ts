@@ -27,7 +27,7 @@ function createRepository(checks: string) {
   write('.gitignore', '*.tgz\n')
   write('.ci/run', checks)
   write(`${fixtures}/v0.9.0`, '0.9.0')
-  for (const name of ['record', 'record-answers']) write(`dist/${fixtures}/${name}.js`, recorder)
+  write(`dist/${fixtures}/record.js`, recorder)
 
   git('init', '--quiet')
   const settings = {
@@ -52,7 +52,7 @@ test('the tag has the version, the date and the recordings, which the checks hav
   expect(git('status', '--porcelain')).toBe('')
   expect(git('describe')).toBe('v0.10.0')
   expect(git('show', 'v0.10.0:CHANGELOG.md')).toMatch(/## 0\.10\.0, \d{4}-\d\d-\d\d$/)
-  expect(git('show', `v0.10.0:${fixtures}/v0.10.0`)).toBe('0.10.0')
+  expect(git('show', `v0.10.0:${fixtures}/v0.10.0-office`)).toBe('0.10.0')
   expect(existsSync(join(folder, 'quorum-0.10.0.tgz'))).toBe(true)
   expect(release('0.10.0').stderr).toContain('The tag v0.10.0 exists')
 })

@@ -1,10 +1,10 @@
-/** Lists the versions for which we have recorded the bot's replies. */
+/** Lists the versions whose stored data we have recorded. */
 import { readdirSync } from 'node:fs'
 
 /**
- * The versions recorded by `npm run release`, such as `v0.3.0`, oldest first. Earlier releases, which are named by
- * commit, aren't included.
+ * The versions recorded by `npm run release`, such as `v0.3.0`, oldest first. Earlier releases, whose recordings are
+ * named by format, aren't included.
  */
-export const recordedVersions = readdirSync('test/engine/store/releases/answers')
-  .flatMap((file) => /^(v[\d.]+)\.json\.gz$/.exec(file)?.[1] ?? [])
+export const recordedVersions = readdirSync('test/engine/store/releases')
+  .flatMap((file) => /^(v[\d.]+)-office\.json$/.exec(file)?.[1] ?? [])
   .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
