@@ -74,7 +74,10 @@ const presentStateCodes = [
   'not-running',
   'already-running',
   'guest-locked',
+  'guest-in-backup',
+  'container-locked',
   'node-offline',
+  'guest-node-offline',
 ]
 
 /**

@@ -196,7 +196,7 @@ export class Assignment {
     }
 
     // The key is unknown. Unless it looks like a typo, let a positional argument take the token as its value.
-    if (!this.#isNamed(token) && this.#hasFreePositional()) return 'no-pair'
+    if (!this.#isNamed(token) && this.#hasFreePositional() && !this.#wouldBeImpossibleGuest(key)) return 'no-pair'
     this.#faults.push(unknownArgument(key, this.#listOfferedKeys()))
     return 'read'
   }
@@ -317,6 +317,15 @@ export class Assignment {
 
   #hasFreePositional(): boolean {
     return this.#isInGreedy() || this.#positionals.some((positional) => !(positional in this.#values))
+  }
+
+  /**
+   * Returns whether a token with this key would become the optional guest, although it can't name one: only `vm:100`
+   * and `ct:100` have a separator. In `vm stop tag:lab limit:1`, the last token is therefore an unknown argument.
+   */
+  #wouldBeImpossibleGuest(key: string): boolean {
+    const next = this.#positionals.find((positional) => !(positional in this.#values))
+    return next === 'guest' && !describeArg(this.#getArgument(next).schema).required && key !== 'vm' && key !== 'ct'
   }
 
   #getArgument(name: string): Argument {

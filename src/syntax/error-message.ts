@@ -58,10 +58,7 @@ function addReadableValues(strings: Strings, values: Values): Values {
   return readable
 }
 
-/**
- * Returns the key of the error's text. That is its code, except in an error that an earlier release stored with a job
- * under a more general code, and with the key in `textCode`.
- */
+/** Returns the key of the error's text. That is its code, unless the value `textCode` selects another wording. */
 function chooseTextCode(error: UserError | Unavailable): string {
   const textCode = error instanceof UserError ? error.values.textCode : undefined
   return textCode?.toString() ?? error.code

@@ -52,7 +52,6 @@ export const en = {
   roles: { viewer: 'viewer', operator: 'operator', admin: 'admin' },
   /** Table columns and field labels used by several commands. */
   labels: {
-    cpuShare: '{percent} % of {cores}',
     cpuLoad: '{percent} % of {cores} cores',
     name: 'Name',
     node: 'Node',

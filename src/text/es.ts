@@ -50,7 +50,6 @@ export const es = defineTranslation(en, {
   },
   roles: { viewer: 'viewer (ver)', operator: 'operator (operar)', admin: 'admin (administrar)' },
   labels: {
-    cpuShare: '{percent} % de {cores}',
     cpuLoad: '{percent} % de {cores} núcleos',
     name: 'Nombre',
     node: 'Nodo',

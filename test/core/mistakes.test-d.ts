@@ -49,11 +49,11 @@ busyError('is-bussy', { node: 'pve1' })
 // @ts-expect-error A shared error lacks its values.
 new UserError('unknown-node')
 
-interpolate(strings.labels.cpuShare, { percent: 5, cores: 2 })
+interpolate(strings.labels.cpuLoad, { percent: 5, cores: 2 })
 // @ts-expect-error A value of a shared text is missing.
-interpolate(strings.labels.cpuShare, { percent: 5 })
+interpolate(strings.labels.cpuLoad, { percent: 5 })
 // @ts-expect-error A value of a shared text is misspelt.
-interpolate(strings.labels.cpuShare, { percent: 5, core: 2 })
+interpolate(strings.labels.cpuLoad, { percent: 5, core: 2 })
 // @ts-expect-error A value may be undefined, which would show its placeholder.
 interpolate('Stop {node}', { node: maybeNode })
 // @ts-expect-error A text without a literal type would escape the check.

@@ -181,7 +181,7 @@ async function askAboutWords(
   const order = await orderOf(candidate.line, inexactLine)
   // A form won't help if the guest doesn't exist or its node is down, so report that instead.
   const previewResult = candidate.values.guest === undefined ? undefined : await preview(candidate, inexactLine)
-  if (previewResult?.kind === 'refused' && /^(?:node-offline|unknown-guest)/.test(previewResult.error.code))
+  if (previewResult?.kind === 'refused' && /^(?:(?:guest-)?node-offline|unknown-guest)/.test(previewResult.error.code))
     throw previewResult.error
 
   const words = interpretation.unaccounted!
