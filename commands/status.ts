@@ -10,8 +10,8 @@
 import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { findStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
-import { summarizeFormerNodes } from '../src/cluster/guests/former-nodes.ts'
 import { sidOf } from '../src/cluster/guests/ha-state.ts'
+import { summarizeRemovedNodes } from '../src/cluster/guests/removed-nodes.ts'
 import { listSpareFields, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { describeBoot } from '../src/cluster/nodes/boot.ts'
 import { withoutAwaitedLrms } from '../src/cluster/nodes/booting-nodes.ts'
@@ -114,8 +114,8 @@ function buildTopicLines(facts: StatusFacts, quorum: Line, texts: Texts, context
     const job = explainingJobs.bySid.get(sidOf(guest))
     return !isUnderWay(job) && !leavesGuestOff(job)
   })
-  const onFormerNodes = summarizeFormerNodes(facts, texts.strings)
-  const formerNodeLines: Line[] = onFormerNodes ? [{ ...onFormerNodes, state: 'warning' }] : []
+  const onRemovedNodes = summarizeRemovedNodes(facts, texts.strings)
+  const removedNodeLines: Line[] = onRemovedNodes ? [{ ...onRemovedNodes, state: 'warning' }] : []
   const cephLines = cephReading ? summarizeCeph(cephReading, texts.language) : []
   const namedJobs = mapObserved(facts.jobs, (all) =>
     all.map((job) => ({ ...job, requesterName: context.nameOf(job.requester) })),
@@ -125,7 +125,7 @@ function buildTopicLines(facts: StatusFacts, quorum: Line, texts: Texts, context
     ...owedStartLines(facts.shutdown, facts.powerJobs, context, texts),
     ...buildBootLines(facts, texts),
     ...troubleLines(guestsWithoutJob, facts.downNodes, texts, facts.signals),
-    ...formerNodeLines,
+    ...removedNodeLines,
     buildHaLine(facts, quorum, texts),
     buildStorageLine(facts, texts),
     // In the title, only show the first part of Ceph's line, which is its overall health.

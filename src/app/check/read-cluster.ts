@@ -4,7 +4,6 @@
  * On a large cluster, those commands only read a limited number of guests and leave the rest to later rounds. There is
  * no later round here, so we read every guest, and share its configuration between the two.
  */
-import { disarmedState } from '../../cluster/guests/ha-state.ts'
 import { readEachNodeStop } from '../../cluster/ha/node-stop.ts'
 import type { PredictedLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { withPossibleQdevice } from '../../cluster/hosts/voters.ts'
@@ -104,7 +103,6 @@ async function readLosses(proxmox: Proxmox, nodes: string[], signal: AbortSignal
     placement: snapshot,
     // `own` is where Quorum and its Redis run in the cluster. `quorum check` has no installation, so they run nowhere.
     own: { kind: 'not-found', redisNodes: [] },
-    isHaDisarmed: disarmedState(snapshot.ha) !== undefined,
   }
   return stops.map((stop) => ({ stop, facts }))
 }

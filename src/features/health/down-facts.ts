@@ -4,9 +4,9 @@
  */
 
 import { readStorageOutage, type StorageOutage } from '../../cluster/ceph/storage-outages.ts'
-import { isOnFormerNode, summarizeFormerNodes } from '../../cluster/guests/former-nodes.ts'
 import { readHa } from '../../cluster/guests/ha-state.ts'
 import { describeUnread } from '../../cluster/guests/prediction.ts'
+import { isOnRemovedNode, summarizeRemovedNodes } from '../../cluster/guests/removed-nodes.ts'
 import type { HaFault } from '../../cluster/ha/describe-protection.ts'
 import { groupByForecast, isManagedState } from '../../cluster/ha/prediction/forecast.ts'
 import { describeGroup, nameOutlookGuests, type OutlookContext } from '../../cluster/ha/prediction/outlook.ts'
@@ -66,14 +66,14 @@ export interface DownFacts extends NodeGroups, Pick<Sources, 'outage' | 'tasks' 
   /** A warning, if `cluster shutdown` has left guests that HA still ignores. */
   leftIgnored: HaFault | undefined
   /** The guests of nodes that were removed or renamed. They are in none of the `groups`. */
-  onFormerNodes: ReturnType<typeof summarizeFormerNodes>
+  onFormerNodes: ReturnType<typeof summarizeRemovedNodes>
 }
 
 export async function readDownFacts(context: CommonPlanContext, outlookContext: OutlookContext): Promise<DownFacts> {
   const { proxmox, services, cluster, caller, signal } = context
   const { reading, resources, openIncidents, outage, tasks, spares } = await readSources(context)
   const { isQuorate } = reading
-  const guests = reading.guests.filter((guest) => !isOnFormerNode(resources.nodes, guest))
+  const guests = reading.guests.filter((guest) => !isOnRemovedNode(resources.nodes, guest))
   const incidents = openIncidents.filter((incident) => !isOnlyAboutNodes(incident, spares))
   const nodeGroups = groupNodes(reading, spares)
 
@@ -110,7 +110,7 @@ export async function readDownFacts(context: CommonPlanContext, outlookContext: 
     explainingJobs,
     haForecast,
     leftIgnored: warnOfLeftIgnored(shutdown, haResources, caller.language)[0],
-    onFormerNodes: summarizeFormerNodes(resources, context.strings),
+    onFormerNodes: summarizeRemovedNodes(resources, context.strings),
   }
 }
 
