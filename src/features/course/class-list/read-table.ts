@@ -5,6 +5,9 @@
  * in "Unicode text" files, and users put titles above the headings. So we try each separator on each of the first
  * lines, and pick the combination that yields the most known headings. Everything above that line is skipped, including
  * Excel's `sep=;` line.
+ *
+ * `csv-parse` reads the rows, but can't choose the separator. Given a list of separators it splits the unquoted
+ * `Pérez Mora, Ana`, and its `delimiter_auto` picks the space in a title.
  */
 import { CsvError, parse } from 'csv-parse/sync'
 import { meaningOf } from './headings.ts'
@@ -22,10 +25,6 @@ export interface Sheet {
   rows: SheetRow[]
 }
 
-/**
- * The separators to try, in order of preference. All of them fit a file with a single column, so the comma comes last:
- * Excel in Spanish saves `Pérez, Ana` without quotes.
- */
 const usualDelimiters = [';', '\t', ',']
 
 /** How many lines from the top we search for the header. */
@@ -41,18 +40,29 @@ const textFormula = /(?<=^|[,;\t])="(\w*)"(?=$|[,;\t])/gm
 export function readTable(text: string): Sheet {
   const lines = text.replace(textFormula, '$1').split('\n')
   const declaredDelimiter = /^"?sep=(.)/i.exec(text)?.[1]
-  const delimiters = declaredDelimiter ? [declaredDelimiter] : usualDelimiters
 
-  const candidates = lines
-    .slice(0, maxTitleLines)
-    .flatMap((line, index) =>
-      delimiters.map((delimiter) => ({ index, delimiter, count: countHeadings(line, delimiter) })),
-    )
-  const [best] = candidates.filter(({ count }) => count > 0).sort((a, b) => b.count - a.count)
+  const candidates = lines.slice(0, maxTitleLines).flatMap((line, index) => {
+    const delimiters = declaredDelimiter ? [declaredDelimiter] : listDelimiters(line)
+    return delimiters.map((delimiter) => ({ index, delimiter, count: countHeadings(line, delimiter) }))
+  })
+  const [best, next] = candidates.filter(({ count }) => count > 0).sort((a, b) => b.count - a.count)
   if (!best) throw new ListFault('no-headings')
+
+  // A line such as `Students` may be the heading of the only column, or a title above the real headings.
+  const isSingleColumn = !lines[best.index]!.includes(best.delimiter)
+  if (isSingleColumn && next) throw new ListFault('second-headings', next.index + 1)
 
   const [header, ...rows] = parseRows(lines.slice(best.index).join('\n'), best.delimiter, best.index + 1)
   return { header: header!, rows: rows.filter(({ cells }) => cells.some((cell) => cell !== '')) }
+}
+
+/**
+ * Returns the separators that occur in a line. A line without any has a single column, which we read with semicolons,
+ * because Excel in Spanish saves `Pérez, Ana` without quotes.
+ */
+function listDelimiters(line: string): string[] {
+  const found = usualDelimiters.filter((delimiter) => line.includes(delimiter))
+  return found.length > 0 ? found : [';']
 }
 
 /**
