@@ -2,8 +2,7 @@
  * Lets the teacher open and close a class's exam, and allow a student to retake it.
  *
  * The state is a single word in a file next to the students' files, so it survives a restart and is included in
- * backups. If the file doesn't exist, the exam has never been opened or closed, and each student's first attempt is
- * graded.
+ * backups. A class begins with the exam closed, so that a casual try is no grade.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -19,23 +18,32 @@ import type { Seat } from './seat.ts'
 
 const statePath = (folder: string): string => join(studentsFolder(folder), 'exam.state')
 
-/** Returns the exam's state. A corrupt file counts as `closed`, so that no attempt is graded by accident. */
+/** Returns the exam's state. A missing or corrupt file counts as `closed`, so that no attempt is graded by accident. */
 export function readExamState(folder: string): ExamState {
-  if (!existsSync(statePath(folder))) return 'automatic'
-  return readFileSync(statePath(folder), 'utf8').trim() === 'open' ? 'open' : 'closed'
+  const stored = existsSync(statePath(folder)) ? readFileSync(statePath(folder), 'utf8').trim() : undefined
+  return stored === 'open' || stored === 'automatic' ? stored : 'closed'
 }
 
-function saveExamState(folder: string, state: 'open' | 'closed'): void {
+function saveExamState(folder: string, state: ExamState): void {
   const path = statePath(folder)
   mkdirSync(studentsFolder(folder), { recursive: true, mode: 0o700 })
   writeFileSync(`${path}.new`, state, { mode: 0o600, flush: true })
   renameSync(`${path}.new`, path)
 }
 
-/** Starts a new class with the exam closed. Does nothing if the class already has students or an exam state. */
-export function closeExamOfNewClass(folder: string): void {
-  const isNew = !existsSync(studentsFolder(folder)) || readdirSync(studentsFolder(folder)).length === 0
-  if (isNew) saveExamState(folder, 'closed')
+/**
+ * Stores the exam's state if the class has none. Call it before the first student is saved.
+ *
+ * A new class gets `closed`. Students without a state were stored by an earlier release, in which their first attempt
+ * counted, so their class is migrated to `automatic`. The store's format number can't tell the two apart, because these
+ * files outlive the lab's Redis.
+ */
+export function ensureExamState(folder: string): void {
+  if (existsSync(statePath(folder))) return
+
+  const files = existsSync(studentsFolder(folder)) ? readdirSync(studentsFolder(folder)) : []
+  const hasStudents = files.some((name) => name.endsWith('.json'))
+  saveExamState(folder, hasStudents ? 'automatic' : 'closed')
 }
 
 /** Access to the enrolled students. A `Seat` holds one student's record and simulated cluster. */

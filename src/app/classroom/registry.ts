@@ -32,7 +32,7 @@ import { announcementCard, switchCard, type TeacherCard } from '../../features/c
 import type { ClassSwitch, SwitchResult, TeacherAct, Teaching } from '../../features/course/classroom/teaching.ts'
 import { listUnloadedLessons } from '../../features/course/classroom/unloaded-lessons.ts'
 import type { Lesson } from '../../features/course/lesson.ts'
-import { ClassExam } from './class-exam.ts'
+import { ClassExam, ensureExamState } from './class-exam.ts'
 import type { Host } from './installation.ts'
 import { Seat } from './seat.ts'
 import { StudentChats } from './student-chats.ts'
@@ -81,6 +81,7 @@ export class Registry implements Teaching {
   }
 
   async open(): Promise<void> {
+    ensureExamState(this.#host.folder)
     for (const record of await this.#files.readRecords()) {
       this.#seats.set(record.identity, new Seat(this.#host, this.#files, record))
       await this.#host.runtime.queueRedis.sadd(this.#enrolledKey, record.identity)

@@ -138,16 +138,14 @@ async function runClass(options: Options): Promise<void> {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
 
   // Always start a separate Redis server, because `REDIS_URL` may point to a real installation.
-  const [redis, { startClass }, { closeExamOfNewClass, readExamState }] = await Promise.all([
+  const [redis, { startClass }, { ensureExamState, readExamState }] = await Promise.all([
     superviseRedis(dataDir, console.error),
     import('../bot/class.ts'),
     import('../classroom/class-exam.ts'),
   ])
 
   // It is now safe to change the files. Only one process can own a folder's Redis, so no other class is running here.
-  //
-  // Don't close the exam if a script started the class without a terminal or class list, since nobody would open it.
-  if (list || (process.stdin.isTTY && process.stdout.isTTY)) closeExamOfNewClass(dataDir)
+  ensureExamState(dataDir)
   const size = await prepareStudents(dataDir, { ...options, list, lessons })
 
   const environment = {

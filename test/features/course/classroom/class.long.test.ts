@@ -160,7 +160,7 @@ test('after a restart the PINs hold, the cluster is as it was left, and a full c
 
 test('a list closes the class to other names, keeps who has joined, and holds after a start without it', async () => {
   await ended(program)
-  expect(await startProgram(['--roster', sampleListPath])).toContain('The first exam of each student counts')
+  expect(await startProgram(['--roster', sampleListPath])).toContain('The exam is closed')
   const [namesake, rival] = (await Promise.all([enter('0104567890'), enter('0104567890')])).sort(
     (a, b) => a.status - b.status,
   )

@@ -119,6 +119,8 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
     student,
     bot: () => bot,
     startSecondBot: () => startLocalBot(env, parts),
+    /** Opens the exam as the teacher, so that each student's first attempt counts. */
+    openExam: () => bot.registry!.exam.open({ teacher: 'web:admin', once: 'open-exam' }),
     /** Removes a student's cluster. Until then it keeps running and takes CPU time from later tests. */
     remove: (user: string) => bot.registry!.remove(`web:${user}`),
     async restart(changed: Partial<Config> = {}, whileStopped = async () => {}) {

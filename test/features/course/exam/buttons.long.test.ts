@@ -8,6 +8,7 @@ const seedCount = examSeeds.length
 let course: CourseBot
 beforeAll(async () => {
   course = await startCourseBot()
+  await course.openExam()
 })
 afterAll(() => course.close())
 

@@ -9,6 +9,7 @@ import { type Examinee, seatExaminee, textOf } from './examinee.ts'
 let course: CourseBot
 beforeAll(async () => {
   course = await startCourseBot()
+  await course.openExam()
 })
 afterAll(() => course.close())
 

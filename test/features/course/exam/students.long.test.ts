@@ -9,6 +9,7 @@ import { matchWords } from './word-matcher.ts'
 let course: CourseBot
 beforeAll(async () => {
   course = await startCourseBot()
+  await course.openExam()
 })
 afterAll(() => course.close())
 

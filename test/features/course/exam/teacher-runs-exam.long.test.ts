@@ -1,5 +1,6 @@
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { closeExamOfNewClass } from '../../../../src/app/classroom/class-exam.ts'
 import { scenarioOf } from '../../../../src/features/course/exam/scenario.ts'
 import { markExam } from '../../../../src/features/course/grades.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
@@ -27,17 +28,32 @@ async function reportOneFault(student: Examinee): Promise<void> {
   await student.say(`learn report ${fault!.causes[0]} ${fault!.subjects[0]}`)
 }
 
-test('a class that has students is not closed at its next start, and its stored first exam counts', async () => {
+test('a class begins with its exam closed, and stays so when it restarts with students', async () => {
+  expect(await teach('class exam')).toContain('The exam is closed')
+  await seatExaminee(course, 'old', 'en')
+
+  await course.restart()
+
+  expect(await teach('class exam')).toContain('The exam is closed')
+})
+
+test("in a class that was stored without the exam's state, each first exam counts, and a cut asks", async () => {
   const old = await seatExaminee(course, 'old', 'en')
   const stored = { seed: 42, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 60, grade: 0 }
   await old.seat().use(({ student }) => student.saveProgress({ results: {}, exams: [stored, { ...stored, grade: 9 }] }))
 
-  closeExamOfNewClass(course.testRedis.folder)
+  await course.restart({}, () => rm(join(course.testRedis.folder, 'students', 'exam.state')))
 
   expect(await teach('class exam')).toContain("Each student's first exam counts")
   expect(await gradeOf(old)).toBe(0)
   expect(await old.say('learn exam result')).toMatch(/^Exam result: 0 of 10.+prefer-pay8.+practice exam gave 9/s)
   await course.remove('old')
+
+  const late = await seatExaminee(course, 'late', 'en')
+  expect(await late.say('learn exam')).toContain('This exam is the one that counts')
+  await late.confirm()
+  expect((await late.web.say('learn cut pve1')).message.state).toBe('waiting')
+  await course.remove('late')
 })
 
 test('only a teacher closes the exam, and then an exam is practice', async () => {
