@@ -102,7 +102,7 @@ export async function summarize(
     snoozes,
     unknowns: listReadings(report).flatMap(({ unknowns }) => unknowns),
     guestReadings: Object.values(report.ofGuests),
-    fileSystemReadings: report.ofFileSystems ?? {},
+    fileSystemReadings: report.ofFileSystems,
     signals,
   }
 }

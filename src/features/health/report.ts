@@ -65,8 +65,8 @@ export interface Report {
   ofChecks: Readings
   /** A reading for every guest except templates. */
   ofGuests: Readings
-  /** A reading for every running guest. Missing in reports from earlier releases. */
-  ofFileSystems?: FileSystemReadings
+  /** A reading for every running guest. */
+  ofFileSystems: FileSystemReadings
 }
 
 export const neverRead: Reading = { triedAtMs: 0, readAtMs: 0, findings: [], unknowns: [] }
@@ -87,7 +87,7 @@ export const foreverMs = 8.64e15
 
 export const isSnoozed = ({ id }: ListedFinding, snoozes: Snoozes, nowMs: number): boolean => (snoozes[id] ?? 0) > nowMs
 
-export const listReadings = ({ ofChecks, ofGuests, ofFileSystems = {} }: Report): Reading[] => [
+export const listReadings = ({ ofChecks, ofGuests, ofFileSystems }: Report): Reading[] => [
   ...Object.values(ofChecks),
   ...Object.values(ofGuests),
   ...Object.values(ofFileSystems),
@@ -130,7 +130,7 @@ export function mergeReports(a: Report, b: Report): Report {
   const [earlier, later] = a.checkedAtMs <= b.checkedAtMs ? [a, b] : [b, a]
   const merge = (part: 'ofChecks' | 'ofGuests' | 'ofFileSystems', time: 'readAtMs' | 'triedAtMs'): Readings => {
     const merged: Readings = { ...later[part] }
-    for (const [key, reading] of Object.entries(earlier[part] ?? {})) {
+    for (const [key, reading] of Object.entries(earlier[part])) {
       if (merged[key] && reading[time] > merged[key][time]) merged[key] = reading
     }
     return merged

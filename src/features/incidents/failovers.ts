@@ -6,7 +6,7 @@
  * the incident stores them. Any process can then redo the prediction while the node is down, for example after an admin
  * has changed an HA group.
  */
-import { type HaSnapshot, vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import type { HaSnapshot } from '../../cluster/guests/ha-state.ts'
 import type { StartBlocker } from '../../cluster/guests/start-blockers.ts'
 import {
   type FindStartBlockers,
@@ -19,22 +19,13 @@ import type { AffectedGuest, Incident } from './incidents.ts'
 /** Returns a function that looks up the start blockers stored in these incidents, by guest and node. */
 export function indexStoredBlockers(incidents: readonly Incident[]): FindStartBlockers {
   const blockersByGuest = new Map<string, readonly StartBlocker[]>()
-  for (const { guest, node, state, failover, isTied } of incidents.flatMap(({ affected }) => affected)) {
+  for (const { guest, state, failover } of incidents.flatMap(({ affected }) => affected)) {
     // Ignore guests that aren't down anymore, because they may have been reconfigured since.
     if (state !== 'down') continue
 
     if (failover?.startBlockers) blockersByGuest.set(`${guest} ${failover.node}`, failover.startBlockers)
-    else if (isTied) blockersByGuest.set(`${guest} ${node}`, [blockEverywhere(guest)])
   }
   return (sid, node) => blockersByGuest.get(`${sid} ${node}`)
-}
-
-/**
- * Builds a generic blocker for an incident from an earlier release, which only stored that a guest can't start on any
- * other node (`isTied`), but not why.
- */
-function blockEverywhere(sid: string): StartBlocker {
-  return { code: 'ha-local-disk', values: { key: `${vmidOfSid(sid)}.conf`, storage: '', nodes: '' } }
 }
 
 /**
@@ -60,7 +51,6 @@ export function addFailovers(
 }
 
 /** Returns the stored prediction for a guest, unless the guest has since moved to another node. */
-export function findStoredRecovery({ node, failover, isTied }: AffectedGuest): PredictedRecovery | undefined {
-  if (failover && failover.node === node) return failover.recovery
-  return isTied ? { outcome: 'down', code: 'local-disk' } : undefined
+export function findStoredRecovery({ node, failover }: AffectedGuest): PredictedRecovery | undefined {
+  return failover?.node === node ? failover?.recovery : undefined
 }

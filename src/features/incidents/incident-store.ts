@@ -258,13 +258,10 @@ export class IncidentStore {
 
   /**
    * Returns the time since which we record why a cluster's nodes went down (verdicts), in seconds on Proxmox's clock.
-   * The first process to call this sets it.
+   * That is 0, unless a migration has set it to keep verdicts out of the incidents that it found.
    */
-  async readVerdictStart(cluster: string, readClock: () => Promise<number>): Promise<number> {
-    const key = this.#key(`verdicts-since:${cluster}`)
-    const isSet = (await this.#redis.exists(key)) === 1
-    if (!isSet) await this.#redis.set(key, await readClock(), 'NX')
-    return Number(await this.#redis.get(key))
+  async readVerdictStart(cluster: string): Promise<number> {
+    return Number((await this.#redis.get(this.#key(`verdicts-since:${cluster}`))) ?? 0)
   }
 
   /** Returns the incidents that changed a while ago but haven't been posted to the chat, because a process crashed. */

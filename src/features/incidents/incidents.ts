@@ -143,8 +143,6 @@ export interface AffectedGuest {
   failover?: Failover | undefined
   /** Set if the card said that the guest stays down when a user acknowledged it. Cleared once the guest runs. */
   isAnnouncedDown?: true | undefined
-  /** Whether HA can't start the guest on another node. Only set in incidents from Quorum 0.5.0 or earlier. */
-  isTied?: boolean | undefined
   /**
    * When the task that created the guest ended, on Proxmox's clock. Only set if that task was still listed when the
    * guest joined the incident.
@@ -212,7 +210,7 @@ export interface Problem {
   byHand?: true | undefined
   /** Set if a guest died or froze. */
   fault?: GuestFault | undefined
-  /** For a lost storage, what depends on it. Missing in incidents from earlier releases. */
+  /** For a lost storage, what depends on it. Not set if that wasn't read. */
   dependents?: StorageDependents | undefined
   /** When the problem ended. It is active until this is set. */
   over?: string

@@ -114,7 +114,7 @@ type Options = Keyspace & { cluster: string }
 
 /**
  * Builds the Redis keys and channel names for a cluster. Don't rename them or the `watch-…` labels that we sign with,
- * because the data stored by earlier releases uses them.
+ * because they are part of the stored data.
  */
 function buildKeys({ prefix, cluster }: Options) {
   const base = `${prefix}:watch:${cluster}`

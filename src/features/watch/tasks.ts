@@ -111,8 +111,8 @@ export function compareTasks(
 }
 
 /**
- * Returns the time up to which we have seen a node's finished tasks, in seconds on the cluster's clock. A state from an
- * earlier release doesn't record that, so we return infinity and only use the current list.
+ * Returns the time up to which we have seen a node's finished tasks, in seconds on the cluster's clock. Until we have
+ * read the first task list there is no gap to fill, so we return infinity and only use the current list.
  */
 export function findReadUntil({ tasks: { readUntil }, startedAt }: WatchState, node: string): number {
   return readUntil ? (readUntil[node] ?? startedAt) : Number.POSITIVE_INFINITY

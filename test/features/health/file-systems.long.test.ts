@@ -182,17 +182,6 @@ describe('coverage', () => {
       'app100 (100): the token lacks VM.GuestAgent.Audit. See `/pve doctor`',
     ])
   })
-
-  test('a report of an earlier release opens, and the next check completes it', async () => {
-    const { services, sim, health, report } = await open()
-    addVmWithAgent(sim, 100)
-    await health()
-    const { ofFileSystems: _, ...released } = await report()
-    await services.health.saveReport('main', released)
-
-    expect(await readHealthLine(services, 'main', { language: 'en', tz: 'UTC' })).toMatchObject({ state: 'ok' })
-    expect((await health()).text).toContain('1 of 1 running guest.')
-  })
 })
 
 describe('rounds', () => {

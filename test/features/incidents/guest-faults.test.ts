@@ -302,12 +302,4 @@ describe('a fault that changes', () => {
     expect(cluster.all).toMatchObject([{ state: 'resolved' }])
     expect(incidentCard(cluster.all[0]!, reader).text).toContain('db100 20 min')
   })
-
-  test('keeps an incident that an earlier release has stored', () => {
-    const cluster = new Cluster().report('guest.io-error', 100)
-    cluster.all = [{ ...cluster.all[0]!, subject: 'frozen vm:100' }]
-
-    expect(cluster.wait(600).report('guest.halted', 100).all).toMatchObject([{ state: 'open' }])
-    expect(cluster.report('guest.back', 100).all).toMatchObject([{ state: 'resolved' }])
-  })
 })

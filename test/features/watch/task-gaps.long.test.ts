@@ -231,10 +231,10 @@ describe('the stored state', () => {
     return { state: state!, kinds }
   }
 
-  test('of an earlier release does not report again what the history brings back', async () => {
+  test('that has read no task list yet does not report what the history brings back', async () => {
     const site = await ConsoleLab.start()
     const { state } = await watch(site.lab, undefined)
-    await site.failTask('vzdump', web, 'reported by the earlier release')
+    await site.failTask('vzdump', web, 'failed before the first list')
     await site.openConsoles(30)
 
     const { readUntil: _, ...tasks } = state.tasks

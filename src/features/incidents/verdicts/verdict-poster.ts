@@ -13,7 +13,7 @@ import type { LogVerdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { AuditTrail } from '../../../core/audit.ts'
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
-import { bestEffort, observe } from '../../../core/observed.ts'
+import { observe } from '../../../core/observed.ts'
 import type { Loops, RunningLoop } from '../../../engine/loops/loops.ts'
 import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
 import type { EventLog } from '../../watch/event-log.ts'
@@ -83,8 +83,8 @@ export class VerdictPoster {
 
   /** Runs one round of the loop. Doesn't query Proxmox about any node unless an incident is waiting for a verdict. */
   async postDue(): Promise<void> {
-    const { now } = this.#options
-    this.#sinceSeconds ??= await this.#readFirstStartSeconds()
+    const { now, store, proxmox } = this.#options
+    this.#sinceSeconds ??= await store.readVerdictStart(proxmox.cluster)
     await this.#readChangedIncidents()
 
     for (const [id, retry] of this.#waiting) {
@@ -95,25 +95,6 @@ export class VerdictPoster {
       // The next attempt is already scheduled, so if this throws, the next round continues with the other incidents.
       await this.#postVerdicts(id)
     }
-  }
-
-  /**
-   * Returns when this installation first ran a release that posts verdicts, storing the current time if that is now.
-   * Nodes that came back before then don't get a verdict.
-   */
-  async #readFirstStartSeconds(): Promise<number> {
-    const { store, proxmox, incidentNow } = this.#options
-    const { signal } = this.#stop
-
-    // Events may be stamped with our clock or Proxmox's, and we may not know which yet, so use the earlier one.
-    return store.readVerdictStart(proxmox.cluster, async () => {
-      const localSeconds = Math.floor(incidentNow() / 1000)
-      const nodeSeconds = await bestEffort(
-        proxmox.nodeTime('localhost', { signal }),
-        'It only sets when verdicts begin.',
-      )
-      return Math.min(localSeconds, nodeSeconds ?? localSeconds)
-    })
   }
 
   /** Returns the current time on the clock of events: Proxmox's if an HA manager reports it, and otherwise ours. */

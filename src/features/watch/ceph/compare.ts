@@ -17,7 +17,7 @@ export interface CephProblemState {
   node: string | undefined
   /** On Proxmox's clock, which Ceph's own timers also use. */
   firstSeenAtMs: number
-  /** The same moment on our clock. Missing in a state from an earlier release. */
+  /** The same moment on our clock. If it isn't set, the next comparison derives it from `firstSeenAtMs`. */
   beganAt?: number
   isReported: boolean
 }

@@ -38,7 +38,7 @@ export interface Push {
   queuedAtMs: number
   /** The earliest time at which any worker may make the next request. */
   notBeforeMs: number
-  /** When the record was last saved, used to detect that the clock was set back. Missing in older records. */
+  /** When a worker last saved the record, used to detect that the clock was set back. Not set before the first try. */
   storedAtMs?: number
   failedAttempts: number
   /** Why the message wasn't sent. Only set once we have stopped trying. */

@@ -33,7 +33,7 @@ export type PushFault =
   | 'refused'
   | 'no-contact'
   | 'not-needed'
-  /** Only found in the timelines that earlier releases have stored. */
+  /** Only found in stored timelines: someone without the operator role answered, which acknowledged nothing. */
   | 'not-operator'
 
 /**
