@@ -23,7 +23,6 @@ import type { Strings } from '../core/ports.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { planHash } from './agreed-plan.ts'
 import { findAudience } from './audience.ts'
-import { describeCountdown, startCountdown } from './countdown.ts'
 import type { DispatchServices } from './events.ts'
 import { type ApprovalCard, notifyApprovers } from './notify.ts'
 import { askOnCard, createPendingOrder, planFields, showChange } from './order-card.ts'
@@ -79,11 +78,7 @@ export async function askToConfirm(
   if (question) pending.expiresAt = question.expiresAt
 
   const requesterName = describeRequest(order).by
-  // Some classroom commands go ahead after a countdown instead of waiting for a click, unless they need approval.
-  const hasCountdown = services.countdowns?.paths.includes(order.path) && approvalsNeeded(order, plan, services) === 0
-  const defaultText = hasCountdown
-    ? describeCountdown(pending)
-    : interpolate(common.confirmText, { asker: requesterName, minutes: minutesToDecide(services) })
+  const defaultText = interpolate(common.confirmText, { asker: requesterName, minutes: minutesToDecide(services) })
   const sentences = [question?.text ?? defaultText]
   if (isChanged) sentences.unshift(common.changedText, formatPlanChanges(changes, order))
   if (remark) sentences.unshift(remark)
@@ -112,7 +107,6 @@ export async function askToConfirm(
   message.text = paragraphs.join('\n\n').trim()
 
   await askOnCard(pending, message, services)
-  if (hasCountdown) await startCountdown(pending, services)
 }
 
 /** Returns a plan's summary with the fields that it doesn't replace, or all fields and no text if there is none. */

@@ -1,6 +1,6 @@
 /**
- * Types for the events that arrive from a chat platform (typed messages and clicks), and for the services that the
- * dispatcher needs to handle them.
+ * Types for the events that arrive from a chat platform (typed messages and clicks) or from Quorum itself (timers), and
+ * for the services that the dispatcher needs to handle them.
  */
 
 import type { AuditEntry, WriteAudit } from '../core/audit.ts'
@@ -38,10 +38,7 @@ export interface TypedLine {
   locales: string[]
 }
 
-/**
- * A button click or form submission. Quorum also sends itself synthetic clicks, which have `countdown`, `soloFrom` or
- * `endsWait` set.
- */
+/** A button click or form submission. */
 export interface Click {
   event: string
   /** When the click arrived, in milliseconds since the epoch. Defaults to now. */
@@ -54,17 +51,19 @@ export interface Click {
   plan?: string
   /** The submitted form values, by field name. */
   values?: Record<string, string>
-  /** Signals that the countdown has expired for the pending confirmation with this version. */
-  countdown?: { version: number }
-  /**
-   * Signals that a requester who has no possible approver may now confirm a second time. The value is the time at which
-   * the waiting period ended. See solo-wait.ts.
-   */
-  soloFrom?: number
-  /** Signals that the work for which this card's order was waiting has finished. See waiting/wait.ts. */
-  endsWait?: true
   locales: string[]
 }
+
+/** An event that Quorum sends itself through the inbox, to end a wait of the order on `card`. */
+export type Timer = {
+  event: string
+  card: string
+} & /** The work for which the order was waiting has finished. See waiting/wait.ts. */
+(
+  | { ends: 'wait' }
+  /** A requester who has no possible approver may confirm a second time from `soloFrom`. See solo-wait.ts. */
+  | { ends: 'solo-wait'; soloFrom: number }
+)
 
 /** The handler for a single click on a card. */
 export interface CardClick {
@@ -141,22 +140,14 @@ export interface DispatchServices extends Services {
   /** Returns how many other users must approve a command of this class. */
   approvals(approvalClass: ApprovalClass): number
   /**
-   * The commands that show a countdown and run when it expires, instead of waiting for a confirmation. Only set for the
-   * teachers of a class, so a real cluster never changes just because nobody responded.
-   */
-  countdowns?: { paths: readonly string[]; clickLater(click: Click, delayMs: number): Promise<void> }
-  /**
    * How long a requester who has no possible approver must wait before confirming a second time instead. If undefined,
    * that isn't allowed.
    */
   soloMs?: number | undefined
   /** If set, a requester who has no possible approver types the target's name instead of waiting for `soloMs`. */
   isSoloByName?: boolean | undefined
-  /**
-   * Puts a click into the inbox, to be handled after a delay. Only defined in the bot, because no other process handles
-   * clicks.
-   */
-  clickLater?(click: Click, delayMs: number): Promise<void>
+  /** Puts a timer into the inbox, to fire after a delay. Only defined in the bot, which alone reads the inbox. */
+  startTimer?(timer: Timer, delayMs: number): Promise<void>
   /**
    * Converts an error from a client, such as the Proxmox client, into one that can be shown to users. Returns
    * `undefined` for an unrecognized error, which indicates a bug in Quorum.

@@ -2,7 +2,7 @@
  * Notifies a requester when their "solo wait" is over. If nobody else could approve an order, the requester may confirm
  * it a second time instead, but only after a waiting period.
  *
- * The end of the wait is a delayed event in the inbox, so it survives a restart. When it fires, we post a note below
+ * The end of the wait is a timer in the inbox, so it survives a restart. When it fires, we post a note below
  * the order's card, with the same buttons as that card.
  */
 
@@ -13,7 +13,7 @@ import type { Message } from '../core/message.ts'
 import type { PendingOrder } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { findAudience } from './audience.ts'
-import type { Click, DispatchServices } from './events.ts'
+import type { DispatchServices } from './events.ts'
 import { canMention } from './notify.ts'
 
 /** Returns the note's key. It has the format of a card copy (`key~id`), so clicks on it go to the original order. */
@@ -27,23 +27,15 @@ const getNoteKey = ({ order, solo }: PendingOrder, { hash }: DispatchServices): 
 export async function scheduleWaitEnd(
   { order }: PendingOrder,
   from: number,
-  { clickLater, now }: DispatchServices,
+  { startTimer, now }: DispatchServices,
 ): Promise<void> {
-  const endEvent: Click = {
-    event: `solo:${order.card}:${from}`,
-    identity: order.requester,
-    target: order.target,
-    card: order.card,
-    // A bot running an earlier release treats this event as a real click, so use an action that decides nothing.
-    action: 'log',
-    locales: [order.language],
-    soloFrom: from,
-  }
-  await clickLater?.(endEvent, Math.max(0, from - now()))
+  const { card } = order
+  const delayMs = Math.max(0, from - now())
+  await startTimer?.({ event: `solo:${card}:${from}`, card, ends: 'solo-wait', soloFrom: from }, delayMs)
 }
 
 /** Posts the note that the wait is over, unless the order has been decided, has expired or has begun another wait. */
-export async function notifyOfWaitEnd({ card, soloFrom }: Click, services: DispatchServices): Promise<void> {
+export async function notifyOfWaitEnd(card: string, soloFrom: number, services: DispatchServices): Promise<void> {
   const pending = await services.pendingOrders.find(card)
   if (!pending?.solo || pending.solo.from !== soloFrom || pending.expiresAt < services.now()) return
 

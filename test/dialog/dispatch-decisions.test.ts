@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Forms } from '../../src/dialog/forms.ts'
-import type { Click } from '../../src/orders/events.ts'
-import { notifyOfWaitEnd } from '../../src/orders/solo-wait.ts'
+import type { Click, Timer } from '../../src/orders/events.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 
@@ -329,8 +328,8 @@ describe.concurrent('a requester whom nobody else can approve', () => {
 
   /** Confirms once in a direct message, and returns the event that ends the wait. */
   async function beginWait(toy: ReturnType<typeof toyDispatch>) {
-    const ends: [Click, number][] = []
-    toy.services.clickLater = async (...end) => void ends.push(end)
+    const ends: [Timer, number][] = []
+    toy.services.startTimer = async (...end) => void ends.push(end)
     const card = await toy.say('slack:U1', 'toy destroy 100', { target: 'slack:D1' })
     await toy.click('slack:U1', card, 'confirm', { target: 'slack:D1' })
     const findNotes = async () =>
@@ -345,7 +344,7 @@ describe.concurrent('a requester whom nobody else can approve', () => {
     expect(delayMs).toBeGreaterThan(4 * minute)
 
     toy.clock.aheadMs = delayMs
-    await notifyOfWaitEnd(end, toy.services)
+    await toy.dispatch.handleTimer(end)
     const [note = ''] = await findNotes()
     expect(await toy.cards.get(note)).toMatchObject({
       mentions: ['slack:U1'],
@@ -353,8 +352,6 @@ describe.concurrent('a requester whom nobody else can approve', () => {
       message: { title: 'The wait is over: destroys 100', actions: [{ id: 'confirm' }, { id: 'cancel' }] },
     })
 
-    // As in a bot of an earlier release, which takes the event for a click.
-    await toy.dispatch.click(end)
     expect(await toy.jobOf(card)).toBeUndefined()
 
     await toy.click('slack:U1', note, 'confirm')
@@ -370,7 +367,7 @@ describe.concurrent('a requester whom nobody else can approve', () => {
     for (const action of how === 'cancelled' ? (['cancel'] as const) : (['confirm', 'confirm'] as const)) {
       await toy.click('slack:U1', card, action)
     }
-    await notifyOfWaitEnd(end, toy.services)
+    await toy.dispatch.handleTimer(end)
     expect(await findNotes()).toEqual([])
   })
 

@@ -8,7 +8,6 @@ afterAll(() => testRedis.close())
 
 describe.each([
   ['a confirmation', 'toy risk 100', 'web:ana', 'confirm', 'cancel', {}],
-  ['a countdown', 'toy risk 100', 'web:ana', 'confirm', 'cancel', { countdown: { version: 1 } }],
   ['an approval', 'toy destroy 100', 'web:luis', 'approve', 'reject', {}],
   ['a form', 'toy change', 'web:ana', 'form.submit', 'form.cancel', { values: { vmid: '100' } }],
 ] as const)('a no right after %s', (_, line, who, yes, no, details) => {

@@ -170,7 +170,7 @@ describe('a confirmation', () => {
     await toy.runs.setView((await toy.recordOf(first))!.id, { state: 'ok', endedAt: toy.time.ms })
     toy.grants[0] = { role: 'viewer', who: ['ana'] }
 
-    await toy.click('web:ana', second, 'confirm', { endsWait: true })
+    await toy.dispatch.handleTimer({ event: 'end', card: second, ends: 'wait' })
 
     expect(await readError(toy, second)).toBe('not-allowed')
     expect(await toy.services.pendingOrders.find(second)).toBeUndefined()
@@ -237,20 +237,6 @@ describe('a confirmation', () => {
     await toy.click('web:ana', card, 'confirm')
 
     expect((await toy.message(card))?.state).toBe(starts ? 'queued' : 'waiting')
-  })
-
-  test.each([
-    ['toy risk', 'queued'],
-    ['toy destroy', 'waiting'],
-  ])('that a countdown gives for %s leaves it %s', async (path, state) => {
-    const { say, click, message, services, readAudit } = changedToy(testRedis)
-    const card = await say('web:ana', `${path} 100`)
-    const { version } = (await services.pendingOrders.find(card))!
-
-    await click('web:ana', card, 'confirm', { countdown: { version } })
-
-    expect((await message(card))?.state).toBe(state)
-    expect((await readAudit()).map(({ kind }) => kind)).not.toContain('confirmed')
   })
 
   test('of a change that is no longer needed shows the answer and closes the question', async () => {

@@ -27,7 +27,7 @@ function waitingToy() {
   return {
     ...toy,
     /** Runs the bot's loop over the waiting lines once. */
-    look: watchWaitingOrders(services, (click) => toy.dispatch.click(click)),
+    look: watchWaitingOrders(services, (end) => toy.dispatch.handleTimer(end)),
     /** Types a line a moment after the one before it. */
     type(...line: Parameters<typeof toy.say>): Promise<string> {
       time.ms += 1

@@ -30,7 +30,6 @@ import { Inbox, startInbox } from '../../engine/messaging/inbox.ts'
 import type { StoredCard } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { notifyOfWaitEnd } from '../../orders/solo-wait.ts'
 import { waitLoop, watchWaitingOrders } from '../../orders/waiting/wait.ts'
 import { withWordedButtons } from '../../syntax/labels/buttons.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
@@ -185,7 +184,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     volumes: volumeLists.volumes,
     ends: jobEnds,
   })
-  services.clickLater = inbox.clickLater.bind(inbox)
+  services.startTimer = inbox.startTimer.bind(inbox)
   const context = { runtime, environment, lab, services, clusters: readers }
   // Let the features add their bot-only services to `services`. They return their own senders, and a wrapper for all
   // senders.
@@ -207,16 +206,12 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   // Poll the commands that are waiting, and put an event in the inbox when a wait is over.
   runtime.loops.start(
     waitLoop,
-    watchWaitingOrders(services, (end) => inbox.clicked(end)),
+    watchWaitingOrders(services, (end) => inbox.startTimer(end)),
   )
-  // A click with `soloFrom` doesn't come from a user. It is a timer, which tells a requester who has nobody to approve
-  // that they can now confirm again.
   const dispatch = {
     handleLine: (typed: TypedLine) => lineOrder.handleMessage(typed),
-    click: (clicked: Click) =>
-      clicked.soloFrom === undefined
-        ? clickInTurn(clicked, arrivals, services, () => inputHandler.click(clicked))
-        : notifyOfWaitEnd(clicked, services),
+    click: (clicked: Click) => clickInTurn(clicked, arrivals, services, () => inputHandler.click(clicked)),
+    handleTimer: router.handleTimer,
   }
   const inboxWorker = startInbox({ ...queues, recordCrypto, audit: runtime.audit.log.append, dispatch, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })

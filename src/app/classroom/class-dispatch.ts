@@ -11,13 +11,11 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import { Unavailable } from '../../core/errors.ts'
 import { Dispatch } from '../../dialog/dispatch.ts'
 import { readLocaleForLine } from '../../dialog/resolver/guess-line.ts'
-import type { Inbox } from '../../engine/messaging/inbox.ts'
 import { conversationOf, isCourseChannel, isInOwnConversation } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { arrangeReport } from '../../features/course/exam/report-line.ts'
 import { expandReply } from '../../features/course/student-replies.ts'
-import { isOutdatedCountdown } from '../../orders/countdown.ts'
-import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { Click, DispatchServices, Timer, TypedLine } from '../../orders/events.ts'
 import { readLocale } from '../../orders/read-order.ts'
 import { answerLine, decline, findCommandGroup } from './answers.ts'
 import type { Host } from './installation.ts'
@@ -35,15 +33,13 @@ export class ClassDispatch {
   readonly #registry: Registry
   readonly #teachers: Dispatch
 
-  constructor({ services }: Host, registry: Registry, inbox: Inbox) {
+  constructor({ services }: Host, registry: Registry) {
     this.#services = services
     this.#registry = registry
 
     // Accept teachers' commands outside the configured channels too, since results are best requested in private.
     const channels = { ...services.channels, taken: () => undefined }
-    // Make `class cut` go ahead after a countdown, instead of waiting for a confirmation.
-    const countdowns = { paths: ['class cut'], clickLater: inbox.clickLater.bind(inbox) }
-    this.#teachers = new Dispatch({ ...services, channels, countdowns, teaching: registry })
+    this.#teachers = new Dispatch({ ...services, channels, teaching: registry })
   }
 
   async handleLine(typed: TypedLine): Promise<void> {
@@ -80,8 +76,6 @@ export class ClassDispatch {
     const { identity } = clicked
     const services = this.#services
 
-    if (await isOutdatedCountdown(clicked, services)) return
-
     const card = await services.outbox.find(clicked.card)
     // A card that doesn't belong to a student came from a teacher's command.
     if (card?.student === undefined) return this.#teachers.click(clicked)
@@ -95,6 +89,16 @@ export class ClassDispatch {
     const seat = this.#registry.seatOf(identity)
     if (!seat) return decline(clicked, services, 'not-started')
     await this.#runInLab(seat, clicked, (dispatch) => dispatch.click({ ...clicked, target: card.target }))
+  }
+
+  /** Fires a timer in the lab of the card's student, however many of their events are queued. */
+  async handleTimer(timer: Timer): Promise<void> {
+    const { student, language = 'en' } = (await this.#services.outbox.find(timer.card)) ?? {}
+    if (student === undefined) return this.#teachers.handleTimer(timer)
+    if (!(await this.#registry.mayStudy(student))) return
+
+    const seat = this.#registry.seatOf(student)
+    await seat?.use((lab) => lab.handle(language, (labServices) => new Dispatch(labServices).handleTimer(timer)))
   }
 
   /** Enrolls the author. On Slack and Discord, also tells them that their direct messages are now for practice. */
@@ -129,8 +133,7 @@ export class ClassDispatch {
   async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
     const services = this.#services
     const { language } = await readLocale(event, services)
-    // Limit the student's queue, but let through the internal event that ends a wait.
-    if (seat.queue.waitingCount >= maxWaitingEvents && !('endsWait' in event))
+    if (seat.queue.waitingCount >= maxWaitingEvents)
       return decline(event, services, 'too-many-lines', { count: maxWaitingEvents })
 
     try {

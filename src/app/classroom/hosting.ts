@@ -7,7 +7,7 @@
  * are lost.
  */
 import { steadyNow } from '../../core/time.ts'
-import { type Inbox, startInbox } from '../../engine/messaging/inbox.ts'
+import { startInbox } from '../../engine/messaging/inbox.ts'
 import { capLeaseLua } from '../../engine/store/clock-steps.ts'
 import { takeover } from '../../engine/store/queues.ts'
 import { ClassDispatch } from './class-dispatch.ts'
@@ -33,11 +33,7 @@ const saveIntervalMs = 10_000
 export const classPrefixOf = ({ runtime }: Host): string => `${runtime.prefix}:classroom`
 
 /** Keeps trying to acquire the lease, and runs the students' clusters for as long as this process holds it. */
-export async function hostClass(
-  host: Host,
-  registry: Registry,
-  classInbox: Inbox,
-): Promise<{ close(): Promise<void> }> {
+export async function hostClass(host: Host, registry: Registry): Promise<{ close(): Promise<void> }> {
   const { queueRedis: redis, requestRedis, recordCrypto, log, audit, loops, process: holder } = host.runtime
   const { takeoverMs = takeover.lockDuration } = host.environment
   const prefix = classPrefixOf(host)
@@ -52,7 +48,7 @@ export async function hostClass(
     if (!isHolder) return stopHosting()
 
     await registry.open()
-    inbox = startInbox({ ...inboxOptions, dispatch: new ClassDispatch(host, registry, classInbox) })
+    inbox = startInbox({ ...inboxOptions, dispatch: new ClassDispatch(host, registry) })
   }
 
   async function stopHosting(): Promise<void> {

@@ -95,10 +95,10 @@ export async function startInstallation(options: Options): Promise<StudentInstal
   // Use the host's hash function, because that is how the chats find the card that replies to an event. Modify the
   // object in place, since the worker uses it for planning too.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
-  // Poll the student's waiting commands. When a wait ends, queue that as a click in the bot's inbox, with no delay.
+  // Poll the student's waiting commands. When a wait ends, put a timer into the bot's inbox, with no delay.
   runtime.loops.start(
     waitLoop,
-    watchWaitingOrders(services, async (end) => host.services.clickLater?.(end, 0)),
+    watchWaitingOrders(services, async (end) => host.services.startTimer?.(end, 0)),
   )
   return {
     services,

@@ -21,7 +21,7 @@ import {
 } from '../../features/course/classroom/conversation.ts'
 import type { Student } from '../../features/course/classroom/student.ts'
 import type { Teaching } from '../../features/course/classroom/teaching.ts'
-import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { Click, DispatchServices, Timer, TypedLine } from '../../orders/events.ts'
 import { decline, findCommandGroup } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'
 import type { Host } from './installation.ts'
@@ -43,6 +43,7 @@ export interface Router {
   registry?: Registry
   handleLine(typed: TypedLine): Promise<void>
   click(clicked: Click): Promise<void>
+  handleTimer(timer: Timer): Promise<void>
   /** Returns whether this user's input in this channel is practice, and so must not reach the real clusters. */
   isPractice(speaker: LineOrigin): Promise<boolean>
   /** Returns the services for a student's cluster, or `undefined` if this process doesn't host that student. */
@@ -59,7 +60,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   const dispatch = new Dispatch({ ...services, hasCourse: true })
   const registry = new Registry(host, runtime.config.classroom, membership)
   const classInbox = new Inbox(runtime.queueRedis, classPrefixOf(host), runtime.recordCrypto)
-  const hosting = await hostClass(host, registry, classInbox)
+  const hosting = await hostClass(host, registry)
 
   async function isPractice(speaker: LineOrigin): Promise<boolean> {
     if (isCourseChannel(speaker.target)) return true
@@ -117,6 +118,11 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
 
       await dispatch.click(clicked)
     },
+    async handleTimer(timer): Promise<void> {
+      const card = await services.outbox.find(timer.card)
+      if (card?.student !== undefined || (await isClassQuestion(timer.card))) await classInbox.startTimer(timer)
+      else await dispatch.handleTimer(timer)
+    },
     async close(): Promise<void> {
       await classInbox.close()
       await hosting.close()
@@ -141,6 +147,10 @@ function withoutCourse(services: DispatchServices): Router {
       const card = await services.outbox.find(clicked.card)
       if (card?.student === undefined) await dispatch.click(clicked)
       else await decline(clicked, services, 'course-off')
+    },
+    async handleTimer(timer): Promise<void> {
+      const card = await services.outbox.find(timer.card)
+      if (card?.student === undefined) await dispatch.handleTimer(timer)
     },
     close: async () => {},
   }

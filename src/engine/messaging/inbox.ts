@@ -13,7 +13,7 @@
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Log } from '../../core/log.ts'
 import { replaceTimestampMarks } from '../../core/time.ts'
-import type { Click, TypedLine } from '../../orders/events.ts'
+import type { Click, Timer, TypedLine } from '../../orders/events.ts'
 import { cleanClick, cleanLine } from '../../orders/intake.ts'
 import {
   type Job,
@@ -28,7 +28,8 @@ import type { Redis } from '../store/redis.ts'
 import { UrlStore } from '../store/url-store.ts'
 import { burstGate } from './burst-gate.ts'
 
-type ChatEvent = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
+type ChatEvent =
+  { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click } | { kind: 'timer'; event: Timer }
 /** An event and the time at which it was received or, if delayed, becomes due (in milliseconds since the epoch). */
 type Entry = ChatEvent & { at: number }
 /** The data of a BullMQ job. `sealed` is an `Entry` that has been signed together with the job's ID. */
@@ -77,9 +78,9 @@ export class Inbox {
     await this.#add({ kind: 'clicked', event: await cleanClick(event, this.#urls) })
   }
 
-  /** Queues a click to be handled after a delay, such as at the end of a countdown. This timer survives a restart. */
-  async clickLater(event: Click, delayMs: number): Promise<void> {
-    await this.#add({ kind: 'clicked', event: await cleanClick(event, this.#urls) }, delayMs)
+  /** Queues a timer, which survives a restart. */
+  async startTimer(event: Timer, delayMs = 0): Promise<void> {
+    await this.#add({ kind: 'timer', event }, delayMs)
   }
 
   async #add(received: ChatEvent, delayMs = 0): Promise<void> {
@@ -109,7 +110,11 @@ interface InboxOptions {
   recordCrypto: RecordCrypto
   audit: WriteAudit
   now?: () => number
-  dispatch: { handleLine(line: TypedLine): Promise<void>; click(click: Click): Promise<void> }
+  dispatch: {
+    handleLine(line: TypedLine): Promise<void>
+    click(click: Click): Promise<void>
+    handleTimer(timer: Timer): Promise<void>
+  }
   log: Pick<Log, 'error'>
 }
 
@@ -151,8 +156,12 @@ async function handleEvent(job: Job<JobData>, options: InboxOptions): Promise<vo
   // BullMQ increments `stalledCounter` each time that a process stops responding while it handles the job.
   if (job.stalledCounter >= maxCrashes) return ignore('an event killed every process that took it up')
 
-  // Remove the secrets again, because an earlier release may have stored the event as it was typed.
-  const urls = new UrlStore(options.redis, options.prefix, recordCrypto)
-  if (entry.kind === 'said') await dispatch.handleLine(await cleanLine({ ...entry.event, at: entry.at }, urls))
-  else await dispatch.click(await cleanClick({ ...entry.event, at: entry.at }, urls))
+  switch (entry.kind) {
+    case 'said':
+      return dispatch.handleLine({ ...entry.event, at: entry.at })
+    case 'clicked':
+      return dispatch.click({ ...entry.event, at: entry.at })
+    case 'timer':
+      return dispatch.handleTimer(entry.event)
+  }
 }

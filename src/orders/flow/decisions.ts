@@ -231,19 +231,9 @@ async function applyAgreement(
   }
 
   // The plan is still the agreed one, so the click counts.
-  if (click.countdown) return endCountdown(pending, plan, services)
   if (click.action === 'approve') return approve(click, pending, plan, services)
   if (pending.kind === 'confirm') return confirm(click, pending, plan, services)
   await confirmAgain(click, pending, plan, services)
-}
-
-/** Runs an order whose countdown has expired. Nobody confirmed it, so no confirmation is shown or audited. */
-async function endCountdown(pending: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> {
-  const { order } = pending
-  // The command may need approvals by now, if Quorum was restarted with a different configuration.
-  if (approvalsNeeded(order, plan, services) > 0) return askToConfirm(order, plan, services, { after: pending })
-
-  await withClaim(pending, services, () => carryOutPlan(order, plan, services))
 }
 
 /** Handles the requester's first confirmation, which either carries out the order or opens the request for approval. */

@@ -19,7 +19,7 @@ import {
   type PendingByCard,
 } from '../../core/work/queue-place.ts'
 import { listGuestReferences, listLineSubjects, listNames, nextVmid } from '../../core/work/subjects.ts'
-import type { Click, DispatchServices } from '../events.ts'
+import type { DispatchServices, Timer } from '../events.ts'
 import { askOnCard, createPendingOrder } from '../order-card.ts'
 import { hideOthersArguments } from '../request.ts'
 import type { Blocker } from './dependencies.ts'
@@ -195,7 +195,7 @@ const isPlannedFirst = ({ order, waitsFor = [] }: PendingOrder, later: PendingOr
  */
 export function watchWaitingOrders(
   services: DispatchServices,
-  send: (end: Click) => Promise<void>,
+  send: (end: Timer) => Promise<void>,
 ): () => Promise<void> {
   // The questions that had waiting orders in the previous iteration. We read them once more so that we can clear a
   // question's list after its last waiting order is gone.
@@ -235,13 +235,11 @@ export function watchWaitingOrders(
 }
 
 /** Builds the inbox event that resumes a waiting order. Every bot derives the same event ID for it. */
-function buildWaitEndEvent({ order, version }: PendingOrder): Click {
-  const { card, requester: identity, target, language } = order
-  // A bot running an earlier release treats this event as an ordinary click, so use an action that doesn't affect the
-  // order.
-  const action = 'log'
-  return { event: `wait:${card}:${version}`, identity, target, card, action, locales: [language], endsWait: true }
-}
+const buildWaitEndEvent = ({ order: { card }, version }: PendingOrder): Timer => ({
+  event: `wait:${card}:${version}`,
+  card,
+  ends: 'wait',
+})
 
 /**
  * Drops the order if it has waited too long or if work that it can't run without was unsuccessful. Otherwise returns

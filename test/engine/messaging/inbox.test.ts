@@ -3,7 +3,7 @@ import { Queue } from 'bullmq'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
-import type { Click, TypedLine } from '../../../src/orders/events.ts'
+import type { Click, Timer, TypedLine } from '../../../src/orders/events.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
@@ -25,7 +25,11 @@ function openInbox() {
   const now = () => clock.ms
   const inbox = new Inbox(redis, prefix, recordCrypto, now)
   const queue = new Queue('inbox', { connection: redis as never, prefix })
-  const dispatch = { handleLine: vi.fn(async (_line: TypedLine) => {}), click: vi.fn(async (_click: Click) => {}) }
+  const dispatch = {
+    handleLine: vi.fn(async (_line: TypedLine) => {}),
+    click: vi.fn(async (_click: Click) => {}),
+    handleTimer: vi.fn(async (_timer: Timer) => {}),
+  }
   const audit = vi.fn(async () => {})
   onTestFinished(async () => void (await Promise.all([inbox.close(), queue.close()])))
 
@@ -53,9 +57,10 @@ test('a line and a click arrive with the time at which they were stored, for up 
   expect(dispatch.click.mock.calls).toEqual([[{ ...click('e2'), at }]])
 })
 
-test('a delayed click waits, and its day begins when it is due', async () => {
+test('a timer waits, and its day begins when it is due', async () => {
   const { inbox, queue, clock, dispatch, handle } = openInbox()
-  await inbox.clickLater(click('e1'), 2 * dayMs)
+  const timer: Timer = { event: 'e1', card: 'c-1', ends: 'wait' }
+  await inbox.startTimer(timer, 2 * dayMs)
   clock.ms += 2 * dayMs
   const [delayed] = await queue.getDelayed()
   expect(delayed?.delay).toBe(2 * dayMs)
@@ -63,7 +68,7 @@ test('a delayed click waits, and its day begins when it is due', async () => {
   await delayed!.promote()
   await handle(1)
 
-  expect(dispatch.click.mock.calls).toEqual([[{ ...click('e1'), at: clock.ms }]])
+  expect(dispatch.handleTimer.mock.calls).toEqual([[timer]])
 })
 
 test('an event whose handling fails is handled again, and its ID is remembered for a day', async () => {
