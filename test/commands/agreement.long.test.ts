@@ -12,6 +12,7 @@ import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { vanishGuest } from '../../src/simulator/faults/guest-faults.ts'
 import type { Intercept } from '../../src/simulator/model/intercept.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
+import { inWholeRun } from '../sample.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 import { setReader } from './fixtures/readers.ts'
 
@@ -171,24 +172,27 @@ const faults: [string, Intercept, Expected][] = [
   ],
 ]
 
-test.for(['7.2', '8.4', '9.2'] as const)('a healthy Proxmox VE %s gets short green cards', async (version, context) => {
-  await open({ pve: version })
-  const { endpoints, readToken, ca } = harness.sim
-  const reader = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token: readToken }, tls: { ca } })
-  context.onTestFinished(() => reader.close().then(() => harness.close()))
-  setReader(harness.services, () => reader)
+test.for([...inWholeRun('7.2', '8.4'), '9.2'] as const)(
+  'a healthy Proxmox VE %s gets short green cards',
+  async (version, context) => {
+    await open({ pve: version })
+    const { endpoints, readToken, ca } = harness.sim
+    const reader = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token: readToken }, tls: { ca } })
+    context.onTestFinished(() => reader.close().then(() => harness.close()))
+    setReader(harness.services, () => reader)
 
-  for (const line of ['status', 'down', 'ha status', 'quorum', 'node status pve1', 'impact']) {
-    const { state, all } = await say(line)
-    expect(state, all).toBe('ok')
-    expect(all).not.toMatch(/unknown|warning/i)
-  }
-  expect(forPeople(await say('why web')).fields).toEqual([{ name: 'What to do', value: 'Nothing to do.' }])
+    for (const line of ['status', 'down', 'ha status', 'quorum', 'node status pve1', 'impact']) {
+      const { state, all } = await say(line)
+      expect(state, all).toBe('ok')
+      expect(all).not.toMatch(/unknown|warning/i)
+    }
+    expect(forPeople(await say('why web')).fields).toEqual([{ name: 'What to do', value: 'Nothing to do.' }])
 
-  const down = await say('down')
-  expect(down.text).toBe('No node or guest is known to have failed.')
-  expect(forPeople(down).text).toBeUndefined()
-})
+    const down = await say('down')
+    expect(down.text).toBe('No node or guest is known to have failed.')
+    expect(forPeople(down).text).toBeUndefined()
+  },
+)
 
 describe('in a cluster with faults', () => {
   beforeAll(() => open())

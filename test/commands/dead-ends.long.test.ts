@@ -27,7 +27,7 @@ afterAll(() => harness.close())
 async function expectNoDeadEnd(allLines: string[]) {
   readEachOnce(harness)
   for (const language of ['en', 'es']) {
-    const lines = sample(allLines, { oneIn: 4, salt: `${language} ${expect.getState().currentTestName}` })
+    const lines = sample(allLines, { oneIn: 12, salt: `${language} ${expect.getState().currentTestName}` })
     const walk = new SuggestionWalk(harness, language)
     for (const line of lines) await walk.follow(line)
     expect([...walk.faults], language).toEqual([])

@@ -5,7 +5,7 @@
  * `SuggestionWalk` sends a command, then every command that the reply suggests, and so on. It records a fault if a
  * command fails, if a reply shows an unfilled placeholder, or if a suggestion is rejected with no way forward.
  */
-import { type Action, forPeople, type Message, opensForm } from '../../src/core/message.ts'
+import { type Action, type Message, opensForm } from '../../src/core/message.ts'
 import { linesIn } from '../syntax/suggested-lines.ts'
 import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -31,12 +31,12 @@ const usualPlaceholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+
  * Errors that aren't dead ends, because the user next has to choose from a list of snapshots or failed checks, or from
  * a diagnosis.
  */
-const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots', 'checks-failed', 'node-offline']
+const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots', 'checks-failed', 'node-offline', 'guest-node-offline']
 
 /**
  * Errors that are expected from the undo command that a plan suggests. The job hasn't run, so there is nothing to undo.
  */
-const nothingToUndo = ['already-running', 'is-armed', 'host-is-on', 'not-drained']
+const nothingToUndo = ['already-running', 'is-armed', 'host-is-on', 'host-is-cut-off', 'not-drained']
 
 /** Returns whether the command was accepted, and is now queued or waiting for a decision. */
 const isPlan = ({ state }: Message) => state === 'queued' || state === 'waiting'
@@ -69,8 +69,7 @@ export class SuggestionWalk {
     if (this.#visited.has(line)) return
     this.#visited.add(line)
     const card = await this.#type(line)
-    const shownError = forPeople(card).error
-    if (shownError && card.state === 'failed') this.faults.add(`${line} fails: ${shownError.says}`)
+    if (card.error && card.state === 'failed') this.faults.add(`${line} fails: ${card.error.says}`)
     // Look for `{name}`, `undefined` and `NaN` in the text. Placeholders in API paths, like `/{node}`, are fine.
     const unfilled = /(?<!\/)\{[a-z]\w*\}|\bundefined\b|\bNaN\b/.exec(textsOf(card).join(' '))
     if (unfilled) this.faults.add(`${line} shows ${unfilled[0]}`)

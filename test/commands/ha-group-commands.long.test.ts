@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { visibleText } from '../card-text.ts'
+import { inWholeRun } from '../sample.ts'
 import { done, openHaHarness, warningsOf } from './fixtures/ha-harness.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
-describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve) => {
+describe.each([...inWholeRun('7.2'), '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve) => {
   let harness: CommandHarness
   beforeAll(async () => {
     harness = await openHaHarness({ pve })

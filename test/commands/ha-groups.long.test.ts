@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { inWholeRun } from '../sample.ts'
 import { done, fieldOf, openHaHarness } from './fixtures/ha-harness.ts'
 import type { CommandHarness } from './fixtures/harness.ts'
 
 /** The same lines on clusters that have groups instead of rules. */
-describe.each(['8.4', '7.2'] as const)('Proxmox VE %s', (pve) => {
+describe.each([...inWholeRun('8.4'), '7.2'] as const)('Proxmox VE %s', (pve) => {
   let harness: CommandHarness
 
   beforeAll(async () => {

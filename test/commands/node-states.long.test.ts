@@ -61,7 +61,7 @@ test('every command finds a node in any case of letters', async () => {
 
 test('every command but top answers the same while a node sends no statistics', async () => {
   const { nodes } = harness.sim.cluster
-  const otherLines = sample(lines, { oneIn: 3, salt: 'statistics' }).filter((line) => !/^top\b/.test(line))
+  const otherLines = sample(lines, { oneIn: 8, salt: 'statistics' }).filter((line) => !/^top\b/.test(line))
   const expected = await stillOutcomesOf(otherLines)
   nodes[0]!.reporting = false
   onTestFinished(() => {
@@ -192,7 +192,7 @@ describe('five minutes after a node went off', () => {
 
   test('no command fails because it asks that node', async () => {
     expect(
-      (await outcomesOf(sample(lines, { oneIn: 3, salt: 'off' }))).filter((outcome) =>
+      (await outcomesOf(sample(lines, { oneIn: 8, salt: 'off' }))).filter((outcome) =>
         /: (?:node-unreachable|internal|proxmox-\w+)$/.test(outcome),
       ),
     ).toEqual([])

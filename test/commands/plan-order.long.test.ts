@@ -1,10 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createRandom } from '../../src/simulator/base/random.ts'
+import { inWholeRun } from '../sample.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 import { readEachOnce } from './fixtures/read-each-once.ts'
 
-const seeds = [1, 2, 3, 4, 5, 6]
+const seeds = [1, 2, ...inWholeRun(3, 4, 5, 6)]
 
 let harness: CommandHarness
 

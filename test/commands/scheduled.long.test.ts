@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { replan } from '../../src/orders/replan.ts'
+import { sample } from '../sample.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -14,12 +15,17 @@ afterAll(() => harness.close())
 
 test('no example that is scheduled asks again on a cluster that nobody has changed', async () => {
   const commands = catalogue.entries.filter(({ path, file }) => path === file).map(({ command }) => command)
-  for (const { input } of commands.flatMap(({ examples }) => examples).filter(({ plans }) => plans)) {
+  const changes = commands.flatMap(({ examples }) => examples).filter(({ plans }) => plans)
+  const inputs = sample(
+    changes.map(({ input }) => input),
+    { oneIn: 3, salt: 'scheduled' },
+  )
+  for (const input of inputs) {
     const card = await harness.say(`${input} at:in 2h`, 'admin')
     if (card.state === 'waiting') await harness.click(card.key, 'confirm', 'admin')
   }
   const jobs = harness.enqueued.filter(({ dueAtMs }) => dueAtMs !== undefined)
-  expect(jobs.length).toBeGreaterThan(50)
+  expect(jobs.length).toBeGreaterThan(inputs.length / 3)
 
   const asking: string[] = []
   for (const job of jobs) {

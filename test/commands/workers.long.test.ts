@@ -14,9 +14,9 @@ let chat: Chat
 const closers: (() => Promise<unknown>)[] = []
 
 beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 20 })
+  installation = await TestInstallation.start({ speed: 50 })
   closers.push(() => installation.close())
-  await installation.localWorker('workers', {}, { tempo: 4 })
+  await installation.localWorker('workers', {}, { tempo: 10 })
   chat = await installation.bot('workers')
 })
 

@@ -19,7 +19,7 @@ export interface TokenRights {
   /** `acl` and `roles` are omitted if the token isn't allowed to read them. */
   acl?: AclEntry[]
   roles?: AccessRole[]
-  /** Missing in reports that were stored by earlier releases. */
+  /** If absent, the report says nothing about the expiry. */
   expiry?: TokenExpiry
   /** Set if the expiry is unknown because the request for it timed out. */
   isExpiryLate?: true

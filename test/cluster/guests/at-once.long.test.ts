@@ -18,7 +18,7 @@ const waitForRetry = (channel: Channel) => channel.card(({ text = '' }) => text.
 const stopWorkers = () => Promise.all(workers.map((worker) => worker.close()))
 
 async function startWorkers(): Promise<void> {
-  const start = () => installation.localWorker('at-once', {}, { tempo: 4 })
+  const start = () => installation.localWorker('at-once', {}, { tempo: 10 })
   workers = [await start(), await start()]
 }
 
@@ -29,7 +29,7 @@ function storage(name: string) {
 }
 
 beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 20 })
+  installation = await TestInstallation.start({ speed: 50 })
   chat = await installation.bot('at-once')
   await startWorkers()
 })

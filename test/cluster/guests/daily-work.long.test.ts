@@ -6,6 +6,7 @@ import { addVm, type VmOptions } from '../../commands/fixtures/example-cluster.t
 import { warmUpCharts } from '../../features/charts/warm-up.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { Channel, fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 
 let installation: TestInstallation
@@ -228,7 +229,7 @@ describe.concurrent('backups and migrations', () => {
 
   test.for([
     ['agentless', {}, 'started, boot not verified'],
-    ['hanging', { agent: '1', acpi: 0 }, 'started, boot not verified'],
+    ...inWholeRun(['hanging', { agent: '1', acpi: 0 }, 'started, boot not verified']),
     ['dongle', { usb0: 'host=1-2' }, 'restored, not started'],
   ] as const)('verify does not claim a boot that it has not seen: %s', async ([name, keys, result]) => {
     const channel = await withVms(name)
@@ -331,7 +332,7 @@ describe.concurrent('backups and migrations', () => {
 })
 
 describe.concurrent('many guests, and expiry dates', () => {
-  test('one card lists the failures, and no more than the limit run at a time', async () => {
+  test('one card lists the failures, and no more than `parallel` run at a time', async () => {
     const channel = await withVms('many1 many2 many3 many4', { config: { tags: 'many' } })
     guest('many2').config.lock = 'backup'
     const card = await channel.type('vm start tag:many parallel:1')
@@ -426,12 +427,12 @@ describe('bad input', () => {
     expect(JSON.stringify(card)).not.toContain('b3BlbnNzaC1rZXk')
   })
 
-  test('20 people who create without a VMID get 20 guests', async () => {
-    const lines = Array.from({ length: 20 }, (_, i) =>
+  test('people who create at once without a VMID get one guest each', async () => {
+    const lines = Array.from({ length: isWholeRun ? 20 : 4 }, (_, i) =>
       i % 2 ? `vm create same${i} disk:1G` : `ct create same${i} alpine disk:1G start:false`,
     )
     await Promise.all(lines.map((line) => new Channel(chat).done(line)))
-    expect(guestsOf(installation).filter(({ name }) => name.startsWith('same'))).toHaveLength(20)
+    expect(guestsOf(installation).filter(({ name }) => name.startsWith('same'))).toHaveLength(lines.length)
     expect(tasksOf(installation, 'download').filter(({ id }) => id.startsWith('alpine'))).toHaveLength(1)
   })
 

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { visibleText } from '../../card-text.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
+import { inWholeRun } from '../../sample.ts'
 import { fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 import { type RunningQuorum, startQuorum } from './running-quorum.ts'
 
@@ -13,10 +14,7 @@ async function startWithDisksOnNfs(pve: '7.2' | '8.4' | '9.2') {
 
 const qcow2 = expect.stringContaining('.qcow2')
 
-test.for([
-  ['7.2', 'Westmere'],
-  ['8.4', 'x86-64-v2-AES'],
-] as const)(
+test.for([['7.2', 'Westmere'], ...inWholeRun(['8.4', 'x86-64-v2-AES'])] as const)(
   'Windows 11 on Proxmox VE %s gets the CPU type %s, and its raw TPM is announced',
   async ([pve, cpu], { onTestFinished }) => {
     const quorum = await startWithDisksOnNfs(pve)

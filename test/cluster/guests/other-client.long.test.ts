@@ -11,6 +11,7 @@ import type { LocalWorker } from '../../fixtures/bot-and-worker.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { expectHarm } from '../../harm.ts'
+import { isWholeRun } from '../../sample.ts'
 import { Channel, fieldOf, guestsOf, tasksOf } from './installation.ts'
 
 let installation: TestInstallation
@@ -24,7 +25,7 @@ const theirs = new Map<number, GuestConfig>()
 const cluster = () => installation.sim.cluster
 const guests = () => cluster().nodes[0]!.config.guests
 const named = (name: string) => guestsOf(installation).filter((guest) => guest.name === name)
-const startWorker = () => installation.localWorker('shared', {}, { tempo: 4 })
+const startWorker = () => installation.localWorker('shared', {}, { tempo: 10 })
 const storage = (name: string, node = cluster().nodes[0]!) =>
   findBacking(cluster(), node, node.config.storages.get(name)!)!
 
@@ -66,7 +67,7 @@ function raceOnce(race: typeof take): void {
 }
 
 beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 20 })
+  installation = await TestInstallation.start({ speed: 50 })
   cluster().intercept = ({ method, path, params }, carryOut) => {
     const node = cluster().nodes.find(({ name }) => name === path.split('/')[2])
     if (method === 'POST' && /\/(?:qemu|lxc|clone)$/.test(path))
@@ -168,7 +169,7 @@ test('of two containers with one address at once, the second is asked about', as
   expect(cards.map(({ decisions }) => decisions.length > 0).sort()).toEqual([false, true])
 })
 
-test('twenty VMs exist once and run, although VMIDs and locks are taken at random', async () => {
+test('many VMs exist once and run, although VMIDs and locks are taken at random', async () => {
   const random = createRandom(Number(process.env.PROOF_SEED ?? 1))
   const takenBefore = theirs.size
   beforeCreate = (vmid, node) => {
@@ -177,7 +178,7 @@ test('twenty VMs exist once and run, although VMIDs and locks are taken at rando
     if (locked) storage(locked, node).lockedUntil = cluster().clock.now() + 12
   }
 
-  const channels = Array.from({ length: 20 }, () => new Channel(chat))
+  const channels = Array.from({ length: isWholeRun ? 20 : 6 }, () => new Channel(chat))
   const create = (n: number) => {
     const system = n % 2 === 0 ? 'template:9000' : 'iso:debian-12.iso disk:1G'
     return channels[n]!.done(`vm create many${n} ${system} memory:512M start:true`)

@@ -1,12 +1,9 @@
-/** A sample of the catalogue's examples on small sites and on a slow cluster. `npm run proof` types them all. */
+/** A sample of the catalogue's examples on small sites. `npm run proof` types them all, also on a slow cluster. */
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { exampleLines } from '../dead-ends.ts'
 import { findSiteFaults } from './site-faults.ts'
-import { compareSlowVerdicts } from './slow-verdicts.ts'
 
 const siteLineCount = 70
-const slowLineCount = 24
 
 async function sample(lines: string[], count: number, seed: number): Promise<string[]> {
   const [chosen] = await fc.sample(fc.subarray(lines, { minLength: count, maxLength: count }), { numRuns: 1, seed })
@@ -28,19 +25,10 @@ const everydayLines = [
 
 test.for([
   ['single', 'en', 1],
-  ['a cluster of one', 'es', 2],
-  ['pair', 'en', 3],
   ['pair without pve1', 'es', 4],
 ] as const)('the cards fit the site: %s, in %s', async ([site, language, seed]) => {
   const choose = async (lines: string[]) => [...everydayLines, ...(await sample(lines, siteLineCount, seed))]
   const { points, failures } = await findSiteFaults(site, language, choose)
   expect(failures).toEqual([])
   expect(points).toBeGreaterThan(siteLineCount)
-})
-
-test('a slow cluster gives the verdicts of a quick one', { timeout: 180_000 }, async () => {
-  expect(await compareSlowVerdicts(await sample(exampleLines, slowLineCount, 1))).toEqual({
-    points: slowLineCount,
-    failures: [],
-  })
 })

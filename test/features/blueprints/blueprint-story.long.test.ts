@@ -6,6 +6,7 @@ import { labBlueprints } from '../../../src/features/blueprints/blueprint-files.
 import { onRequests } from '../../bench/requests.ts'
 import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
+import { inWholeRun } from '../../sample.ts'
 
 let installation: TestInstallation
 let chat: Chat & { close(): Promise<void> }
@@ -33,6 +34,8 @@ afterAll(async () => {
   redis.disconnect()
   await installation.close()
 })
+
+type Moment = [what: string, hasCome: () => boolean]
 
 const ended = (state: string) => ['ok', 'warning', 'failed'].includes(state)
 const tasks = (type?: string) =>
@@ -68,15 +71,15 @@ test('somebody who may not create a cluster cannot do so with a blueprint', asyn
   expect(message.error).toMatchObject({ code: 'not-allowed', says: expect.stringContaining('admin') })
 })
 
-test('cluster, storages and the ISO image are created once, although the worker is killed five times', async () => {
+test('cluster, storages and the ISO image are created once, although the worker is killed again and again', async () => {
   const { cluster } = installation.sim
   const storages = () => cluster.nodes[0]!.config.storages
-  const moments: [string, () => boolean][] = [
+  const moments: Moment[] = [
     ['the cluster to be made', () => tasks('clustercreate').length > 0],
     ['pve2 to join', () => tasks('clusterjoin').length > 0],
-    ['pve3 to join', () => tasks('clusterjoin').length > 1],
+    ...inWholeRun<Moment>(['pve3 to join', () => tasks('clusterjoin').length > 1]),
     ['the array', () => storages().has('array')],
-    ['the download', () => tasks('download').length > 0],
+    ...inWholeRun<Moment>(['the download', () => tasks('download').length > 0]),
   ]
   const end = await applied('blueprint apply examples/azuay.yaml --until storage', 'storage', async (job) => {
     for (const [what, hasCome] of moments) {

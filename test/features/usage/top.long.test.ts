@@ -11,6 +11,7 @@ import { startTask } from '../../../src/simulator/system/tasks.ts'
 import { en } from '../../../src/text/en.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { inWholeRun } from '../../sample.ts'
 import { warmUpCharts } from '../charts/warm-up.ts'
 import { answerWith } from '../health/healthy-cluster.ts'
 
@@ -35,7 +36,7 @@ const fieldOf = ({ fields = [] }: Message, name: string) => fields.find((field) 
 const rowsOf = ({ table }: Message, resource: string) =>
   table!.rows.filter(([name]) => name === resource).map(([, guest, use]) => `${guest} ${use}`)
 
-describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
+describe.each([...inWholeRun('8.4'), '9.2'] as const)('top on Proxmox VE %s', (pve) => {
   const isPve9 = pve === '9.2'
   let harness: CommandHarness
 

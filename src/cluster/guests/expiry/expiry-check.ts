@@ -96,7 +96,7 @@ async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, clu
   const eventsByVmid = await readVmidEvents(proxmox, { guests, nodes }, reachableVmids)
 
   const valid = await requestEach(expiries, async (expiry) => {
-    // A reminder from an earlier release has no `seenAtSeconds`, so we assume that its guest is the current one.
+    // Without `seenAtSeconds`, only the date in the description tells whether this is still the same guest.
     const { vmid, snapshot, at, seenAtSeconds = Number.POSITIVE_INFINITY } = expiry
     const guest = guests.find((candidate) => candidate.vmid === vmid)
     if (guest && !online.has(guest.node)) return []

@@ -23,7 +23,7 @@ export interface Expiry extends GuestId {
   at: number
   /** The lifetime that the user asked for, in seconds. */
   lifetime: number
-  /** When the date was set, by the cluster's clock. Missing from reminders that earlier releases stored. */
+  /** When the date was set, by the cluster's clock. If absent, a reused VMID can't be detected. */
   seenAtSeconds?: number
 }
 

@@ -1,3 +1,4 @@
+/** The main job on a single cluster, in two versions. CI plays it in two-clusters.long.test.ts. */
 import { expect, test } from 'vitest'
 import { until } from '../../until.ts'
 import { startQuorum } from './running-quorum.ts'
