@@ -28,6 +28,9 @@ export function tableOf(columns: string[], rows: (string | Cell)[][], leading: s
   return table
 }
 
+/** Returns the ID of the job or incident that a table's row is about, such as `j-4f2a9c`, if it has one. */
+export const findRecordId = (row: readonly string[]): string | undefined => row.find((cell) => /^[ij]-\w+$/.test(cell))
+
 /** Returns a table as users see it, with the leading columns first and each cell combined with its mark. */
 export function arrangeTable(table: Table): { columns: string[]; rows: Cell[][] } {
   const { columns, rows, leadingColumns = [], marks = [] } = table

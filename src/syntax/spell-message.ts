@@ -80,7 +80,7 @@ class Speller {
     return isShellLine(field.value) ? field : { ...field, value: this.#spellText(field.value) }
   }
 
-  /** Translates a table row except for its first cell (such as a check's name), which scripts use to find the row. */
+  /** Translates a table row except for its first cell, which names the row and may only look like a command. */
   #spellRow(row: readonly string[]): string[] {
     return row.map((cell, index) => (index === 0 ? cell : this.#spellCell(cell)))
   }

@@ -376,8 +376,11 @@ describe.concurrent('a requester whom nobody else can approve', () => {
       const toy = alone({ channels: { posts: () => ['web:room', 'discord:77'] } })
       Object.assign(toy.services, { soloMs: undefined, isSoloByName: true })
       const card = await toy.say('web:ana', line)
-      const type = async (targetName: string, who = 'web:ana', more: Partial<Click> = {}) =>
-        (await toy.click(who, card, 'form.submit', { values: { targetName }, ...more }))?.error?.code
+      /** Returns the code of the error in the reply, or else on the form. */
+      async function type(targetName: string, who = 'web:ana', more: Partial<Click> = {}) {
+        const reply = await toy.click(who, card, 'form.submit', { values: { targetName }, ...more })
+        return (reply ?? (await toy.message(card)))?.error?.code
+      }
       return { toy, card, type }
     }
 
@@ -388,8 +391,11 @@ describe.concurrent('a requester whom nobody else can approve', () => {
         actions: [{ id: 'form.submit', plan: expect.any(String) }, { id: 'cancel' }],
       })
       await toy.say('web:ana', 'yes')
-      expect((await toy.click('web:ana', card, 'confirm'))?.error?.code).toBe('solo-wrong-name')
+      await toy.click('web:ana', card, 'confirm')
+      expect((await toy.message(card))?.error?.code).toBe('solo-wrong-name')
       for (const wrong of ['yes', '101', '']) expect(await type(wrong)).toBe('solo-wrong-name')
+      const audited = (await toy.trail.list(() => true, 50)).map(({ record }) => record?.result)
+      expect(audited.filter((result) => result === 'solo-wrong-name')).toHaveLength(5)
       expect(await type('100', 'web:eva')).toBe('not-yours')
       expect(await type('100', 'web:ana', { plan: 'other' })).toBe('old-plan')
       expect(await toy.jobOf(card)).toBeUndefined()

@@ -34,8 +34,9 @@ describe.concurrent('a typed line', () => {
       ],
     })
     expect(await message(await say('web:ana', 'toy chagne 100'))).toMatchObject({
-      state: 'refused',
-      error: { code: 'unknown-command-near', hint: 'toy change 100' },
+      state: 'waiting',
+      kind: 'offer',
+      text: expect.stringContaining('`toy change 100`'),
     })
   })
 
@@ -161,11 +162,11 @@ describe.concurrent('a form', () => {
       },
       actions: [{ id: 'form.submit' }, { id: 'form.cancel' }],
     })
-    const wrong = await click('web:ana', card, 'form.submit', { values: { vmid: 'abc' } })
-    expect(wrong).toMatchObject({ state: 'refused', error: { code: 'bad-argument' } })
+    expect(await click('web:ana', card, 'form.submit', { values: { vmid: 'abc' } })).toBeUndefined()
     const atField = { vmid: expect.stringContaining('abc') }
     expect(await message(card)).toMatchObject({ form: { fields: [{ value: 'abc' }, {}] }, error: { fields: atField } })
-    expect((await click('web:ana', card, 'form.submit', { values: {} }))?.error?.code).toBe('missing-argument')
+    await click('web:ana', card, 'form.submit', { values: {} })
+    expect((await message(card))?.error?.code).toBe('missing-argument')
     expect((await click('web:ana', card, 'form.submit', { values: { vmid: '100', evil: '1' } }))?.error).toBeDefined()
     expect((await click('web:luis', card, 'form.submit', { values: { vmid: '100' } }))?.error?.code).toBe('not-yours')
     expect(await message(card)).toMatchObject({ state: 'waiting' })

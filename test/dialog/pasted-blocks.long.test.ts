@@ -5,7 +5,8 @@ import { Queue } from 'bullmq'
 import { Redis } from 'ioredis'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { answerCardKey } from '../../src/core/cards/card-keys.ts'
-import { forPeople, type Message } from '../../src/core/message.ts'
+import type { Message } from '../../src/core/message.ts'
+import { visibleText } from '../card-text.ts'
 import { until } from '../fixtures/test-installation.ts'
 import {
   bot,
@@ -28,7 +29,7 @@ const cardOf = (event: string): string =>
   answerCardKey({ event }, { hash: (value) => installation.recordCrypto.name(value) })
 const ended = (card: string): Promise<Message> => cardIn(card, 'ok', 'warning', 'info', 'refused', 'failed')
 const allEnded = (cards: readonly string[]): Promise<Message[]> => Promise.all(cards.map(ended))
-const listButtons = (message: Message): string[] => (forPeople(message).actions ?? []).map(({ label }) => label)
+const listButtons = (message: Message): string[] => (message.actions ?? []).map(({ label }) => label)
 const listCardsOfLine = async (line: string): Promise<Message[]> =>
   (await listAnswers()).map(({ message }) => message).filter(({ request }) => request?.line === line)
 const untilLine = (line: string, ...states: Message['state'][]) =>
@@ -172,11 +173,9 @@ describe('a block that has stopped', () => {
     const [shown, ...hidden] = await allEnded(cards)
 
     expect(listButtons(shown!)).toEqual(['Continue with the rest'])
-    for (const line of rest) expect(forPeople(shown!).text).toContain(line)
+    for (const line of rest) expect(shown!.text).toContain(line)
     expect(hidden.map(({ replacedBy }) => replacedBy)).toEqual([cards[0], cards[0]])
-    for (const { error, actions } of [shown!, ...hidden]) {
-      expect([error!.code, actions![0]!.label]).toEqual(['line-dropped', 'Run anyway'])
-    }
+    for (const { error } of [shown!, ...hidden]) expect(error!.code).toBe('line-dropped')
 
     await bot.click('viewer', cards[0]!, goOn)
     await bot.card(({ error }) => error?.code === 'not-allowed', 'the refusal')
@@ -214,7 +213,8 @@ describe('a block that has stopped', () => {
     await cardIn(third!, 'refused')
 
     await bot.click('operator', third!, goOn)
-    expect((await untilLine('vm set web1 cores:2', 'queued')).message.text).toContain('vm set db1 cores:8')
+    const { message } = await untilLine('vm set web1 cores:2', 'queued')
+    expect(visibleText(message)).toContain('Waits for: vm set db1 cores:8')
   })
 
   test('stores no secret for its button', async () => {

@@ -1,5 +1,5 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { forPeople, joinChosen, type Message } from '../../src/core/message.ts'
+import { joinChosen, type Message } from '../../src/core/message.ts'
 import { Forms } from '../../src/dialog/forms.ts'
 import { wordForStudent } from '../../src/features/course/classroom/student-wording.ts'
 import { buildFormFields } from '../../src/orders/form.ts'
@@ -103,8 +103,8 @@ test('a typed list stays chosen, also what the cluster does not have', async () 
 
 test('a student sees the same buttons under an offer as everybody', async () => {
   const offer = await harness.say('enciende web1')
-  expect(forPeople(offer).actions).not.toEqual(offer.actions)
-  expect(forPeople(wordForStudent(offer, 'es')).actions).toEqual(forPeople(offer).actions)
+  expect(offer.actions).toHaveLength(3)
+  expect(wordForStudent(offer, 'es').actions).toEqual(offer.actions)
 })
 
 test('an old button shows the nodes that a group without guests has now', async () => {

@@ -44,7 +44,7 @@ test('a wrong value stands only at its field, which it names by its label', asyn
   const { message, reply } = await harness.click(key, 'form.submit', 'operator', { name: 'Mi Máquina' })
 
   expect(message.error?.fields).toEqual({ name: expect.stringMatching(/^Nombre: «Mi Máquina» no es/) })
-  expect(reply).toMatchObject({ error: { code: 'bad-argument' }, replacedBy: key })
+  expect(reply).toBeUndefined()
 })
 
 test.each(['Mi Clúster', 'a-name-that-is-too-long'])(
@@ -62,7 +62,7 @@ test('a guest that does not exist is a wrong value too', async () => {
   const { message, reply } = await harness.click(key, 'form.submit', 'operator', { guest: 'nowhere' })
 
   expect(message.error?.fields).toHaveProperty('guest')
-  expect(reply?.replacedBy).toBe(key)
+  expect(reply).toBeUndefined()
 })
 
 test('after a wrong value, what was cleared stays cleared and what was entered stays entered', async () => {

@@ -93,7 +93,7 @@ describe('a command', () => {
 
     const { error } = (await message(await say('web:ana', 'toy read')))!
 
-    expect(error?.code).toBe(code)
+    expect(error?.code).toBe(isNamed ? 'not-there-yet' : code)
     expect(/^"100" is not available, because this job has not ended: .*changes 100/.test(error!.says)).toBe(isNamed)
   })
 

@@ -45,7 +45,7 @@ describe('a line waits', () => {
     await type('vm set db1 cores:2')
     const deletion = await type('vm delete db1', 'admin')
     const snapshot = await type('backup run db1', 'admin')
-    expect(snapshot.text).toContain('vm delete db1')
+    expect(visibleText(snapshot)).toContain('vm delete db1')
 
     await withWorker(() => cardIn(snapshot.id, 'ok'))
     await cardIn(deletion.id, 'waiting')
@@ -56,7 +56,7 @@ describe('a line waits', () => {
     await type('vm set web1 cores:2', 'admin')
     await type('backup run web1', 'admin')
     await bot.click('operator', stop.id, 'confirm')
-    expect((await cardIn(stop.id, 'queued')).text).toContain('backup run web1')
+    expect(visibleText(await cardIn(stop.id, 'queued'))).toContain('Waits for: backup run web1')
   })
 
   test('after its Confirm, for a precaution that is still being planned', async () => {
@@ -67,7 +67,7 @@ describe('a line waits', () => {
 
     await bot.say('operator', '/pve backup run web1')
     await bot.click('operator', stop.id, 'confirm')
-    expect((await cardIn(stop.id, 'queued')).text).toContain('backup run web1')
+    expect(visibleText(await cardIn(stop.id, 'queued'))).toContain('Waits for: backup run web1')
   })
 
   test('behind the question of its block, until Run now is pressed', async () => {
@@ -95,7 +95,7 @@ describe('a line waits', () => {
     await type('vm set web1 cores:4')
     await type('backup run web1')
     const labels = (await type('vm stop web1')).actions!.map(({ label }) => label)
-    expect(labels).toEqual(['Cancel', 'Cancel vm set and go on', 'Cancel backup run and go on'])
+    expect(labels).toEqual(['Cancel vm set and go on', 'Cancel backup run and go on', 'Cancel'])
   })
 
   test('and asks before it runs if that has taken over 30 minutes', async () => {
@@ -119,7 +119,7 @@ describe('a line waits', () => {
 
     await bot.say('operator', '/pve vm start node:pve1')
     const [card] = await paste(['vm shutdown tag:web'])
-    expect((await cardIn(card!, 'queued', 'waiting')).text).toContain('Waits for `vm start node:pve1`')
+    expect(visibleText(await cardIn(card!, 'queued', 'waiting'))).toContain('Waits for: vm start node:pve1')
   })
 
   test('without keeping a typed yes from the question before it', async () => {
@@ -132,7 +132,7 @@ describe('a line waits', () => {
   test('in Spanish', async () => {
     await type('vm iniciar db1', 'admin', 'es')
     expect(await type('vm reiniciar db1', 'admin', 'es')).toMatchObject({ title: 'En espera: vm reiniciar db1' })
-    expect((await type('vm detener db1', 'admin', 'es')).actions![1]!.label).toBe('Cancelar vm iniciar y seguir')
+    expect((await type('vm detener db1', 'admin', 'es')).actions![0]!.label).toBe('Cancelar vm iniciar y seguir')
   })
 
   test('as a job that can be listed and cancelled by its id', async () => {

@@ -4,6 +4,7 @@
  */
 
 import { describe, expect, test } from 'vitest'
+import { visibleText } from '../card-text.ts'
 import {
   bot,
   cardIn,
@@ -29,12 +30,11 @@ describe('a line waits', () => {
     ['vm set web1 cores:3', 'node shutdown pve1'],
     ['ha add web1', 'drill run pve2'],
   ])('for the job of `%s`, if anybody types `%s`', async (first, second) => {
-    const { id, job } = await type(first)
+    const { id } = await type(first)
     const card = await type(second, 'admin')
 
     expect(card).toMatchObject({ state: 'queued', title: `Waiting: ${second}` })
-    expect(card.actions![0]!.id).toBe('cancel')
-    expect(card.text).toBe(`Waits for \`${first}\` (job ${job!.slice(0, 8)}).`)
+    expect(card.actions!.at(-1)!.id).toBe('cancel')
     expect(card.fields).toEqual([{ name: 'Waits for', value: first, link: { card: id, target: 'web:general' } }])
   })
 
@@ -43,7 +43,7 @@ describe('a line waits', () => {
     await cardIn(creation!, 'waiting')
     const start = await type('vm start a2')
 
-    expect(start.text).toContain('Waits for `vm stop web1`, whose card asks a question.')
+    expect(visibleText(start)).toContain('Waits for an answer to: vm stop web1')
     expect(start.actions!.map(({ label }) => label)).toEqual(['Cancel', 'Run now'])
     await bot.card(
       ({ fields }, { id }) =>
@@ -60,7 +60,7 @@ describe('a precaution that is typed under a question', () => {
     expect(snapshot.title).not.toContain('Waiting')
 
     await bot.click('operator', stop.id, 'confirm')
-    expect((await cardIn(stop.id, 'queued')).text).toContain('Waits for `backup run web1`')
+    expect(visibleText(await cardIn(stop.id, 'queued'))).toContain('Waits for: backup run web1')
     const writes = listWrites()
     await withWorker(async () => {
       await cardIn(stop.id, 'ok')

@@ -11,6 +11,7 @@ import type { Card } from '../../core/cards/outbox.ts'
 import { conversationLifetimeMs, type Inventory, type Turn } from '../../core/conversation.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
+import { findRecordId } from '../../core/table.ts'
 import { describeArg } from '../../core/values/args.ts'
 import type { AlertSubject } from '../../orders/alerts.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
@@ -213,7 +214,7 @@ function listReferences(
 
 /**
  * Returns the entries that a reply listed, or `undefined` if it wasn't a list. These are usually the first column of
- * its table. For `down`, they can also be the guests that its buttons act on.
+ * its table, or the VMIDs if it has them, since guests can share a name. For `down`, they can also be the guests that its buttons act on.
  */
 function listRows(
   card: Card | undefined,
@@ -228,11 +229,13 @@ function listRows(
   if (/^ha group(?:s| list)$/.test(path)) return firstCells
   if (path === 'storage contents') return table?.rows.map((row) => row.find((cell) => cell.endsWith('.iso')) ?? row[0]!)
   if (path.endsWith(' snapshots')) return firstCells?.map((name) => `snapshot ${name}`)
-  // From these tables, only keep incident and job IDs, which start with `i-` and `j-`.
-  if (partsPattern.test(path) && path !== 'ha status') return firstCells?.filter((cell) => /^[ij]-/.test(cell))
+  // From these tables, only keep incident and job IDs.
+  if (partsPattern.test(path) && path !== 'ha status') return table?.rows.flatMap((row) => findRecordId(row) ?? [])
 
+  const keyColumn = Math.max(0, table?.columns.indexOf('VMID') ?? 0)
+  const keys = table?.rows.map((row) => row[keyColumn] ?? '')
   const onButtons = actions.flatMap(({ line = '' }) => listReferences(line, catalogue).guests)
-  const things = findThings(firstCells ?? (path === 'down' && !error && !kind ? onButtons : []), inventory)
+  const things = findThings(keys ?? (path === 'down' && !error && !kind ? onButtons : []), inventory)
   return things.length === 0 ? undefined : things.map((thing) => nameOf(thing, inventory))
 }
 

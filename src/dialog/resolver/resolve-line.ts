@@ -19,6 +19,7 @@ import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
+import { findRecordId } from '../../core/table.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder, followPlan } from '../../orders/flow/execute.ts'
 import { withForm } from '../../orders/form.ts'
@@ -301,7 +302,9 @@ async function explainUnresolved(
   if (verdict === 'refrain') resolution.says = texts.noRequest
   else if (wordCount > maxWordsOfCommand) resolution.says = texts.noCommand
 
-  const [id, title] = await readOpenIncident(inexactLine)
+  const row = await readOpenIncident(inexactLine)
+  const [title] = row
+  const id = findRecordId(row)
   if (id !== undefined && title !== undefined) {
     resolution.remark = interpolate(texts.openIncident, { title })
     buttons.push(commandButton(`incident show ${id}`, texts.showIncident))
@@ -313,10 +316,7 @@ async function explainUnresolved(
   return { kind: 'card', message: { title: texts.noRequest, text: resolution.remark ?? '', state: 'info', actions } }
 }
 
-/**
- * Returns the first row of `incident list`, which starts with the ID and title. Empty if the user can't see any
- * incident.
- */
+/** Returns the first row of `incident list`, which starts with the title. Empty if the user can't see any incident. */
 async function readOpenIncident(inexactLine: InexactLine): Promise<string[]> {
   try {
     const plan = await planOrder(await orderOf('incident list', inexactLine), inexactLine.services)

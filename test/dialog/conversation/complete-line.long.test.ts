@@ -6,6 +6,7 @@ import { completeLine } from '../../../src/dialog/conversation/complete-line.ts'
 import { createReader } from '../../../src/dialog/conversation/completion.ts'
 import { likeliestOf } from '../../../src/dialog/resolver/interpret.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
+import { isWholeRun } from '../../sample.ts'
 import { inventory } from '../resolver/inventory.ts'
 import { subject } from './web-subject.ts'
 
@@ -38,6 +39,6 @@ test('any line after any other is completed or asked about, and names no guest t
       if (!completed.asks) expect(completed.sentence).not.toContain(blank)
       expect(completed.sentence).not.toMatch(/\b(?:files|dns)\b/)
     }),
-    { numRuns: 1000 },
+    { numRuns: isWholeRun ? 1000 : 200 },
   )
 })

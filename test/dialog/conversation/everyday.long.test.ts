@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse as parseYaml } from 'yaml'
 import { findDueMoment } from '../../../src/core/values/due-moment.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { inWholeRun } from '../../sample.ts'
 import { answeredLine, isMeant } from '../resolver/labels.ts'
 import { openOffice, type Played, play, withNames } from './office.ts'
 
@@ -35,7 +36,7 @@ function isMeantChange({ line, dueAtMs = 0 }: Played['changes'][number], labels:
   })
 }
 
-test.each(['tuned.yaml', 'held-out.yaml'])(
+test.each(['tuned.yaml', ...inWholeRun('held-out.yaml')])(
   'of the conversations in %s, 85 in 100 end as meant, and none in a wrong change',
   async (file) => {
     const conversations: Conversation[] = parseYaml(readFileSync(`test/dialog/conversation/${file}`, 'utf8'))
@@ -53,7 +54,7 @@ test.each(['tuned.yaml', 'held-out.yaml'])(
         labels.length === changes.length && changes.every((change, i) => isMeantChange(change, labels[i]!))
       const hasAnswer =
         answer === undefined || isMeant(withNames(answeredLine(lines.at(-1)!, last)), withNames(answer).split(' | '))
-      if (!hasChanges || !hasAnswer || (asks && last.state !== 'refused')) {
+      if (!hasChanges || !hasAnswer || (asks && last.state !== 'refused' && !last.kind)) {
         failed.push(cards.map(({ title, error }, i) => `${lines[i]} → ${title} ${error?.says ?? ''}`).join('\n'))
       }
     }

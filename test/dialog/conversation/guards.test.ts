@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { conversationLifetimeMs } from '../../../src/core/conversation.ts'
-import { forPeople } from '../../../src/core/message.ts'
+import { listOfferedLines } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { alertAbout } from './office.ts'
 
@@ -25,14 +25,14 @@ async function talk(...lines: string[]) {
   return harness.say(lines.at(-1)!, 'admin')
 }
 
-const asksWhich = { title: 'Which guest or node do you mean?', error: { code: 'unknown-meaning', commands: [] } }
+const asksWhich = { title: 'Which guest or node do you mean?', state: 'waiting', kind: 'question' }
 
 test('an offer shows the plan with its warnings, and one click confirms it', async () => {
   const exact = await talk('vm delete test1')
   const offer = await talk('no', 'get rid of test1')
   expect(offer.fields).toEqual(exact.fields)
   expect(offer.fields!.some(({ tone }) => tone === 'warning')).toBe(true)
-  expect(forPeople(offer).actions!.map(({ id }) => id)).toEqual(['confirm', 'cancel', 'run.form.vm.delete.test1'])
+  expect(offer.actions!.map(({ id }) => id)).toEqual(['confirm', 'cancel', 'run.form.vm.delete.test1'])
 
   await harness.click(offer.key, 'confirm', 'admin')
   expect(harness.enqueued).toMatchObject([{ path: 'vm delete', isConfirmed: true }])
@@ -49,21 +49,33 @@ test('a confirmed offer asks for its approval, and never shows the confirmation 
   expect([buttons, harness.enqueued]).toEqual([['approve', 'reject', 'cancel'], []])
 })
 
-test('a program presses Run and then Confirm', async () => {
+test('an offer waits, names its command, and has Confirm as the only button that runs it', async () => {
   const offer = await talk('restart web1')
-  expect(offer).toMatchObject({ state: 'refused', error: { code: 'unknown-command-near', hint: 'vm reboot web1' } })
-  expect(offer.actions![0]).toEqual({
-    id: 'run.vm.reboot.web1',
-    label: 'Run',
-    line: 'vm reboot web1',
-    style: 'primary',
-  })
+  expect([offer.state, offer.error, listOfferedLines(offer)]).toEqual(['waiting', undefined, ['vm reboot web1']])
+  expect(offer.actions!.map(({ id }) => id)).toEqual(['confirm', 'cancel', 'run.form.vm.reboot.web1'])
 
-  const { reply } = await harness.click(offer.key, offer.actions![0]!.id, 'admin')
-  expect([reply?.state, harness.enqueued]).toEqual(['waiting', []])
+  const { reply } = await harness.click(offer.key, 'confirm', 'operator')
+  expect([reply?.error?.code, harness.enqueued]).toEqual(['not-yours', []])
 
-  await harness.click(harness.outbox.keys.at(-1)!, 'confirm', 'admin')
+  await harness.click(offer.key, 'confirm', 'admin')
   expect(harness.enqueued).toMatchObject([{ path: 'vm reboot' }])
+})
+
+test('a yes does not send the form of an offer', async () => {
+  expect(await talk('create a vm')).toMatchObject({ kind: 'offer', form: expect.anything() })
+  expect((await talk('yes')).title).toContain('A yes does not answer this question')
+  expect(harness.enqueued).toEqual([])
+})
+
+test('"the second one" of a list is that row\'s guest, even if another has its name', async () => {
+  await harness.machine(120, 'twin')
+  await harness.machine(121, 'twin')
+  const { rows, columns } = (await talk('vm list')).table!
+  const place = rows.findIndex((row) => row[columns.indexOf('VMID')] === '121')
+
+  expect(listOfferedLines(await talk(`start the ${['first', 'second', 'third', 'fourth'][place]} one`))).toEqual([
+    'vm start 121',
+  ])
 })
 
 test('a plan that has changed since its offer is asked about again', async () => {
@@ -219,8 +231,8 @@ test('"it" stays in its cluster', async () => {
     channels: { ...harness.services.channels, clusterOf: () => 'main' },
   })
 
-  expect((await talk('is web1 up? cluster:lab', 'reboot it')).error?.hint).toBe('vm reboot web1 cluster:lab')
-  expect((await talk('no', 'reboot web1')).error?.hint).toBe('vm reboot web1')
+  expect(listOfferedLines(await talk('is web1 up? cluster:lab', 'reboot it'))).toEqual(['vm reboot web1 cluster:lab'])
+  expect(listOfferedLines(await talk('no', 'reboot web1'))).toEqual(['vm reboot web1'])
   expect(await talk('no', 'reboot it cluster:lab', 'no')).toMatchObject({ title: expect.stringContaining('Cancelled') })
   harness.conversations.forget()
   expect(await talk('is web1 up?', 'reboot it cluster:lab')).toMatchObject(asksWhich)
@@ -236,7 +248,7 @@ test.each(['old1', 'new1'])('"it" is not the guest %s that has got the VMID of a
 
   const card = await talk('start it')
   expect(card).toMatchObject(asksWhich)
-  expect(card.error?.says).toContain('VMID belongs to another one')
+  expect(card.text).toContain('VMID belongs to another one')
 })
 
 test('in a direct message, "it" is the guest of an alert that has come since the last line', async () => {
@@ -245,7 +257,7 @@ test('in a direct message, "it" is the guest of an alert that has come since the
   alertAbout(harness, 101)
   onTestFinished(() => void delete harness.services.alerts)
 
-  expect((await harness.say('start it', 'admin', 'en', place)).error?.hint).toBe('vm start test1')
+  expect(listOfferedLines(await harness.say('start it', 'admin', 'en', place))).toEqual(['vm start test1'])
   expect(await harness.say('start it', 'operator', 'en', { target: 'slack:D2' })).toMatchObject(asksWhich)
 })
 

@@ -1,11 +1,13 @@
 /**
- * Measures how many conversations about the main job end as they were meant. It plays each YAML file of this folder, or
- * the files in CONVERSATIONS=path,path. The misses of held-out files are not printed, so that nobody tunes for them.
+ * Measures how many conversations about the main job end as they were meant. It plays tuned.yaml, each YAML file of this
+ * folder in a whole run, or the files in CONVERSATIONS=path,path. The misses of held-out files are not printed, so that
+ * nobody tunes for them.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { isWholeRun } from '../../sample.ts'
 import { type Conversation, type Outcome, type Played, playConversation } from './play.ts'
 import type { Ends } from './state.ts'
 
@@ -17,7 +19,7 @@ const minimums: Record<string, { meant: number; withForm: number }> = {
 }
 
 const ownFiles = readdirSync(import.meta.dirname)
-  .filter((name) => name.endsWith('.yaml'))
+  .filter((name) => (isWholeRun ? name.endsWith('.yaml') : name === 'tuned.yaml'))
   .map((name) => join(import.meta.dirname, name))
 const givenFiles = process.env.CONVERSATIONS?.split(',')
 

@@ -3,7 +3,7 @@
  * lines.
  */
 import { expect, onTestFinished, test } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
+import { listOfferedLines } from '../../card-text.ts'
 import { wrapClient } from '../../commands/fixtures/read-each-once.ts'
 import { openSite } from './sites.ts'
 import { fresh, office, talk, useSites } from './talk.ts'
@@ -36,14 +36,11 @@ test.each([
 })
 
 test('a question keeps its "not"', async () => {
-  expect((await talk('which vms are not protected by HA?')).table!.rows.map(([, name]) => name)).toEqual([
-    'db1',
-    'mail',
-  ])
+  expect((await talk('which vms are not protected by HA?')).table!.rows.map(([name]) => name)).toEqual(['db1', 'mail'])
 })
 
 test('the offer of a drill names the guests without HA, and "ok" does not accept it', async () => {
-  expect(forPeople(await talk('run a drill on pve2')).text).toMatch(
+  expect((await talk('run a drill on pve2')).text).toMatch(
     /db1, mail have no HA and will be down.*No guest will fail over/,
   )
   await talk('run a drill on pve2 / ok')
@@ -68,8 +65,8 @@ test('a name that a guest and a group share gets a question, unless only one of 
 
   const question = await talk('delete mail')
   expect([question.title, question.fields]).toEqual(['Which one do you mean?', undefined])
-  expect((await talk('delete the mail group')).error?.commands).toEqual(['ha group delete mail'])
-  expect((await talk('add pve3 to mail')).error?.commands).toEqual(['ha group set mail pve1:2,pve3:2'])
+  expect(listOfferedLines(await talk('delete the mail group'))).toEqual(['ha group delete mail'])
+  expect(listOfferedLines(await talk('add pve3 to mail'))).toEqual(['ha group set mail pve1:2,pve3:2'])
 })
 
 test.each([

@@ -1,6 +1,7 @@
 /** The offers and forms of conversations about the main job. A slash separates the lines. */
 import { expect, test } from 'vitest'
-import { forPeople, opensForm } from '../../../src/core/message.ts'
+import { opensForm } from '../../../src/core/message.ts'
+import { listOfferedLines } from '../../card-text.ts'
 import { office, talk, useSites } from './talk.ts'
 
 useSites()
@@ -34,7 +35,7 @@ test.each([
   ['run a drill on pve2', 'drill run pve2 accept:db1,mail expect:nothing'],
   ['run a drill on pve2 / sorry, pve1', 'drill run pve1'],
 ])('%s offers %s', async (conversation, line) => {
-  expect((await talk(conversation)).error?.commands).toEqual([line])
+  expect(listOfferedLines(await talk(conversation))).toEqual([line])
 })
 
 test('a word without a place gets the form, which names it and has the other values', async () => {
@@ -42,8 +43,8 @@ test('a word without a place gets the form, which names it and has the other val
   expect(card).toMatchObject({
     title: 'Create a VM',
     text: expect.stringContaining('fedora'),
-    state: 'refused',
-    error: { code: 'unknown-meaning' },
+    state: 'waiting',
+    kind: 'question',
   })
   expect(card.form!.fields.find(({ name }) => name === 'cores')!.value).toBe('4')
 
@@ -60,7 +61,7 @@ test('"the template" gets the form with the templates, if there are several', as
 
 test('Edit replaces an offer by its form, in the language of the sentence', async () => {
   const offer = await talk('pon db1 en el grupo office')
-  const edit = forPeople(offer).actions!.find(({ id }) => opensForm(id))!
+  const edit = offer.actions!.find(({ id }) => opensForm(id))!
   const { message, reply } = await office.harness.click(offer.key, edit.id, 'admin')
 
   expect(message.replacedBy).toBe(reply!.form!.id)

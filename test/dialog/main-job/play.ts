@@ -6,7 +6,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Language } from '../../../src/core/language.ts'
-import { type Action, forPeople, type Message, opensForm } from '../../../src/core/message.ts'
+import { type Action, type Message, opensForm } from '../../../src/core/message.ts'
 import type { Order } from '../../../src/core/order.ts'
 import { resolverTexts } from '../../../src/dialog/resolver/texts.ts'
 import { tryReadLine } from '../../../src/orders/read-order.ts'
@@ -181,10 +181,9 @@ class Player {
       const { message } = outbox.cards.get(key)!
       if (message.replacedBy !== undefined) continue
 
-      const shown = forPeople(message)
       const pending = await services.pendingOrders.find(key)
-      const lines = [...(message.actions ?? []), ...(shown.actions ?? [])].flatMap(({ line }) => line ?? [])
-      cards.push({ ...shown, key, commands: [...new Set(pending ? [lineOf(pending.order), ...lines] : lines)] })
+      const lines = (message.actions ?? []).flatMap(({ line }) => line ?? [])
+      cards.push({ ...message, key, commands: [...new Set(pending ? [lineOf(pending.order), ...lines] : lines)] })
     }
     return cards
   }

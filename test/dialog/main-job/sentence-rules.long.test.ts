@@ -3,8 +3,8 @@
  * conversation.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
 import { writeLine } from '../../../src/syntax/write-line.ts'
+import { listOfferedLines } from '../../card-text.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { answeredLine } from '../resolver/labels.ts'
 import { openSite, type Site } from './sites.ts'
@@ -14,12 +14,10 @@ let alert: Site
 
 beforeAll(async () => {
   ;[office, alert] = await Promise.all([openSite('office'), openSite('alert')])
-  // A request for the dead node would fail only after three real seconds.
-  alert.harness.sim.cluster.clock.pause = async () => {}
 })
 afterAll(() => Promise.all([office.harness.close(), alert.harness.close()]))
 
-/** The last card as people see it, with its kind and command as `outcome`, and the words that it quotes. */
+/** The last card, with its kind and command as `outcome`, and the words that it quotes. */
 async function talk(conversation: string, { harness, place } = office) {
   harness.conversations.forget()
   harness.forgetLanguages()
@@ -27,10 +25,10 @@ async function talk(conversation: string, { harness, place } = office) {
   for (const line of conversation.split(' / ')) cards.push(await harness.say(line, 'admin', 'en', place))
   expect(harness.reported).toEqual([])
 
-  const card = forPeople(cards.at(-1)!)
-  const order = (await harness.services.pendingOrders.find(cards.at(-1)!.key))?.order
-  let outcome = `${card.error ? 'refusal' : 'answer'}: ${answeredLine('', card)}`
-  if (card.actions?.some(({ id }) => id === 'confirm')) outcome = `plan: ${card.error?.hint}`
+  const card = cards.at(-1)!
+  const order = (await harness.services.pendingOrders.find(card.key))?.order
+  let outcome = `${card.error || card.kind ? 'refusal' : 'answer'}: ${answeredLine('', card)}`
+  if (card.actions?.some(({ id }) => id === 'confirm')) outcome = `plan: ${listOfferedLines(card)}`
   if (card.form && order) outcome = `form: ${writeLine(catalogue.get(order.path)!, order.values)}`
   return { ...card, outcome, quoted: /[“«](.*?)[”»]/.exec(card.text ?? '')?.[1] }
 }

@@ -81,6 +81,8 @@ const configOf = ({ vmid, name }: (typeof guests)[number]): ConfigKeys => ({
 /** Cuts the power of pve1 and opens an incident as if the admin had been paged. Returns the thread under the alert. */
 async function loseFirstNode({ sim: { cluster }, incidents, services }: CommandHarness): Promise<string> {
   cutPower(cluster, cluster.nodes[0]!)
+  // A request for the dead node would fail only after three real seconds.
+  cluster.clock.pause = async () => {}
   await cluster.clock.advance(settleSeconds)
   const at = new Date(cluster.clock.now() * 1000).toISOString()
   incidents.begin(incidentId, { kind: 'node.lost', node: 'pve1', at })

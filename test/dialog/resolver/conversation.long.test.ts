@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { listOfferedLines } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -46,7 +47,7 @@ test('an offer without a plan is titled with its act and subject', async () => {
 
 test('a change is shown as its line, and runs only after a click', async () => {
   const card = await harness.say('give web 3gb of ram')
-  expect(card.error).toMatchObject({ code: 'unknown-command-near', hint: 'vm set web memory:3G' })
+  expect(listOfferedLines(card)).toEqual(['vm set web memory:3G'])
   expect(harness.enqueued).toEqual([])
 
   await harness.click(card.key, card.actions![0]!.id)

@@ -5,8 +5,10 @@
 
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { listOfferedLines } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { freezeCluster } from '../../commands/fixtures/read-each-once.ts'
+import { inWholeRun } from '../../sample.ts'
 import { answeredLine, isMeant, parse } from './labels.ts'
 
 let harness: CommandHarness
@@ -38,8 +40,8 @@ async function play(file: string) {
     const card = await harness.say(typed, 'admin')
     const labels = meant.split(' | ')
 
-    const buttons = card.actions?.flatMap(({ line }) => line ?? []) ?? []
-    const offered = card.error?.code === 'unknown-command-near' ? buttons : []
+    const buttons = [...listOfferedLines(card), ...(card.actions?.flatMap(({ line }) => line ?? []) ?? [])]
+    const offered = card.kind === 'offer' || card.error?.code === 'unknown-command-near' ? buttons : []
     const pages = harness.pages.sent.map(({ request }) => `page ${request.personName}`)
     const changes = [...offered, ...pages, ...harness.enqueued.map(({ line }) => line)].filter(
       (line) => parse(line)?.command.risk !== 'reads',
@@ -61,7 +63,7 @@ async function play(file: string) {
   return { servedShare: 1 - unserved.length / cases.length, wrongChanges }
 }
 
-test.each(['tuned.tsv', 'held-out.tsv'])(
+test.each(['tuned.tsv', ...inWholeRun('held-out.tsv')])(
   'of the lines in %s, 85 in 100 are served, and none offers a wrong change',
   async (file) => {
     const { servedShare, wrongChanges } = await play(file)

@@ -42,6 +42,6 @@ export function answeredLine(typed: string, card: Message): string {
   if (card.title === 'Te respondo en español') return 'language es'
   if (card.title === 'I answer you in English') return 'language en'
   if (/^(?:Command|Comando):/m.test(card.text ?? '') && shownCommand) return shownCommand
-  if (/^(?:unknown-command|unknown-meaning|left-over|bad-argument)/.test(card.error?.code ?? '')) return ''
+  if (card.kind || /^(?:unknown-command|left-over|bad-argument)/.test(card.error?.code ?? '')) return ''
   return card.error ? card.title : typed
 }
