@@ -153,13 +153,13 @@ export const layers: readonly Layer[] = [
     may: ['HERE', ...layersBelow('config'), 'node:', 'zod', 'yaml'],
   },
   { name: 'syntax', files: /^src\/syntax\//, may: ['HERE/', 'src/core/', 'zod'] },
-  { name: 'core', files: /^src\/core\//, may: ['HERE/', 'zod'] },
+  { name: 'core', files: /^src\/core\//, may: ['HERE/', 'zod', 'damerau-levenshtein'] },
 
   // The simulator shares no code with the product, so that they can't share a bug either.
   {
     name: 'simulator',
     files: /^src\/simulator\//,
-    may: ['HERE/', 'node:', 'hono', '@hono/node-server', 'selfsigned', 'ws', 'zod'],
+    may: ['HERE/', 'node:', '@fastify/busboy', 'hono', '@hono/node-server', 'selfsigned', 'ws', 'zod'],
   },
 ]
 
