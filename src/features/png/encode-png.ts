@@ -1,34 +1,27 @@
-/**
- * Encodes a full-color image, such as a screenshot of a VM, as a lossless PNG. For drawings with a few known colors,
- * `palette-png.ts` produces smaller files.
- */
-import { setImmediate } from 'node:timers/promises'
+/** Encodes a full-color image, such as a screenshot of a VM, as a lossless PNG. */
+import { buffer } from 'node:stream/consumers'
 import { constants } from 'node:zlib'
+import type { PNGOptions } from 'pngjs'
 import type { Screen } from '../../proxmox/port.ts'
-import { rowsPerTurn, writePng } from './png-file.ts'
 
-const bytesPerPixel = 3
-/** PNG's "Sub" filter, which stores each byte as the difference from the pixel to its left. Good for gradients. */
-const subFilter = 1
-/** Only compress runs of equal bytes. A full search makes a desktop smaller, but is four times slower on noise. */
-const fastCompression = { strategy: constants.Z_RLE }
+const rgbColorType = 2
 
-export async function encodePng({ width, height, pixels }: Screen): Promise<Buffer> {
-  const rowBytes = width * bytesPerPixel
-  // Each row has one extra byte at the start, for its filter type.
-  const rows = Buffer.alloc((1 + rowBytes) * height)
-
-  for (let y = 0; y < height; y++) {
-    // Yield regularly, so that a large image doesn't block the event loop.
-    if (y % rowsPerTurn === 0) await setImmediate()
-    filterRow(pixels.subarray(y * rowBytes, (y + 1) * rowBytes), rows.subarray(y * (1 + rowBytes)))
-  }
-  return writePng({ width, height, rows }, fastCompression)
+const options: PNGOptions = {
+  inputColorType: rgbColorType,
+  inputHasAlpha: false,
+  colorType: rgbColorType,
+  // PNG's "Sub" filter stores each byte as the difference from the pixel to its left. The default tries all five.
+  filterType: 1,
+  // Only compress runs of equal bytes. A full search makes a desktop smaller, but is four times slower on noise.
+  deflateStrategy: constants.Z_RLE,
+  // Larger than the default, because zlib goes back to the event loop for each chunk of output.
+  deflateChunkSize: 256 * 1024,
 }
 
-/** Writes the filter type and the filtered row to `target`. Negative differences wrap around, as PNG expects. */
-function filterRow(row: Buffer, target: Buffer): void {
-  target[0] = subFilter
-  row.copy(target, 1, 0, bytesPerPixel)
-  for (let i = bytesPerPixel; i < row.length; i++) target[1 + i] = row[i]! - row[i - bytesPerPixel]!
+export async function encodePng({ width, height, pixels }: Screen): Promise<Buffer> {
+  // Load the library on demand, because most processes never capture a screen.
+  const { PNG } = await import('pngjs')
+  // Set the size afterwards, or the constructor would allocate pixels that we don't use.
+  const png = Object.assign(new PNG(options), { width, height, data: pixels })
+  return buffer(png.packStream())
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { languages } from '../../../src/core/language.ts'
 import { drawPicture, pictureNames } from '../../../src/features/course/pictures/pictures.ts'
 
-const maxBytes = 30_000
+const maxBytes = 100_000
 
 describe.each(pictureNames)('the picture %s', (name) => {
   test.each(languages)('is a small PNG that fits a phone and has a description, in %s', async (language) => {

@@ -2,11 +2,10 @@
  * Renders the illustrations that a lesson file can select with its `picture` key.
  *
  * We draw them in code instead of shipping image files, because their labels come in two languages. Each is laid out as
- * SVG, converted to a PNG with a small palette, and sent in the chat message as a `data:` URL.
+ * SVG, converted to a PNG, and sent in the chat message as a `data:` URL.
  */
 import type { Language } from '../../../core/language.ts'
 import { toDataUrl } from '../../png/data-url.ts'
-import { encodeWithPalette } from '../../png/palette-png.ts'
 import { renderSvg } from '../../png/render.ts'
 import { layOutCeph } from './ceph.ts'
 import { layOutFencing } from './fencing.ts'
@@ -14,7 +13,7 @@ import { layOutMigration } from './migration.ts'
 import { layOutNetwork } from './network.ts'
 import { layOutPriorities } from './priorities.ts'
 import { layOutStorage } from './storage.ts'
-import { colors, type Drawing, toSvg } from './svg.ts'
+import { type Drawing, toSvg } from './svg.ts'
 import { layOutVotes } from './votes.ts'
 
 export const pictureNames = ['migration', 'network', 'votes', 'storage', 'priorities', 'fencing', 'ceph'] as const
@@ -52,6 +51,5 @@ export function drawPicture(name: PictureName, language: Language): Promise<Less
 
 async function render(drawing: Drawing): Promise<LessonPicture> {
   const image = await renderSvg(toSvg(drawing))
-  const png = await encodeWithPalette(image, Object.values(colors))
-  return { alt: drawing.alt, url: toDataUrl(png) }
+  return { alt: drawing.alt, url: toDataUrl(image.asPng()) }
 }
