@@ -5,5 +5,3 @@
  * Text after a semicolon is escaped too, because some locales, such as Spanish, use the semicolon as the separator.
  */
 export const escapeFormulas = (text: string): string => text.replace(/(^|;)(?=[\s"]*[=+@-])/g, "$1'")
-
-export const quoteCell = (text: string): string => `"${text.replaceAll('"', '""')}"`

@@ -2,7 +2,8 @@
  * Formats the results of restore tests as a CSV file for `backup test export`. Column names and codes are the same in
  * every language, and times are in UTC.
  */
-import { escapeFormulas, quoteCell } from '../../core/spreadsheet.ts'
+import { stringify } from 'csv-stringify/sync'
+import { escapeFormulas } from '../../core/spreadsheet.ts'
 import { wholeJobId } from '../../core/worker.ts'
 import type { RestoreTest } from './restore-tests.ts'
 
@@ -28,15 +29,13 @@ const columns: Record<string, (test: RestoreTest) => string | number | undefined
   job: ({ id }) => wholeJobId(id),
 }
 
-/** Formats a CSV cell on one line, and escapes text that a spreadsheet would run as a formula. */
-function toCell(value: string | number | undefined): string {
-  if (typeof value !== 'string') return String(value ?? '')
-
-  const text = escapeFormulas(value.replace(/\s+/g, ' '))
-  return /[",;]/.test(text) ? quoteCell(text) : text
-}
+/** Puts the text on one line, and escapes what a spreadsheet would run as a formula. */
+const toCell = (text: string): string => escapeFormulas(text.replace(/\s+/g, ' '))
 
 export function toCsvLines(cluster: string, tests: readonly RestoreTest[]): string[] {
   const rows = tests.map((test) => [cluster, ...Object.values(columns).map((getValue) => getValue(test))])
-  return [['cluster', ...Object.keys(columns)], ...rows].map((cells) => cells.map(toCell).join(','))
+  // A semicolon is quoted too, because it separates cells in some locales.
+  return [['cluster', ...Object.keys(columns)], ...rows].map((cells) =>
+    stringify([cells], { eof: false, quoted_match: ';', cast: { string: toCell } }),
+  )
 }

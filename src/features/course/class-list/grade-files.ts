@@ -8,8 +8,9 @@
  * Names are escaped so that spreadsheets don't run them as formulas, but identifiers are not, because the importers
  * wouldn't recognize them with a leading apostrophe. Instead, we reject such identifiers when the class list is read.
  */
+import { stringify } from 'csv-stringify/sync'
 import { defineTexts, type Language } from '../../../core/language.ts'
-import { escapeFormulas, quoteCell } from '../../../core/spreadsheet.ts'
+import { escapeFormulas } from '../../../core/spreadsheet.ts'
 import { gradebookStrings, gradeStudent } from '../classroom/gradebook.ts'
 import { numberTitles } from '../classroom/results.ts'
 import type { StudentRecord } from '../classroom/student-files.ts'
@@ -116,7 +117,5 @@ function listGrades(student: StudentRecord, lessons: readonly Lesson[]): string[
  * Serializes rows as CSV, with the byte order mark that Excel needs to show accents. We only quote cells when
  * necessary, because Canvas treats the mark as part of the first cell and rejects a quote after it.
  */
-function writeCsv(rows: readonly string[][]): string {
-  const writeCell = (cell: string): string => (/[",;]/.test(cell) ? quoteCell(cell) : cell)
-  return `\uFEFF${rows.map((cells) => `${cells.map(writeCell).join(',')}\r\n`).join('')}`
-}
+const writeCsv = (rows: string[][]): string =>
+  stringify(rows, { bom: true, record_delimiter: 'windows', quoted_match: ';' })

@@ -6,9 +6,10 @@
  * a number or a date.
  */
 
+import { stringify } from 'csv-stringify/sync'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Table } from '../../../core/message.ts'
-import { escapeFormulas, quoteCell } from '../../../core/spreadsheet.ts'
+import { escapeFormulas } from '../../../core/spreadsheet.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { findOpenAttempt, isHandedIn, isPractice } from '../exam/attempt.ts'
 import { countChallengeHints } from '../grades.ts'
@@ -122,9 +123,6 @@ function describeRecovery(student: StudentRecord, language: Language): Cell | st
   return { text: interpolate(strings[language][recovery], { nodes }), tone: recoveryTones[recovery] }
 }
 
-/** Excel only reads a file as UTF-8 if it begins with this mark. */
-const byteOrderMark = '\uFEFF'
-
 /** Builds a CSV with one row per student: their totals, followed by the time at which each lesson was passed. */
 export function resultsCsv(students: readonly StudentRecord[], lessons: readonly Lesson[], language: Language): string {
   const titles = numberTitles(lessons, language)
@@ -137,19 +135,26 @@ export function resultsCsv(students: readonly StudentRecord[], lessons: readonly
       results.reduce((sum, { checkCount }) => sum + checkCount, 0),
       results.reduce((sum, { hintCount }) => sum + hintCount, 0),
       results.reduce((sum, { wrongAnswerCount = 0 }) => sum + wrongAnswerCount, 0),
-      ...lessons.map(({ id }) => progress.results[id]?.passedAt ?? ''),
+      ...lessons.map(({ id }) => toDate(progress.results[id]?.passedAt)),
     ]
   })
-  const header = [...columns[language].csv, ...titles].map(quoteCell)
-  return byteOrderMark + [header, ...rows].map((cells) => `${cells.join(',')}\r\n`).join('')
+  return stringify([[...columns[language].csv, ...titles], ...rows], {
+    // Excel only reads a file as UTF-8 if it begins with a byte order mark.
+    bom: true,
+    record_delimiter: 'windows',
+    quoted_string: true,
+    cast: { date: (date) => date.toISOString() },
+  })
 }
 
+const toDate = (iso: string | undefined): Date | undefined => (iso === undefined ? undefined : new Date(iso))
+
 /**
- * Quotes a text cell. Even in quotes, spreadsheets read `007` as a number and `Mar 3` as a date, so we prefix such
+ * Escapes a text cell. Even in quotes, spreadsheets read `007` as a number and `Mar 3` as a date, so we prefix such
  * values with an apostrophe.
  */
 function escapeTextCell(text: string): string {
   // Matches text that starts with a non-letter, a word followed by a number, or an English or Spanish boolean.
   const wouldBeConverted = /^(?:\P{L}|\p{L}+\.?[ /-]?\d+$|(?:true|false|verdadero|falso)$)/iu.test(text)
-  return quoteCell(escapeFormulas(wouldBeConverted ? `'${text}` : text))
+  return escapeFormulas(wouldBeConverted ? `'${text}` : text)
 }
