@@ -5,6 +5,7 @@
  * platform's API, by returning the last value until it is ten minutes old. After that it returns `undefined`, so that a
  * user can't keep a revoked role throughout a long outage.
  */
+import { LRUCache } from 'lru-cache'
 
 interface Options {
   /** How long a cached value is used without fetching it again. */
@@ -15,23 +16,30 @@ interface Options {
 
 /** The maximum age of a value that we fall back to when a request fails. */
 const maxStaleMs = 10 * 60_000
-const forgetAfterMs = 60 * 60_000
+const maxAnswers = 10_000
 
 /** A cache of a chat platform's responses. Concurrent callers for the same key share one request. */
 export class AnswerCache<T> {
   readonly #options: Options
-  readonly #answers = new Map<string, { value: T; at: number }>()
-  readonly #requests = new Map<string, Promise<T>>()
+  readonly #answers = new LRUCache<string, { value: T; at: number }, () => Promise<T>>({
+    maxSize: maxAnswers,
+    // Count entries by size, because `max` would allocate room for all of them at the start.
+    sizeCalculation: () => 1,
+    fetchMethod: async (_key, _old, { context: fetchValue }) => ({
+      value: await fetchValue(),
+      at: this.#options.now(),
+    }),
+    noDeleteOnFetchRejection: true,
+    // Without this, a `set` would make a running request for the same key fail.
+    ignoreFetchAbort: true,
+  })
 
   constructor(options: Options) {
     this.#options = options
   }
 
-  /** Stores a value, and drops all entries that are more than an hour old. */
   set(key: string, value: T): void {
-    const now = this.#options.now()
-    for (const [otherKey, { at }] of this.#answers) if (now - at > forgetAfterMs) this.#answers.delete(otherKey)
-    this.#answers.set(key, { value, at: now })
+    this.#answers.set(key, { value, at: this.#options.now() })
   }
 
   /**
@@ -39,22 +47,16 @@ export class AnswerCache<T> {
    * is recent enough, or else `undefined`.
    */
   async get(key: string, fetchValue: () => Promise<T>, freshMs = this.#options.freshMs): Promise<T | undefined> {
-    const cached = this.#answers.get(key)
+    // `allowStale` also returns the value that a running request is about to replace.
+    const cached = this.#answers.get(key, { allowStale: true })
     const ageMs = cached === undefined ? Number.POSITIVE_INFINITY : this.#options.now() - cached.at
     if (cached && ageMs < freshMs) return cached.value
 
-    const request = this.#requests.get(key) ?? fetchValue()
-    this.#requests.set(key, request)
-
     try {
-      const value = await request
-      this.set(key, value)
-      return value
+      return (await this.#answers.forceFetch(key, { context: fetchValue, forceRefresh: true })).value
     } catch (error) {
       this.#options.onError(error as Error)
       return ageMs < maxStaleMs ? cached?.value : undefined
-    } finally {
-      this.#requests.delete(key)
     }
   }
 }
