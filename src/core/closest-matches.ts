@@ -1,27 +1,11 @@
 /** Finds "did you mean" suggestions for a mistyped word, such as `web1` for `wbe1`. */
+import compareWords from 'damerau-levenshtein'
 
 /**
  * Returns how many edits it takes to turn `a` into `b`. An edit inserts, deletes or replaces a character, or swaps two
  * adjacent ones. This is known as the optimal string alignment distance.
  */
-export function editDistance(a: string, b: string): number {
-  // rows[i][j] is the distance between the first i characters of `a` and the first j of `b`.
-  const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)]
-  for (let i = 1; i <= a.length; i++) {
-    const previousRow = rows[i - 1]!
-    const row = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const byDeleting = previousRow[j]! + 1
-      const byInserting = row[j - 1]! + 1
-      const byReplacing = previousRow[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)
-      const areSwapped = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
-      const bySwapping = areSwapped ? rows[i - 2]![j - 2]! + 1 : byReplacing
-      row.push(Math.min(byDeleting, byInserting, byReplacing, bySwapping))
-    }
-    rows.push(row)
-  }
-  return rows[a.length]![b.length]!
-}
+export const editDistance = (a: string, b: string): number => compareWords(a, b).steps
 
 /** We truncate words to this length, because `editDistance` takes time proportional to the product of both lengths. */
 const maxWordLength = 64

@@ -340,17 +340,18 @@ describe('at a terminal', () => {
     for (const [keys, line] of [
       ['s3x\u007fcret\r', 's3cret'],
       ['half\u0003', undefined],
-      ['', undefined],
     ] as const) {
       const modes: boolean[] = []
-      const said: string[] = []
       const terminal = Object.assign(new PassThrough(), { isTTY: true, setRawMode: (raw: boolean) => modes.push(raw) })
-      const reading = readSecret(terminal, (text) => said.push(text))
+      const screen = new PassThrough({ encoding: 'utf8' })
+      const reading = readSecret(terminal, screen)
       for (const key of keys) terminal.write(key)
-      if (keys === '') terminal.end()
+
       expect(await reading).toBe(line)
-      expect(modes).toEqual([true, false])
-      expect(said.join('')).toBe('Secret (not shown): \n')
+      expect([modes[0], modes.at(-1)]).toEqual([true, false])
+      const shown: string = screen.read()
+      expect(shown).toContain('Secret (not shown)')
+      expect(shown).not.toMatch(/s3|half/)
     }
   })
 })

@@ -48,7 +48,7 @@ async function setSecret(handle: string): Promise<void> {
     if (!request) throw new CliError(expiredText)
 
     console.error(`Quorum needs: ${request.label}${request.job === undefined ? '' : ` (job ${request.job})`}`)
-    const secret = await readSecret(process.stdin, (line) => process.stderr.write(line))
+    const secret = await readSecret(process.stdin, process.stderr)
     if (secret === undefined) throw new CliError('No secret was entered.')
 
     const result = await secretBox.put(handle, secret)
