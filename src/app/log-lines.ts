@@ -1,4 +1,7 @@
-/** Formats pino's JSON log lines as readable text. log.ts uses this when the output is a terminal. */
+/**
+ * Formats pino's JSON log lines as readable text. log.ts uses this when the output is a terminal. We don't use
+ * `pino-pretty`, because it passes on control characters in values, such as U+009B.
+ */
 import { pino } from 'pino'
 
 interface LogEntry {

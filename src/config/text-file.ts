@@ -2,6 +2,9 @@
  * Reads small configuration files regardless of which editor or system saved them. Windows tools may write UTF-16, a
  * byte order mark and CRLF line endings. If we read such a file as plain UTF-8, the extra bytes would end up in keys
  * and passwords.
+ *
+ * We choose the encoding ourselves. The Encoding Standard's `decode` only looks for a byte order mark, which most UTF-8
+ * files and all Windows-1252 files lack. Statistical detectors misread short Spanish texts or need a large model.
  */
 import { closeSync, openSync, readSync } from 'node:fs'
 
@@ -39,15 +42,12 @@ export const hasUndecodedBytes = (text: string): boolean => text.includes('\uFFF
 
 /** Decodes only the invalid lines as Windows-1252, because a file edited with two editors can mix both encodings. */
 function decodeAnsiLines(unicode: string, bytes: Buffer): string {
-  const ansiLines = decodeWindows1252(bytes).split('\n')
+  const ansiLines = new TextDecoder('windows-1252').decode(bytes).split('\n')
   return unicode
     .split('\n')
     .map((line, i) => (hasUndecodedBytes(line) ? ansiLines[i] : line))
     .join('\n')
 }
-
-/** Decodes Windows-1252. Without `stream`, some Node versions use Latin-1, which has no curly quotes or dashes. */
-const decodeWindows1252 = (bytes: Buffer): string => new TextDecoder('windows-1252').decode(bytes, { stream: true })
 
 /** Reads up to `byteCount` bytes. It doesn't rely on the file's size, since a pipe has none and delivers chunks. */
 function readBeginning(path: string, byteCount: number): Buffer {

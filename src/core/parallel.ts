@@ -7,7 +7,8 @@ export const requestEach = <T, R>(items: readonly T[], request: (item: T) => Pro
 
 /**
  * Maps items with an async function, running at most `concurrency` calls at a time. After an error, no more calls are
- * started, and the first error is thrown once the running calls have finished.
+ * started, and the first error is thrown once the running calls have finished. `p-map` can't do both, and a
+ * job must not release its locks while one of its calls is still changing the cluster.
  */
 export async function mapParallel<T, R>(
   items: readonly T[],

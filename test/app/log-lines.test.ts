@@ -16,4 +16,6 @@ test('an error is followed by its stack', () => {
 
 test('typed text can neither add a line nor control the terminal', () => {
   expect(lineOf({ msg: 'refused', title: 'a\n\u001b[2Jb' })).toBe('03:12:45 warn  bot: refused (title: a  [2Jb)\n')
+  // Terminals also take this single character for `ESC [`.
+  expect(lineOf({ msg: 'refused', title: '\u009b2J' })).toBe('03:12:45 warn  bot: refused (title:  2J)\n')
 })

@@ -41,7 +41,7 @@ test.each([
   "A='one';\nB='two' note",
   "A='open\nB=2",
   'A=1\nmy notes',
-])('%j has the values that earlier releases read', (text) => {
+])('%j has the values that Node reads', (text) => {
   expect(read(`${text}\n`).variables).toEqual({ ...parseEnv(`${text}\n`) })
 })
 
