@@ -3,7 +3,7 @@
  */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { forPeople, type State } from '../../src/core/message.ts'
+import type { State } from '../../src/core/message.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { fail } from '../../src/simulator/base/fault.ts'
 import { Reply } from '../../src/simulator/base/reply.ts'
@@ -186,11 +186,11 @@ test.for([...inWholeRun('7.2', '8.4'), '9.2'] as const)(
       expect(state, all).toBe('ok')
       expect(all).not.toMatch(/unknown|warning/i)
     }
-    expect(forPeople(await say('why web')).fields).toEqual([{ name: 'What to do', value: 'Nothing to do.' }])
+    expect((await say('why web')).fields).toEqual([{ name: 'What to do', value: 'Nothing to do.' }])
 
     const down = await say('down')
     expect(down.text).toBe('No node or guest is known to have failed.')
-    expect(forPeople(down).text).toBeUndefined()
+    expect(down.text).toBeUndefined()
   },
 )
 

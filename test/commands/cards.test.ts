@@ -2,7 +2,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { interpolateUnchecked } from '../../src/core/language.ts'
 import type { Message } from '../../src/core/message.ts'
-import { arrangeTable } from '../../src/core/table.ts'
 import { timestampsAsText } from '../../src/core/time.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from './fixtures/harness.ts'
@@ -35,7 +34,7 @@ describe('while all is well', () => {
 
     await harness.say('oncall maintenance 100 for:1h')
     const { table } = await harness.say('oncall maintenance')
-    expect(table?.rows).toEqual([['w-2', '', expect.any(String), '', 'VM 100 (web1)']])
+    expect(table?.rows).toEqual([['w-2', 'VM 100 (web1)', '', expect.any(String), '']])
 
     expect((await harness.say('oncall maintenance end:db1')).error?.code).toBe('unknown-window')
     expect((await harness.say('oncall maintenance web1 until:"in 40d"')).error?.code).toBe('bad-window-end')
@@ -64,14 +63,14 @@ describe('while all is well', () => {
     expect((await say(line, language)).title).toBe(title)
   })
 
-  test('a list of guests begins with name and state, and its JSON with the VMID', async () => {
+  test('a list of guests begins with name and state', async () => {
     const { table } = await say('vm list')
-    expect(table!.rows[0]!.slice(0, 6)).toEqual(['100', 'web1', 'pve1', 'running', '1', '64 MiB'])
-    expect(arrangeTable(table!).rows.map((row) => row.slice(0, 2))).toEqual([
-      [{ text: 'web1' }, { text: 'running', tone: 'good' }],
-      [{ text: 'db1' }, { text: 'running', tone: 'good' }],
-      [{ text: 'spare' }, { text: 'stopped', tone: 'off' }],
-      [{ text: 'debian-12-template' }, { text: 'template', tone: 'off' }],
+    expect(table!.rows[0]!.slice(2, 6)).toEqual(['pve1', '100', '1', expect.stringMatching(/ MiB \/ 64 MiB$/)])
+    expect(table!.rows.map(([name, state], row) => [name, state, table!.marks![row]![1]!.tone])).toEqual([
+      ['web1', 'running', 'good'],
+      ['db1', 'running', 'good'],
+      ['spare', 'stopped', 'off'],
+      ['debian-12-template', 'template', 'off'],
     ])
   })
 
@@ -80,20 +79,20 @@ describe('while all is well', () => {
     const { memory, maxMemory } = (await harness.proxmox.resources()).guests[0]!
     expect(fieldNamed(card, 'Memory usage')?.percent).toBe(Math.round((memory! / maxMemory) * 100))
     expect(fieldNamed(card, 'CPU usage')?.value).toMatch(/^\d+ % of 1 core$/)
-    expect(fieldNamed(card, 'CPU')).toMatchObject({ value: '1 core', weight: 'detail' })
-    expect(fieldNamed(card, 'OS type')).toMatchObject({ value: 'l26', short: 'Linux' })
+    expect(fieldNamed(card, 'CPU')).toBeUndefined()
+    expect(fieldNamed(card, 'OS type')).toEqual({ name: 'OS type', value: 'Linux', weight: 'detail' })
   })
 
-  test('a stopped VM shows no load', async () => {
-    expect(fieldNamed(await say('vm show spare'), 'Memory usage')).toBeUndefined()
+  test('a stopped VM shows its sizes, and no load', async () => {
+    const card = await say('vm show spare')
+    expect(fieldNamed(card, 'CPU')).toMatchObject({ value: '1 core', weight: 'detail' })
+    expect(fieldNamed(card, 'Memory usage')).toBeUndefined()
   })
 
   test('a task is shown by what it does and to which guest', async () => {
-    const [newest] = arrangeTable((await say('task list db1')).table!).rows
-    expect(newest!.slice(0, 2)).toEqual([
-      { text: 'qmstart 101', short: 'Start db1 (101)' },
-      { text: 'OK', tone: 'good' },
-    ])
+    const { table } = await say('task list db1')
+    expect(table!.rows[0]!.slice(0, 2)).toEqual(['Start db1 (101)', 'OK'])
+    expect(table!.marks![0]!.slice(0, 2)).toEqual([{}, { tone: 'good' }])
   })
 })
 
@@ -112,8 +111,9 @@ describe('six minutes after a node has failed', () => {
   })
 
   test('the node is red and has no bars', async () => {
-    const row = arrangeTable((await say('node list')).table!).rows[1]!
-    expect(row.slice(1, 4)).toEqual([{ text: 'offline', tone: 'bad' }, { text: 'unknown' }, { text: 'unknown' }])
+    const { table } = await say('node list')
+    expect(table!.rows[1]!.slice(1, 4)).toEqual(['offline', 'unknown', 'unknown'])
+    expect(table!.marks![1]!.slice(1, 4)).toEqual([{ tone: 'bad' }, {}, {}])
   })
 
   test('"Power on" is offered only where Quorum can do it', async () => {
@@ -124,7 +124,7 @@ describe('six minutes after a node has failed', () => {
   })
 
   test('a guest that no watcher has seen is called by its VMID', async () => {
-    expect((await say('vm list node:pve2')).table!.rows[0]![1]).toBe('VM 101')
+    expect((await say('vm list node:pve2')).table!.rows[0]![0]).toBe('VM 101')
   })
 })
 

@@ -36,8 +36,7 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
   incident.cutOffNodes = ['pve2']
   const status = await harness.say('status', 'viewer')
   expect(status.title).toMatch(/^Cluster main: pve2 cut off/)
-  expect(status.abridged?.text).toContain('pve2 is on, but cut off')
-  expect(status.table?.rows[1]?.[1]).toBe('offline')
+  expect(status.text).toContain('pve2 is on, but cut off')
   incident.state = 'resolved'
 
   cutPower(cluster, cluster.nodes[1]!)

@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from 'vitest'
 import { stringsByLanguage } from '../../src/chat/web/page/texts.ts'
-import { forPeople, type Message } from '../../src/core/message.ts'
+import type { Message } from '../../src/core/message.ts'
 import { withHintButtons } from '../../src/dialog/buttons/hint-buttons.ts'
 import { withWordedButtons } from '../../src/syntax/labels/buttons.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
@@ -13,11 +13,11 @@ afterAll(() => harness.close())
 const firstColumn = ({ table }: Message): string[] => table?.rows.map(([first]) => first!) ?? []
 const linesOf = ({ actions = [] }: Message): (string | undefined)[] => actions.map(({ line }) => line)
 const sayInSpanish = async (line: string): Promise<Message> =>
-  forPeople(spellMessage(withWordedButtons(await harness.say(line), 'es', catalogue), 'es', catalogue))
+  spellMessage(withWordedButtons(await harness.say(line), 'es', catalogue), 'es', catalogue)
 
 describe('help', () => {
   test('begins with plain words and the main job', async () => {
-    const help = forPeople(await harness.say('help', 'admin'))
+    const help = await harness.say('help', 'admin')
 
     expect(help.text).toContain('plain words')
     expect(linesOf(help)).toEqual([
@@ -46,23 +46,12 @@ describe('help', () => {
     },
   )
 
-  test('a program still reads every row', async () => {
-    for (const line of ['help', 'help vm', 'help vm create']) {
-      const { table, fields } = await harness.say(`${line} all`)
-      const card = await harness.say(line)
-      expect(card.table).toEqual(table)
-      expect(card.fields?.filter(({ name }) => name !== 'Other names')).toEqual(fields)
-    }
-  })
-
-  test('only a program reads the names in another language', async () => {
-    const card = await harness.say('help vm')
-    expect(card.fields).toMatchObject([{ name: 'Other names', value: 'máquina' }])
-    expect(JSON.stringify(forPeople(card))).not.toContain('máquina')
+  test('an English reader gets no Spanish names', async () => {
+    expect(JSON.stringify(await harness.say('help vm'))).not.toContain('máquina')
   })
 
   test('tells a person without a role whom to ask', async () => {
-    const help = forPeople(await harness.say('help', 'nobody'))
+    const help = await harness.say('help', 'nobody')
 
     expect(linesOf(help)).toEqual(['whoami', 'glossary', 'language', 'help all'])
     expect(help.fields?.[0]?.value).toContain('ask: ')
@@ -74,7 +63,7 @@ describe('help', () => {
   })
 
   test('a large group shows five commands, names the others, and has a button for all', async () => {
-    const help = forPeople(await harness.say('help vm'))
+    const help = await harness.say('help vm')
 
     expect(firstColumn(help)).toEqual(['vm list', 'vm create', 'vm start', 'vm shutdown', 'vm show'])
     expect(help.fields?.[0]?.value).toContain('disk resize')
@@ -83,7 +72,7 @@ describe('help', () => {
   })
 
   test('a command with many arguments names them, and has a button for their descriptions', async () => {
-    const help = forPeople(await harness.say('help vm create'))
+    const help = await harness.say('help vm create')
 
     expect(help.fields?.[0]?.value).toBe('/pve vm create NAME')
     expect(help.fields?.at(-1)?.value).toContain('memory')
@@ -93,7 +82,7 @@ describe('help', () => {
 
   test('the plain words that it suggests work, in both languages', async () => {
     for (const language of ['en', 'es']) {
-      const { text = '' } = forPeople(await harness.say('help', 'operator', language))
+      const { text = '' } = await harness.say('help', 'operator', language)
       const [question, order] = [...text.matchAll(/[“«](.+?)[”»]/g)].map(([, words]) => words!)
 
       expect((await harness.say(question!)).error, question).toBeUndefined()

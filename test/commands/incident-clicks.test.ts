@@ -1,6 +1,5 @@
 /** Acknowledging, resolving and taking over an incident, with its buttons and with typed commands. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { arrangeTable } from '../../src/core/table.ts'
 import { visibleText } from '../card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
@@ -81,8 +80,8 @@ test('after a typed ack neither the answer nor the incident looks as if all were
 test('the list offers the resolved incidents, and its short ids are accepted', async () => {
   harness.incidents.begin('i-zq7a11', { kind: 'node.lost', node: 'pve1' })
   const { table, actions } = await harness.say('incident list')
-  const { columns, rows } = arrangeTable(table!)
-  const row = rows.find((cells) => cells.some(({ text }) => text === 'i-zq7a11'))!
+  const { columns, rows, marks } = table!
+  const row = marks![rows.findIndex((cells) => cells.includes('i-zq7a11'))]!
 
   expect([columns[0], row[0]?.tone]).toEqual(['Incident', 'bad'])
   expect(actions?.map(({ line }) => line)).toEqual(['incident list all:true'])

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { forPeople } from '../../src/core/message.ts'
 import { Reply } from '../../src/simulator/base/reply.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { visibleText } from '../card-text.ts'
@@ -135,9 +134,11 @@ test('new guests avoid a drained node, unless it is named', async () => {
 
 test('the log of a listed task is found by its ID, its UPID and its guest', async () => {
   const { table } = await say('task list app1 type:vzdump')
-  expect(table?.rows).toMatchObject([[expect.any(String), expect.any(String), 'vzdump 120', 'quorum@pve!bot', 'OK']])
+  expect(table?.rows).toMatchObject([
+    [expect.stringContaining('app1 (120)'), 'OK', expect.any(String), expect.any(String), 'quorum@pve!bot'],
+  ])
   const task = harness.sim.cluster.nodes[1]!.tasks.find(({ type }) => type === 'vzdump')!
-  for (const id of [table!.rows[0]![0], table!.marks![0]![0]!.short, `task:${task.upid}`, task.upid]) {
+  for (const id of [table!.rows[0]![3], table!.marks![0]![3]!.short, `task:${task.upid}`, task.upid]) {
     const { log, error } = await say(`task log ${id} lines:3`)
     expect(log, JSON.stringify(error)).toEqual(task.lines.slice(-3))
   }
@@ -163,21 +164,13 @@ describe('five minutes after a node went off', () => {
     },
   )
 
-  test.each(['vm show 103', 'vm console 103'])(
-    '%s gives programs the error, and people the answer of `why`',
-    async (line) => {
-      const card = await say(line)
-      expect(card.error).toMatchObject({ code: 'node-offline', says: expect.stringContaining('pve3') })
+  test.each(['vm show 103', 'vm console 103'])('%s gives the answer of `why`', async (line) => {
+    const card = await say(line)
 
-      // The last field says why the guest's address is unknown, which `why` does not mention.
-      const shown = forPeople(card)
-      expect(shown.fields?.at(-1)?.name).toBe('Configured address')
-      expect({ ...shown, fields: shown.fields?.slice(0, -1), key: '' }).toEqual({
-        ...forPeople(await say('why 103')),
-        key: '',
-      })
-    },
-  )
+    // The last field says why the guest's address is unknown, which `why` does not mention.
+    expect(card.fields?.at(-1)?.name).toBe('Configured address')
+    expect({ ...card, fields: card.fields?.slice(0, -1), key: '' }).toEqual({ ...(await say('why 103')), key: '' })
+  })
 
   test('answers name what could not be read', async () => {
     expect((await say('storage show NASAccess')).text).toContain('pve3: VM 103')

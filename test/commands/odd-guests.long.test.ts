@@ -56,10 +56,10 @@ test.each([
   ['vm disk move spice-usb scsi0 vmfiles', /raw → qcow2/],
   ['vm show physical-disk', /0001-0:0, 3.64 TiB/],
   ['vm show spice-usb', /#v1:0:=qemu%2F307.*"Guest agent","value":"enabled"/],
-  ['vm console spice-usb', /#v1:0:=qemu%2F307.*"Guest agent","value":"enabled"/],
+  ['vm console spice-usb', /#v1:0:=qemu%2F307/],
   [
     'vm console spice-usb',
-    /"abridged":\{"fields":\[\{[^}]*\/\?console=kvm&novnc=1&resize=scale&vmid=307&vmname=spice-usb&node=pve\d"\}/,
+    /"fields":\[\{[^}]*\/\?console=kvm&novnc=1&resize=scale&vmid=307&vmname=spice-usb&node=pve\d"\}/,
   ],
   ['ct console local-folder', /\/\?console=lxc&xtermjs=1&vmid=\d+&vmname=local-folder&node=pve\d"/],
   ['ct show local-folder', /all cores of the node \(\d+\)/],

@@ -61,7 +61,7 @@ test('the pool asked for counts when something new is made, and must be named', 
 })
 
 test('lists show only what the pools hold; what concerns no guest is out of reach, and help says which', async () => {
-  const listed = async (who: string) => (await harness.say('vm list', who)).table?.rows.map(([vmid]) => vmid)
+  const listed = async (who: string) => (await harness.say('vm list', who)).table?.rows.map((row) => row[3])
   expect(await listed('pat')).toEqual(['100'])
   expect(await listed('vic')).toEqual(['100', '200'])
   expect((await listed('viewer'))?.length).toBeGreaterThan(3)
@@ -93,7 +93,7 @@ test('a form offers only the guests of the pools, and its answer is held to them
   const asks = await harness.say('vm start', 'pat')
   const options = asks.form?.fields.find(({ name }) => name === 'guest')?.options?.map(({ value }) => value)
   expect(options).toEqual(['100'])
-  expect((await harness.click(asks.key, 'form.submit', 'pat', { guest: '200' })).reply?.error?.code).toBe(
+  expect((await harness.click(asks.key, 'form.submit', 'pat', { guest: '200' })).message.error?.code).toBe(
     'unknown-guest',
   )
   await harness.click(asks.key, 'form.submit', 'pat', { guest: '100' })

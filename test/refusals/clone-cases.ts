@@ -4,9 +4,11 @@
  *
  * Each row clones guest 300, `gold`, which is on pve1.
  */
+
 import { expect } from 'vitest'
 import type { ConfigKeys } from '../../src/simulator/model/guests.ts'
 import { type Change, inTurn, openSite } from '../guards/guard-case.ts'
+import { inWholeRun } from '../sample.ts'
 import { addLuns, changeStorage, fillArray, loseNas, loseQuorum, recognized, unreachable } from './new-guest-setups.ts'
 import type { Refusal } from './refusal.ts'
 
@@ -74,7 +76,7 @@ function listCommonRefusals(kind: Kind): Refusal[] {
     }),
     row('the source is locked', /locked/, {
       given: ({ config }) => (config.guests.get(300)!.lock = 'snapshot'),
-      code: 'guest-locked',
+      code: kind === 'qemu' ? 'guest-locked' : 'container-locked',
       proxmoxSays: /is locked/,
     }),
     row('the new VMID is taken', /100/, { params: { newid: 100 }, code: 'vmid-taken', proxmoxSays: /exists/ }),
@@ -169,7 +171,7 @@ function listCommonRefusals(kind: Kind): Refusal[] {
       state: 'template',
       disk: local,
       params: { full: 0 },
-      code: 'no-links',
+      code: 'no-base-volume',
       proxmoxSays: /Linked clone feature/,
     }),
   ]
@@ -177,7 +179,7 @@ function listCommonRefusals(kind: Kind): Refusal[] {
 
 export const cloneRefusals: Refusal[] = [
   ...listCommonRefusals('qemu'),
-  ...listCommonRefusals('lxc'),
+  ...inWholeRun(...listCommonRefusals('lxc')),
 
   // A VM's drives and devices.
   predicted('a disk is a device of the node', /scsi1 is a folder or device/, {

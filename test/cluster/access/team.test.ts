@@ -64,7 +64,7 @@ describe('team add', () => {
     await harness.click(key, 'approve', 'boss')
     expect(await roleOf('web:rosa')).toBe('operator')
     expect((await harness.say('audit list', 'admin')).table?.rows.join('\n')).toMatch(
-      /admin,requested,Give rosa the role operator.*boss,approved,Give rosa the role operator/s,
+      /requested,Give rosa the role operator,web:admin.*approved,Give rosa the role operator,web:boss/s,
     )
   })
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { lockedCodes } from '../../../src/cluster/guests/guest.ts'
 import { allRoutes } from '../../../src/simulator/api.ts'
 import { dispatch } from '../../../src/simulator/requests/dispatch.ts'
 import { loadSchema } from '../../../src/simulator/schema/load.ts'
@@ -37,8 +38,8 @@ test.each(['205', '205,201'])('a container that the backup of %s has stopped is 
     expect(card).not.toMatch(/start 205|"state":"(warning|failed)"/)
   }
   expect(await ask('impact pve1')).toContain('wiki')
-  expect((await harness.say('ct start wiki')).error).toMatchObject({ code: 'guest-locked', hint: 'why 205' })
-  expect((await harness.say('ct reboot wiki')).error).toMatchObject({ code: 'not-running', hint: 'why 205' })
+  expect((await harness.say('ct start wiki')).error).toMatchObject({ code: 'guest-in-backup', hint: 'why 205' })
+  expect((await harness.say('ct reboot wiki')).error).toMatchObject({ code: 'guest-in-backup', hint: 'why 205' })
 })
 
 test('a container that was off before is not said to start again', async () => {
@@ -87,5 +88,5 @@ test.each([
   const why = await ask('why web')
   expect(why).toContain(advice)
   expect(why).not.toContain('start 100')
-  expect((await harness.say('vm resume web')).error?.code).not.toBe('guest-locked')
+  expect((await harness.say('vm resume web')).error?.code).not.toBeOneOf([...lockedCodes])
 })

@@ -22,7 +22,7 @@ test('without a guest, all snapshots are listed with their age, oldest first', a
   const { title, table } = await harness.say('list all snapshots', 'viewer')
 
   expect(title).toBe('Snapshots in main: 2')
-  expect(table?.rows.map((row) => row.slice(1, 4))).toEqual([
+  expect(table?.rows.map((row) => row.slice(0, 3))).toEqual([
     ['db', 'old', '10 d'],
     ['web', 'fresh', expect.stringMatching(/ (?:s|min)$/)],
   ])

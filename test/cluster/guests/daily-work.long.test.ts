@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openSignalStore } from '../../../src/features/watch/signals/signal-store.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
+import { visibleText } from '../../card-text.ts'
 import { addVm, type VmOptions } from '../../commands/fixtures/example-cluster.ts'
 import { warmUpCharts } from '../../features/charts/warm-up.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
@@ -194,7 +195,10 @@ describe.concurrent('settings', () => {
     expect(card.image?.url).toMatch(/^data:image\/png;base64,iVBOR/)
     expect(fieldOf(card, 'IP address')).toMatch(/^172\.16\.1\.\d+$/)
     expect(fieldOf(card, 'Last backup')).toContain('NASAccess')
-    expect([fieldOf(card, 'CPU'), fieldOf(card, 'After a reboot')]).toEqual(['1 core', 'cores: 3'])
+    expect([fieldOf(card, 'CPU usage'), fieldOf(card, 'After a reboot')]).toEqual([
+      expect.stringMatching(/ of 1 core$/),
+      'cores: 3',
+    ])
     expect(card.fields?.find(({ url }) => url)?.url).toContain(`/#v1:0:=qemu%2F${guest('shown').vmid}`)
     expect((await channel.press(card, 'Shut down', 'viewer')).error?.code).toBe('not-allowed')
     expect((await channel.press(card, 'Snapshot')).form?.fields.filter(({ required }) => required)).toMatchObject([
@@ -453,7 +457,7 @@ describe('bad input', () => {
     expect((await other.type('vm set large cores:2 --explain')).error?.says).toContain('locked (backup)')
     expect((await other.type('vm unlock large')).error?.code).toBe('lock-in-use')
     const change = other.type('vm set large cores:2')
-    await other.card(({ text = '' }) => text.includes('Waits for `backup run large`'))
+    await other.card((card) => /Waits for.*backup run large/s.test(visibleText(card)))
     nas().baseUsed = nas().total
     installation.sim.cluster.clock.setSpeed(1000)
     // The change only had to keep out of the backup's way.

@@ -104,7 +104,7 @@ test('a clone names the fixed addresses that it inherits', async () => {
 test('a template without base volumes gets a full clone', async () => {
   templateKeys().scsi0 = 'local-lvm:vm-9000-disk-0,size=16G'
   expect(fieldOf(await fromTemplate(), 'Clone')).toMatch(/^full/)
-  expect((await harness.say('vm clone 9000 app full:false')).error?.code).toBe('no-links')
+  expect((await harness.say('vm clone 9000 app full:false')).error?.code).toBe('no-base-volume')
 })
 
 test('a Windows image keeps the typed hardware, with a warning', async () => {

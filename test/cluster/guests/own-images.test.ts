@@ -89,7 +89,7 @@ describe('vm show without an answer of the agent', () => {
     expect(fieldOf(card, 'Configured login')).toBe('`ssh ana@10.9.0.51`')
     expect(visibleText(card)).toContain('10.9.0.51')
     expect(visibleText(card)).not.toContain('no guest agent answers')
-    expect(fieldOf(card, 'IP address')).toBe(running ? 'unknown: no guest agent answers' : undefined)
+    expect(fieldOf(card, 'IP address')).toBeUndefined()
   })
 
   test.each([

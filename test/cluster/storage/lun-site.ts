@@ -127,9 +127,9 @@ export function testLvmOnLun(add: typeof byCommand): void {
 /** Registers the hooks that set `installation` and `channel`, and clean up. Call it at the top of a test file. */
 export function useLunSite(): void {
   beforeAll(async () => {
-    installation = await TestInstallation.start({ speed: 50 })
+    installation = await TestInstallation.start({ speed: 200 })
     const settings = { blueprints: installation.folder, roles: [{ role: 'admin', who: ['web:admin', 'web:operator'] }] }
-    await installation.localWorker('lun', settings, { tempo: 10 })
+    await installation.localWorker('lun', settings, { tempo: 20 })
     channel = new Channel(await installation.bot('lun', settings))
   })
   afterAll(() => installation.close())

@@ -1,6 +1,6 @@
 /** Further advice for a lone host and for two nodes. advice.test.ts has the cases about quorum and data. */
 import { expect, onTestFinished, test } from 'vitest'
-import { forPeople, type Message } from '../../../src/core/message.ts'
+import type { Message } from '../../../src/core/message.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { restoreCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
@@ -37,7 +37,7 @@ test('a lone host is told what its guests do, and nothing of quorum or HA', asyn
   delete harness.sim.cluster.nodes[0]!.config.guests.get(201)!.keys.onboot
 
   const impact = await harness.say('impact pve1')
-  expect(JSON.stringify([forPeople(impact), impact.text, impact.table])).not.toMatch(/quorum|\bha\b|drill/i)
+  expect(JSON.stringify(impact)).not.toMatch(/quorum|\bha\b|drill/i)
   expect(impact.table?.rows.slice(0, 2)).toEqual([
     ['dns (ct:201)', 'stays down', 'It does not start at boot. To change that: vm set 201 onboot:true'],
     ['proxy (ct:202)', 'down until pve1 is back', 'It would start at boot of pve1.'],
@@ -47,7 +47,7 @@ test('a lone host is told what its guests do, and nothing of quorum or HA', asyn
   const says = 'This needs a second node, and there is only one.'
   expect((await harness.say('drill run pve1', 'admin')).error).toMatchObject({ code: 'checks-failed', says })
   expect((await harness.say('node drain pve1', 'admin')).error).toMatchObject({ code: 'nothing-moves', says })
-  expect(forPeople(await harness.say('help', 'admin')).actions?.[0]?.line).toBe('ct create')
+  expect((await harness.say('help', 'admin')).actions?.[0]?.line).toBe('ct create')
 })
 
 test('two nodes with ZFS are led to HA by replication', async () => {
@@ -90,18 +90,17 @@ test('the last node of two is offered no drill, and a guest without a backup no 
   expect((await harness.say('drill overdue', 'admin')).text).toMatch(/^The cluster cannot do without pve1 now/)
 })
 
-test('programs keep the button of Ceph and the fields of an update on a lone host', async () => {
+test('a lone host is not offered Ceph, nor told that nodes are updated one at a time', async () => {
   const harness = await openSite({ scenario: 'single' })
 
-  const ceph = await harness.say('ceph status')
-  expect(ceph.actions).toHaveLength(1)
-  expect(forPeople(ceph).actions).toEqual([])
+  expect((await harness.say('ceph status')).actions ?? []).toEqual([])
 
-  const { fields = [] } = await harness.say('node update shutdown:true', 'admin')
-  expect(fields.map(({ name }) => name)).toEqual(expect.arrayContaining(['pve1', 'One node at a time']))
+  const update = await harness.say('node update shutdown:true', 'admin')
+  expect(update.state).toBe('waiting')
+  expect(visibleText(update)).not.toContain('One node at a time')
 })
 
-test('programs keep the fields and rows on quorum in a cluster of one node, and people do not see them', async () => {
+test('a cluster of one node gets no fields or rows on quorum', async () => {
   const harness = await openSite({ scenario: 'single' })
   formCluster(harness.sim.cluster.nodes, 'office')
   await harness.sim.cluster.clock.advance(60)
@@ -110,7 +109,7 @@ test('programs keep the fields and rows on quorum in a cluster of one node, and 
 
   for (const line of ['impact pve1', 'node shutdown pve1', 'node reboot pve1', 'node check']) {
     const card = await harness.say(line, 'admin')
-    expect(listLabels(card), line).toMatch(/quorum|votes/i)
-    expect(listLabels(forPeople(card)), line).not.toMatch(/quorum|votes/i)
+    expect(card.error, line).toBeUndefined()
+    expect(listLabels(card), line).not.toMatch(/quorum|votes/i)
   }
 })

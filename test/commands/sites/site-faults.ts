@@ -5,7 +5,7 @@
  * advice that doesn't apply to the site, such as talk of quorum on a single host.
  */
 import type { Language } from '../../../src/core/language.ts'
-import { forPeople, type Message } from '../../../src/core/message.ts'
+import type { Message } from '../../../src/core/message.ts'
 import type { Tried } from '../../proof/scenario.ts'
 import { SuggestionWalk, textsOf } from '../dead-ends.ts'
 import { listSiteLines, namesByScenario, openSmallSite, type SiteName, smallSites } from './small-sites.ts'
@@ -68,11 +68,10 @@ function findIrrelevantTexts(
 ): string[] {
   if (referenceLine.test(line) || askedBy.test(line)) return []
 
-  const shown = forPeople(card)
   // For `help`, only check which commands it offers. Their summaries and the topics are the same on every site.
   if (line === 'help')
-    return shown.actions!.flatMap((button) => (words.test(button.line!) ? `help: ${button.line}` : []))
+    return card.actions!.flatMap((button) => (words.test(button.line!) ? `help: ${button.line}` : []))
 
-  const texts = [...textsOf(shown), ...(shown.actions ?? []).flatMap((action) => action.line ?? [])]
+  const texts = [...textsOf(card), ...(card.actions ?? []).flatMap((action) => action.line ?? [])]
   return texts.filter((text) => words.test(text)).map((text) => `${line} says: ${text}`)
 }

@@ -26,7 +26,7 @@ describe('a restore test', () => {
     expect(outcome?.warnings).toHaveLength(1)
     expect(await lastTest()).toMatchObject({ level: 'started', reason: 'agent-silent' })
     expect(await showTest()).toMatchObject({ tone: 'warning' })
-    expect((await harness.say('backup list')).table?.rows[0]?.at(-1)).toMatch(/^started, the agent did not answer/)
+    expect((await harness.say('backup list')).table?.rows[0]?.[3]).toMatch(/^started, the agent did not answer/)
     expect((await harness.say('backup test list')).title).toContain(': 0 of')
     expect((await harness.say('backup test export')).files?.[0]?.text.split('\n')[1]).toContain(
       ',started,agent-silent,',

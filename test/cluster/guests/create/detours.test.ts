@@ -71,7 +71,7 @@ test('a container that Quorum is cloning can be cloned again, but not one that s
   const site = await openSite('cluster')
   site.addVm({ vmid: 300, name: 'wiki', keys: { rootfs: 'local-lvm:vm-300-disk-0,size=1G' } }).lock = 'disk'
   const clone = () => site.harness.say('ct clone wiki copy --explain')
-  expect((await clone()).error?.code).toBe('guest-locked')
+  expect((await clone()).error?.code).toBe('container-locked')
 
   const job = { worker: 'vm-clone', payload: { source: 300 }, state: 'running', subjects: { changes: [], uses: [] } }
   site.harness.services.work.listCurrent = async () => [job as never]
