@@ -8,6 +8,7 @@
  */
 
 import { hkdfSync } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
@@ -31,6 +32,7 @@ import type { RunningSim } from '../../simulator/sim.ts'
 import { openWriters } from '../clusters.ts'
 import { localMembership } from '../membership.ts'
 import { createRuntime, type Runtime } from '../runtime.ts'
+import { migrateStore } from '../store.ts'
 import { runWorker } from '../worker/worker.ts'
 
 /** The bot whose process runs the students' clusters. */
@@ -78,18 +80,25 @@ export async function startInstallation(options: Options): Promise<StudentInstal
 
   const dataDir = practiceFolder(host, record.clusterId)
   const caPath = join(dataDir, 'pve-root-ca.pem')
+  const hasRunBefore = existsSync(dataDir)
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   await writeFile(caPath, sim.ca)
 
   const config = buildConfig(options, caPath)
   const environment = { ...host.environment, dataDir, labControl: sim.control }
-  const runtime = createStudentRuntime(options, config, environment)
+  const key = Buffer.from(hkdfSync('sha256', host.key, record.clusterId, 'quorum student v1', 32))
+  const runtime = createStudentRuntime(options, { config, environment, key })
 
-  const parts = { config, environment, writers: openWriters(runtime), secrets: practiceSecrets(outbox) }
-  const worker = await runWorker(runtime, { ...parts, root: true, lab: true, isAlone: true }).catch(async (error) => {
+  async function closeAndThrow(error: unknown): Promise<never> {
     await runtime.close()
     throw error
-  })
+  }
+
+  // The host's migration doesn't reach this prefix. Skip a new cluster, since the search scans all of Redis.
+  if (hasRunBefore) await migrateStore(runtime, { key, dataDir }).catch(closeAndThrow)
+
+  const parts = { config, environment, writers: openWriters(runtime), secrets: practiceSecrets(outbox) }
+  const worker = await runWorker(runtime, { ...parts, root: true, lab: true, isAlone: true }).catch(closeAndThrow)
   paceDrills(worker.jobServices.drills, sim)
 
   // Use the host's hash function, because that is how the chats find the card that replies to an event. Modify the
@@ -112,8 +121,7 @@ export async function startInstallation(options: Options): Promise<StudentInstal
 
 function createStudentRuntime(
   { host, record, sim, outbox }: Options,
-  config: Config,
-  environment: Environment,
+  { config, environment, key }: { config: Config; environment: Environment; key: Buffer },
 ): Runtime {
   const { catalogue, queueRedis, requestRedis } = host.runtime
 
@@ -124,7 +132,6 @@ function createStudentRuntime(
   // Only log errors. Students break their clusters on purpose, so warnings would flood the real installation's log.
   const log = host.runtime.log.child({ student: record.identity }, { level: 'error' })
 
-  const key = Buffer.from(hkdfSync('sha256', host.key, record.clusterId, 'quorum student v1', 32))
   const labTime = (): number => Math.round(sim.cluster.clock.now() * 1000)
 
   const runtime = createRuntime(

@@ -164,6 +164,20 @@ test('progress, clusters and a running job survive a restart; a damaged cluster 
   await ana.card(({ message }) => message.title === 'No se pudo leer tu clúster guardado')
 })
 
+test("a student's stored jobs and incidents are migrated when their cluster comes back", async () => {
+  const redis = course.testRedis.connection()
+  const prefix = `quorum-student-${course.bot().registry!.seatOf('web:luis')!.record.clusterId}`
+  // Format 4 had no list of the clusters with incidents, and a student's data had no format mark.
+  await course.restart({}, async () => {
+    await redis.del(`${prefix}:format`, `${prefix}:incidents:clusters`)
+    await redis.sadd(`${prefix}:incidents:live:stored`, 'i-1')
+  })
+
+  expect(text(await luis.say('job list'))).toContain('kept')
+  expect(await redis.smembers(`${prefix}:incidents:clusters`)).toContain('stored')
+  expect(text(await luis.say('audit list'))).not.toMatch(/migra/i)
+})
+
 test('an unused cluster stops and comes back with the next line, also with a second bot process', async () => {
   const before = await luis.sim()
   await course.bot().registry!.maintain(Date.now() + 31 * 60_000)
