@@ -12,6 +12,7 @@ import type { Language } from '../../core/language.ts'
 import type { Lesson, LessonTask } from '../../features/course/lesson.ts'
 import { arrangeCourse, readOwnLessons } from '../../features/course/lessons/lesson-folder.ts'
 import {
+  type CommandTrial,
   type LessonFault,
   listOncePerPlace,
   type StartTrial,
@@ -21,6 +22,8 @@ import { listStartingSteps, toStartingState } from '../../features/course/lesson
 import { checkGoal } from '../../features/course/run-check.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import { createProxmox } from '../../proxmox/client.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
+import { readArguments } from '../../syntax/parse.ts'
 import { loadCatalogue, type Runtime } from '../runtime.ts'
 
 export type FileFault = LessonFault & { file: string }
@@ -90,7 +93,7 @@ async function tryStarts(trials: readonly StartTrial[]): Promise<LessonFault[]> 
  */
 async function findWarnings({ commands, challenges }: Trials): Promise<LessonFault[]> {
   const catalogue = await loadCatalogue()
-  const warnings = commands.filter(({ line }) => !tryReadLine(line, catalogue)).map((trial) => trial.faultIfUnknown)
+  const warnings = commands.flatMap((trial) => findCommandFault(trial, catalogue) ?? [])
 
   for (const { task, faultIfMet } of challenges) {
     if (!(await isMetAtStart(task))) continue
@@ -98,6 +101,16 @@ async function findWarnings({ commands, challenges }: Trials): Promise<LessonFau
     break
   }
   return listOncePerPlace(warnings)
+}
+
+/** Checks only the names of the command and its arguments, because a lesson may leave values for the student to fill. */
+function findCommandFault(trial: CommandTrial, catalogue: Catalogue): LessonFault | undefined {
+  const read = tryReadLine(trial.line, catalogue)
+  if (!read) return trial.faultIfUnknown
+
+  const { faults } = readArguments(read.rest, read.entry.command)
+  const unknown = faults.find(({ code }) => code === 'unknown-argument' || code === 'unknown-argument-near')
+  return unknown && trial.describeUnknownArgument(String(unknown.values.given))
 }
 
 /**

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { loadLessons } from '../../../src/app/classroom/load-lessons.ts'
+import { describeFileFault, loadLessons } from '../../../src/app/classroom/load-lessons.ts'
 import { builtInFolder } from '../../../src/features/course/lessons/lesson-folder.ts'
 import { call } from '../../../src/features/course/starting-steps.ts'
 import { program } from '../../fixtures/test-installation.ts'
@@ -107,6 +107,19 @@ test('a command that does not exist and a challenge that is met from its start a
   ])
   expect(stdout).toContain('14. A way back')
   expect(code).toBe(1)
+})
+
+test.each([
+  ['vm stop tag:lab limit:1', 'limit'],
+  ['vm detener etiqueta:lab límite:1', 'límite'],
+])('the argument that %s does not take is named', async (line, argument) => {
+  const own = mkdtempSync(join(folder, 'own-'))
+  const english = readFileSync('examples/lessons/snapshots.yaml', 'utf8')
+  writeFileSync(join(own, 'a.yaml'), english.replace('vm snapshots web1', line))
+
+  expect((await loadLessons(own)).warnings.map((fault) => describeFileFault(fault, 'en'))).toEqual([
+    expect.stringContaining(`steps[1] uses ${argument}, which the command does not take: ${line}.`),
+  ])
 })
 
 test('a student passes a lesson in Spanish alone and its challenge, whatever the other files', async () => {

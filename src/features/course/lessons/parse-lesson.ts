@@ -58,6 +58,7 @@ export interface ChallengeTrial {
 export interface CommandTrial {
   line: string
   faultIfUnknown: LessonFault
+  describeUnknownArgument(argument: string): LessonFault
 }
 
 export interface Trials {
@@ -177,6 +178,8 @@ class LessonValidator {
     return listNamedCommands(data, dataPath).map(({ line, path }) => ({
       line,
       faultIfUnknown: this.#locate(path, describeLessonFault('unknown-command', { line })),
+      describeUnknownArgument: (argument) =>
+        this.#locate(path, describeLessonFault('unknown-argument', { line, argument })),
     }))
   }
 

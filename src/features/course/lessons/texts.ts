@@ -22,6 +22,8 @@ const en = {
   'start-refused': 'cannot be set up. Proxmox says: {reason}',
   'met-at-start': 'are all met before the student does anything{draw}. Change the start, or ask for more',
   'unknown-command': 'names a command that does not exist: {line}. `/pve help` lists the commands',
+  'unknown-argument':
+    'uses {argument}, which the command does not take: {line}. `/pve help COMMAND` lists its arguments',
   'same-name': 'the file has the same name as {file}, apart from its number: rename one',
   'too-many-lessons': 'the course is full: the limit is {limit} lessons',
   'no-folder': 'the folder cannot be read: check its path and permissions',
@@ -53,6 +55,7 @@ export const lessonFaultTexts = defineTexts({
     'met-at-start':
       'ya se cumplen antes de que el estudiante haga algo{draw}. Cambia el estado inicial o pide algo más',
     'unknown-command': 'nombra un comando que no existe: {line}. `/pve ayuda` muestra los comandos',
+    'unknown-argument': 'usa {argument}, que el comando no acepta: {line}. `/pve ayuda COMANDO` muestra sus argumentos',
     'same-name': 'el archivo se llama igual que {file}, salvo por su número: cambia el nombre de uno',
     'too-many-lessons': 'el curso está lleno: el límite es de {limit} lecciones',
     'no-folder': 'no se puede leer la carpeta: revisa su ruta y sus permisos',
