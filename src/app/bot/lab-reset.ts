@@ -5,7 +5,7 @@
  * We delete every Redis key that isn't in `keptKeys`, so features don't need their own reset code. The lab kills its
  * worker before this runs and starts a new one afterwards. The bot keeps running, so the chat stays open.
  */
-import type { Message } from '../../core/message.ts'
+import { asksBack, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { scanKeys } from '../../engine/store/scan.ts'
 import type { ProcessContext } from '../features/types.ts'
@@ -62,7 +62,8 @@ async function closeOpenCards({ queueRedis, prefix, cards, outbox }: Runtime): P
     if (!card || card.student !== undefined || card.message.event) continue
 
     const { state, title, actions = [] } = card.message
-    const isOpen = openStates.includes(state) || actions.some(({ id }) => id === 'confirm')
+    const isUnderWay = openStates.includes(state) && !asksBack(card.message)
+    const isOpen = isUnderWay || actions.some(({ id }) => id === 'confirm')
     if (!isOpen) continue
 
     // Drop the card's offer and the fields that track its delivery. Of its message, keep only the title.

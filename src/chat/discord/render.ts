@@ -132,7 +132,9 @@ export function renderShort(
   to: string | undefined,
   { simulated }: CardStyle,
 ): Rendered {
-  const { title, error, text } = message
+  const { title, error } = message
+  // An offer's first paragraph names the command. The others describe its plan, which is for the asker alone.
+  const text = to !== undefined && asksBack(message) ? message.text?.split('\n\n')[0] : message.text
   const mention = to === undefined ? '' : `<@${to}> `
   const lines = [`${mention}${iconOf(message)} ${escaped(title, 200)}`]
   for (const sentence of [error?.says, error?.hint ?? text]) {
@@ -161,7 +163,8 @@ export function renderShort(
 export function keepsButtonsWhenShort(message: Message, to?: string): boolean {
   // With `to`, the short form shows no values, so it only has "all" of them if there are none.
   const hasAllValues = plainValues(message).join('\n').length <= (to === undefined ? limits.plainValues : 0)
-  if (asksBack(message)) return hasAllValues
+  const confirmsPlan = message.actions?.some(({ id }) => id === 'confirm')
+  if (asksBack(message) && !confirmsPlan) return hasAllValues
   if (to !== undefined) return message.error?.code === 'not-allowed'
 
   const hasWholeText = (message.text ?? '').length <= limits.shortSentence

@@ -17,6 +17,7 @@ import { messageLink, Routes } from 'discord.js'
 import { isAnswer } from '../../core/cards/card-keys.ts'
 import { pushTitleOf } from '../../core/cards/push.ts'
 import { isTransientState } from '../../core/cards/sending.ts'
+import { asksBack } from '../../core/message.ts'
 import {
   type FindRequester,
   findWaitingPerson,
@@ -341,9 +342,9 @@ function toPost(card: ShownCard, drawings: Post['drawings'], { isRetry, replaced
   return { card, drawings, isRetry, nonce: hash.digest('base64url').slice(0, maxNonceLength) }
 }
 
-/** Returns whether a private card may go to the channel if we have no token. Only errors and offers may. */
+/** Returns whether a private card may go to the channel if we have no token. Only errors, offers and questions may. */
 const mayBePublic = ({ message, offer, isConfidential }: ShownCard): boolean =>
-  !isConfidential && (message.error !== undefined || offer !== undefined)
+  !isConfidential && (message.error !== undefined || offer !== undefined || asksBack(message))
 const needsOtherPlace = (result: SendResult): boolean => result.kind === 'rejected' && result.isPlaceClosed === true
 const toPerson = (post: Post, user: string): Post => ({ ...post, card: { ...post.card, target: `discord:${user}` } })
 const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined => userIdOn('discord', onlyTo)

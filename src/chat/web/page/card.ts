@@ -86,14 +86,14 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   // If the title would only repeat the user's message, show the error there instead.
   const message = isEcho ? withErrorAsTitle(dedupedMessage) : dedupedMessage
   const appearance = appearanceOf(message)
-  // A card that asks "did you mean…?" has the state `refused`, but we present it as a question.
+  // An offer looks like any other answer, because the user is free to ignore it.
   const isOffer = appearance === 'offer'
-  const state = strings.states[isOffer ? 'info' : message.state]
+  const state = isOffer ? 'info' : message.state
   return html`<article class="card state-${appearance}" data-id=${listed.id} data-revision=${listed.revision} data-lesson=${message.lesson}>
     <header class="card-head">
       <${Icon} name=${isOffer ? 'unknown' : appearance} />
       <h2>${message.title}</h2>
-      <span class="aside"><span class=${labelledStates.has(message.state) ? 'state' : 'unseen'}>${state}</span><${Time} listed=${listed} /></span>
+      <span class="aside"><span class=${labelledStates.has(state) ? 'state' : 'unseen'}>${strings.states[state]}</span><${Time} listed=${listed} /></span>
     </header>
     ${listed.onlyTo && html`<p class="marks">${strings.onlyYou}</p>`}
     <${CardBody} message=${message} />

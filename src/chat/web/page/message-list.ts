@@ -11,6 +11,7 @@
  */
 import type { RefObject, VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { asksBack } from '../../../core/message.ts'
 import { Thread } from './card.ts'
 import { type Answers, listMessages, useAnswers } from './hooks/use-answers.ts'
 import { html } from './html.ts'
@@ -137,7 +138,7 @@ function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLEleme
   const [question, setQuestion] = useState<HTMLElement>()
   const newest = threads
     .flatMap(listMessages)
-    .findLast(({ message }) => message.state === 'waiting' && message.actions?.length)
+    .findLast(({ message }) => message.state === 'waiting' && !asksBack(message) && message.actions?.length)
 
   useEffect(() => {
     const card = newest && box.current?.querySelector<HTMLElement>(`[data-id="${newest.id}"]`)

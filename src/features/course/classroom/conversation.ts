@@ -15,7 +15,7 @@ import type { Identity } from '../../../core/roles.ts'
 import type { TypedLine } from '../../../orders/events.ts'
 
 /** Who typed a message, and where. */
-export type LineOrigin = Pick<TypedLine, 'identity' | 'target' | 'thread' | 'isDirect'>
+export type LineOrigin = Pick<TypedLine, 'identity' | 'target' | 'thread'>
 
 const webPrefix = 'web:learn.'
 
@@ -40,8 +40,8 @@ export function courseChannelOf(identity: Identity): string {
 
 export const isCourseChannel = (target: Target): boolean => target.startsWith(webPrefix)
 
-export function isInOwnConversation({ identity, target, isDirect = false }: LineOrigin): boolean {
+export function isInOwnConversation({ identity, target }: LineOrigin): boolean {
   if (target === conversationOf(identity)) return true
   // In the web chat the course has its own channel, so direct messages are always about the real clusters.
-  return !identity.startsWith('web:') && (isDirect || isDirectMessage({ identity, target }))
+  return !identity.startsWith('web:') && isDirectMessage({ identity, target })
 }

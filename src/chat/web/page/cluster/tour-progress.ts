@@ -5,7 +5,7 @@
  * survives a reload, accepts a command that was typed instead of clicked, and starts over after a lab reset. For
  * example, the message `/pve ha add web1 group:web` followed by a successful card completes that step.
  */
-import type { Message } from '../../../../core/message.ts'
+import { asksBack, type Message } from '../../../../core/message.ts'
 import type { ChatMessage, Lab } from '../wire.ts'
 import { stepsByScenario, type TourStep, testedNode } from './tour-steps.ts'
 
@@ -70,7 +70,8 @@ const evaluatorsByKind: Record<TourStep['kind'], (step: TourStep, messages: Chat
   job(step, messages) {
     // Also look for the cards, because a command in a pasted block has a card but no user message of its own.
     const isCardForStep = ({ message }: ChatMessage): boolean => isCommandOf(step, message.request?.line ?? '')
-    const isAnswer = (later: ChatMessage): boolean => isCardForStep(later) || later.message.state === 'refused'
+    const isAnswer = (later: ChatMessage): boolean =>
+      isCardForStep(later) || later.message.state === 'refused' || asksBack(later.message)
 
     // Get the state of each attempt from the first reply to it. One success is enough, and otherwise the last one
     // counts.
@@ -97,7 +98,9 @@ const evaluatorsByKind: Record<TourStep['kind'], (step: TourStep, messages: Chat
   },
 }
 
-const isInProgress = ({ state }: Message): boolean => state === 'queued' || state === 'running' || state === 'waiting'
+/** An offer that the user has ignored stays `waiting`, although nothing is under way. */
+const isInProgress = (card: Message): boolean =>
+  ['queued', 'running', 'waiting'].includes(card.state) && !asksBack(card)
 
 /** Maps the bot's reply to a step state. If there is no reply yet, the command counts as running. */
 function stateFromReply(card: Message | undefined): StepState {

@@ -32,9 +32,12 @@ export function useClicks(listed: ChatMessage, replies: number): Clicks {
     setSent({ moment, ids: [...sentIds, actionId] })
     const plan = listed.message.actions?.find(({ id }) => id === actionId)?.plan
     const clickError = await act({ messageId: listed.id, actionId, plan, values })
-    // Re-enable the buttons after an error, and after a course command. Those are answered further down in the channel,
-    // so their card never gets a reply.
-    if (!clickError && !/^run\.(?:learn|aprender|class)\./.test(actionId)) return
+    // A course command is answered further down in the channel, so its card never gets a reply.
+    const isCourseCommand = /^run\.(?:learn|aprender|class)\./.test(actionId)
+    // A form that is rejected for the same reason again isn't edited, and gets no reply either.
+    const mayStayUnchanged = actionId === 'form.submit' && listed.message.error !== undefined
+    if (!clickError && !isCourseCommand && !mayStayUnchanged) return
+
     setFault(clickError)
     setSent({ moment, ids: sentIds })
   }
