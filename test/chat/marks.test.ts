@@ -21,9 +21,8 @@ const fields: Message['fields'] = [
   { name: 'Memory', value: '62 %', percent: 62 },
 ]
 const table = tableOf(
-  ['VMID', 'Name', 'State', 'CPU'],
-  [['100', 'web1', { text: 'stopped', tone: 'off' }, { text: '0 %', percent: 0 }]],
-  ['Name', 'State'],
+  ['Name', 'State', 'VMID', 'CPU'],
+  [['web1', { text: 'stopped', tone: 'off' }, '100', { text: '0 %', percent: 0 }]],
 )
 const request = { by: 'Ana <@U1>', line: 'note i-1 `x` <!channel>' }
 

@@ -38,10 +38,10 @@ const words = {
  * name.
  */
 const walks = [
-  { chat: 'web', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 19 },
   { chat: 'Slack', language: 'en', team: 'two admins', images: 'on the NAS', clicks: 22 },
-  { chat: 'Discord', language: 'es', team: 'one admin', images: 'none', clicks: 24 },
   ...inWholeRun(
+    { chat: 'web', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 19 },
+    { chat: 'Discord', language: 'es', team: 'one admin', images: 'none', clicks: 24 },
     { chat: 'web', language: 'en', team: 'two admins', images: 'on the NAS', clicks: 22 },
     { chat: 'Slack', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 22 },
     { chat: 'Discord', language: 'en', team: 'two admins', images: 'none', clicks: 24 },

@@ -14,10 +14,8 @@ const chats = {
 }
 
 describe.for([
-  ['Slack', 'en'],
-  ['Discord', 'en'],
   ['Discord in one row', 'es'],
-  ...inWholeRun(['Slack', 'es'], ['Discord', 'es'], ['Discord in one row', 'en']),
+  ...inWholeRun(['Slack', 'en'], ['Discord', 'en'], ['Slack', 'es'], ['Discord', 'es'], ['Discord in one row', 'en']),
 ] as const)('%s, %s', ([name, language]) => {
   async function openLab(scenario: string, { onTestFinished }: TestContext): Promise<Phone> {
     const { open, lineBreak } = chats[name]

@@ -4,7 +4,7 @@ import { parsePlace as parseDiscordPlace } from '../../src/chat/discord/place.ts
 import * as discord from '../../src/chat/discord/sender.ts'
 import { parsePlace as parseSlackPlace } from '../../src/chat/slack/place.ts'
 import * as slack from '../../src/chat/slack/sender.ts'
-import { type Message, offerCode, questionCode } from '../../src/core/message.ts'
+import type { Message } from '../../src/core/message.ts'
 
 function buildCards(target: string, onlyTo: string) {
   const card = (message: Partial<Message>, rest: Partial<ShownCard> = {}): ShownCard => ({
@@ -27,9 +27,9 @@ function buildCards(target: string, onlyTo: string) {
     'private answer': card({}, { onlyTo }),
     refusal: card(refused('not-allowed'), { onlyTo }),
     'confidential refusal': card(refused('not-allowed'), { onlyTo, isConfidential: true }),
-    'confidential offer': card(refused(offerCode), { onlyTo, offer, isConfidential: true }),
-    question: card(refused(questionCode), { onlyTo }),
-    offer: card(refused(offerCode), { onlyTo, offer }),
+    'confidential offer': card({ state: 'waiting', kind: 'offer' }, { onlyTo, offer, isConfidential: true }),
+    question: card({ state: 'waiting', kind: 'question' }, { onlyTo }),
+    offer: card({ state: 'waiting', kind: 'offer' }, { onlyTo, offer }),
     'closed offer': card({}, { onlyTo, offer }),
   }
 }

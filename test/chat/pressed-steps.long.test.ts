@@ -1,13 +1,16 @@
 /** In every chat, a card stops offering a step once that step has been taken. */
 import { expect, test } from 'vitest'
 import { startLocalLab } from '../app/lab/local-lab.ts'
+import { inWholeRun } from '../sample.ts'
 import { until } from '../until.ts'
 import { type Button, openDiscordPhone, openSlackPhone, openWebPhone } from './phones.ts'
 import { hasBrowser } from './web/browser.ts'
 
 const phones = { Slack: openSlackPhone, Discord: openDiscordPhone, web: openWebPhone }
 
-test.for(['Slack', 'Discord', 'web'] as const)('%s: a step that is taken loses its button', async (chat, context) => {
+const chats = ['Slack', ...inWholeRun('Discord', 'web')] as const
+
+test.for(chats)('%s: a step that is taken loses its button', async (chat, context) => {
   context.skip(chat === 'web' && !hasBrowser)
   const phone = await phones[chat]()
   context.onTestFinished(() => phone.close())

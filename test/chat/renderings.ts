@@ -214,7 +214,6 @@ export const worst: Readonly<Record<string, Message>> = {
       many(200, () =>
         many(25, () => ({ text: 'x', tone: 'good', percent: 50, short: timestampMarkup(at, guayaquil) })),
       ),
-      ['24'],
     ),
   },
   nothing: { title: '', state: 'info', text: '', fields: [], log: [], table: { columns: [], rows: [] }, actions: [] },

@@ -270,8 +270,9 @@ test('an approval whose edit is refused keeps its buttons, or is posted again if
 describe('an offer', () => {
   const offer: Message = {
     title: 'Stop web1?',
-    state: 'refused',
-    error: { code: 'unknown-command-near', says: 'Nothing has run.', hint: 'vm stop web1' },
+    state: 'waiting',
+    kind: 'offer',
+    text: 'Nothing has run. `vm stop web1`',
     fields: [{ name: 'Warning', value: 'Unsaved data is lost', tone: 'warning' }],
     actions: [
       { id: 'confirm', label: 'Confirm' },

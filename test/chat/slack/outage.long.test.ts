@@ -4,12 +4,13 @@ import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { isWholeRun } from '../../sample.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { chatOf, read, workspace } from './installation.ts'
 
 /** Waits for Slack pass this much faster, so that ten minutes are three seconds. */
 const tempo = 200
-const jobs = 30
+const jobs = isWholeRun ? 30 : 6
 const incidents = 4
 const closers: (() => Promise<unknown>)[] = []
 let installation: TestInstallation

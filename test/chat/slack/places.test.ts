@@ -4,7 +4,7 @@ import { clickOn, type ShownCard } from '../../../src/chat/cards.ts'
 import { RateLimiter } from '../../../src/chat/slack/pace.ts'
 import { ResponseUrls } from '../../../src/chat/slack/response-urls.ts'
 import { Gone } from '../../../src/core/cards/sending.ts'
-import { type Message, offerCode } from '../../../src/core/message.ts'
+import type { Message } from '../../../src/core/message.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { read, workspace } from './installation.ts'
 import { openSender } from './open-sender.ts'
@@ -253,7 +253,7 @@ describe('a private card', () => {
   })
 
   test('that offers a plan is an ordinary message in the direct messages, and after a mention', async () => {
-    const question: Partial<Message> = { state: 'refused', error: { code: offerCode, says: 'This?', hint: '' } }
+    const question: Partial<Message> = { state: 'waiting', kind: 'offer', text: 'This?' }
     const direct = newCard(await slack.dm('luis'))
     const mentioned = newCard()
     mentioned.clients.responses.keep(mentioned.key, undefined, slack.users.luis!)

@@ -351,17 +351,16 @@ export const samples = {
       { name: 'CPU', value: '12 %', percent: 12 },
     ],
     table: tableOf(
-      ['Job', 'Name', 'Status', 'Memory'],
+      ['Name', 'Status', 'Job', 'Memory'],
       [
         [
-          { text: 'j-0123456789abcdef', short: 'j-0123' },
           'web1',
           { text: 'running', tone: 'good' },
+          { text: 'j-0123456789abcdef', short: 'j-0123' },
           { text: '96 %', percent: 96 },
         ],
-        ['', 'db1', { text: 'error', tone: 'bad' }, ''],
+        ['db1', { text: 'error', tone: 'bad' }, '', ''],
       ],
-      ['Name', 'Status'],
     ),
   },
   spanish: {

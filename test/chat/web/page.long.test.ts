@@ -6,6 +6,7 @@ import { groupIntoThreads, merge } from '../../../src/chat/web/page/timeline.ts'
 import { commandButton, type Message } from '../../../src/core/message.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { barriers } from '../../fixtures/readable.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { hasBrowser, pasteAndSend, startBrowser } from './browser.ts'
 import { isInView, listBrokenValues, listFilledButtons } from './measure.ts'
 import { demoLab, hostile, PageFixture, samples } from './page-fixture.ts'
@@ -139,6 +140,9 @@ test.each<{ rule: string; posted: Posted[]; shown: string[][] }>([
   expect(threads.map(({ card, replies }) => [card, ...replies].map(({ id }) => id))).toEqual(shown)
 })
 
+/** Tests a detail of the layout or of the lab's picture, which only a whole run checks. */
+const testDetail = test.runIf(isWholeRun)
+
 describe.skipIf(!hasBrowser)('in a browser', () => {
   let browser: Browser
   let fixture: PageFixture
@@ -232,7 +236,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(() => danger.isEnabled()).toBe(true)
   })
 
-  test('the successor of a clicked card gets the focus, and is shown from its beginning', async () => {
+  testDetail('the successor of a clicked card gets the focus, and is shown from its beginning', async () => {
     for (let i = 0; i < 30; i++) fixture.say({ title: `message ${i}`, state: 'info' })
     const page = await open()
     // Safari does not keep the position when something above it goes.
@@ -252,7 +256,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await page.locator('#aloud').textContent()).toContain('Tall')
   })
 
-  test.each([390, 1280])('at %i px each answer in a chain of buttons comes into view', async (width) => {
+  test.each([390, ...inWholeRun(1280)])('at %i px each answer in a chain of buttons comes into view', async (width) => {
     const actions = [commandButton('vm list', 'Next')]
     const result = (lines: number): Message => ({ title: 'Done', state: 'ok', text: 'line\n'.repeat(lines), actions })
     const thread = fixture.say(result(30))
@@ -273,27 +277,30 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     }
   })
 
-  test.each(['channel', 'thread'])('in a %s, a sent line and its tall answer come into view', async (place) => {
-    const actions = [commandButton('vm start mail1', 'Start mail1')]
-    const incident = fixture.say({ title: 'Node pve1 offline', state: 'failed', actions })
-    const within = place === 'thread' ? { thread: incident } : {}
-    for (let i = 0; i < 60; i++) fixture.say({ title: `message ${i}`, state: 'info', ...within })
-    const page = await open({ viewport: { width: 390, height: 844 } })
-    if (place === 'thread') await page.getByRole('link', { name: 'Show all 60 replies' }).click()
-    await page.getByText('message 0').waitFor()
-    await page.locator('.messages').evaluate((box) => box.scrollTo(0, 0))
-    await page.getByRole('button', { name: 'Newest messages' }).waitFor()
-    await page.getByRole('button', { name: 'Start mail1' }).click()
+  test.each(['channel', ...inWholeRun('thread')])(
+    'in a %s, a sent line and its tall answer come into view',
+    async (place) => {
+      const actions = [commandButton('vm start mail1', 'Start mail1')]
+      const incident = fixture.say({ title: 'Node pve1 offline', state: 'failed', actions })
+      const within = place === 'thread' ? { thread: incident } : {}
+      for (let i = 0; i < 60; i++) fixture.say({ title: `message ${i}`, state: 'info', ...within })
+      const page = await open({ viewport: { width: 390, height: 844 } })
+      if (place === 'thread') await page.getByRole('link', { name: 'Show all 60 replies' }).click()
+      await page.getByText('message 0').waitFor()
+      await page.locator('.messages').evaluate((box) => box.scrollTo(0, 0))
+      await page.getByRole('button', { name: 'Newest messages' }).waitFor()
+      await page.getByRole('button', { name: 'Start mail1' }).click()
 
-    await entry(page).fill('what is down?')
-    await entry(page).press('Enter')
-    const line = page.locator('.said', { hasText: 'what is down?' })
-    await expect.poll(() => isInView(line)).toBe(true)
+      await entry(page).fill('what is down?')
+      await entry(page).press('Enter')
+      const line = page.locator('.said', { hasText: 'what is down?' })
+      await expect.poll(() => isInView(line)).toBe(true)
 
-    const answer = card(page, fixture.say({ title: 'Down', state: 'failed', text: 'line\n'.repeat(80), ...within }))
-    await expect.poll(() => isInView(answer.locator('h2'))).toBe(true)
-    expect(await isInView(line)).toBe(true)
-  })
+      const answer = card(page, fixture.say({ title: 'Down', state: 'failed', text: 'line\n'.repeat(80), ...within }))
+      await expect.poll(() => isInView(answer.locator('h2'))).toBe(true)
+      expect(await isInView(line)).toBe(true)
+    },
+  )
 
   test('only the newest step is filled, also if it is dangerous, and an old step is not while its job runs', async () => {
     const offer = (label: string): Message => ({
@@ -337,7 +344,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(listLabels).toEqual(['Join pve2', 'Status'])
   })
 
-  test('the tour is highlighted only while no card has a step', async () => {
+  testDetail('the tour is highlighted only while no card has a step', async () => {
     fixture.lab = { ...demoLab(), scenario: 'cluster' }
     const page = await open()
     await expect.poll(() => listFilledButtons(page)).toEqual(['Send this command'])
@@ -371,7 +378,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await posted('/api/actions').toEqual([{ user: 'operator', messageId: thread, actionId: 'approve' }])
   })
 
-  test('in a long thread on a phone, the header is whole and the form of a button comes into view', async () => {
+  testDetail('in a long thread on a phone, the header is whole and the form of a button comes into view', async () => {
     const thread = fixture.say({ ...samples.spanish, actions: [{ id: 'note', label: 'Note' }] })
     for (let i = 0; i < 40; i++) fixture.say({ title: `reply ${i}`, state: 'info', thread })
     const page = await open({ viewport: { width: 390, height: 844 } })
@@ -385,7 +392,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(() => isInView(form)).toBe(true)
   })
 
-  test('an acknowledged incident has another icon and colour, on its card and in the banner', async () => {
+  testDetail('an acknowledged incident has another icon and colour, on its card and in the banner', async () => {
     const incident: Message = { title: 'Node pve1 offline', state: 'failed', incidentState: 'open' }
     const id = fixture.say(incident, { id: 'i-1.web.general' })
     const page = await open()
@@ -399,7 +406,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await readColours()).not.toContain(alarm)
   })
 
-  test('no value breaks over three lines, at any width', async () => {
+  testDetail('no value breaks over three lines, at any width', async () => {
     const columns = ['Name', 'State', 'Node', 'VMID', 'CPU', 'Memory', 'Uptime', 'HA']
     const row = ['debian-12-template', 'running', 'pve1', '100', '1', '2 GiB', '2 d 23 h 54 min', 'started']
     const marks = columns.map((name) => (name === 'Memory' ? { percent: 62, short: '1.24 / 2 GiB' } : {}))
@@ -415,7 +422,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     }
   })
 
-  test('a host outside the cluster has neither votes nor quorum', async () => {
+  testDetail('a host outside the cluster has neither votes nor quorum', async () => {
     Object.assign(fixture.lab!.nodes[2]!, { votes: 0, quorate: true })
     const page = await open()
     expect(await page.locator('[data-node=pve3] .votes').textContent()).toBe('not in a cluster')
@@ -492,7 +499,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await posted('/api/messages').toEqual([{ user: 'admin', channel: 'general', text: '/vm create' }])
   })
 
-  test('history on the empty line, kept over a reload; Ctrl+K comes back to the line', async () => {
+  testDetail('history on the empty line, kept over a reload; Ctrl+K comes back to the line', async () => {
     const page = await open()
     for (const text of ['status', 'vm list']) {
       await entry(page).fill(text)
@@ -591,7 +598,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect((await card(page, ids[0]!).boundingBox())!.y).toBeGreaterThan(0)
   })
 
-  test('a refusal of several lines has only the first as its title', async () => {
+  testDetail('a refusal of several lines has only the first as its title', async () => {
     const page = await open()
     await entry(page).fill('drill run pve2')
     await entry(page).press('Enter')
@@ -645,7 +652,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await page.locator('.card').count()).toBe(3)
   })
 
-  test('after a restart of the lab an open page warns, drops the old cards and shows new answers', async () => {
+  testDetail('after a restart of the lab an open page warns, drops the old cards and shows new answers', async () => {
     for (const sample of [samples.queued, samples.done, samples.confirm]) fixture.say(sample)
     const page = await open()
     await fixture.pause()
@@ -702,7 +709,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await page.locator('.top h1').textContent()).toBe('#aula')
   })
 
-  test('a channel that somebody wrote in is there for everybody, and marked until it was opened', async () => {
+  testDetail('a channel that somebody wrote in is there for everybody, and marked until it was opened', async () => {
     const page = await open()
     const channel = (name: string) => page.getByRole('navigation', { name: 'Channels' }).getByRole('link', { name })
     await channel('general').waitFor()
@@ -742,7 +749,19 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await field('memory').getAttribute('aria-invalid')).toBe('true')
   })
 
-  test('a form begins with the fields that are not advanced, optional ones too', async () => {
+  test('a form that shows a fault can be sent again, although the same fault does not change its card', async () => {
+    const page = await open()
+    const error = { code: 'bad-argument', says: 'Too long.', hint: '', fields: { name: 'Too long.' } }
+    const fields = [{ name: 'name', label: 'Name', type: 'text', required: true, value: 'web1' } as const]
+    const id = fixture.say({ title: 'New VM', state: 'waiting', form: { id: 'f1', fields }, error })
+
+    for (const count of [1, 2]) {
+      await card(page, id).locator('[type=submit]').click()
+      await posted('/api/actions').toHaveLength(count)
+    }
+  })
+
+  testDetail('a form begins with the fields that are not advanced, optional ones too', async () => {
     const page = await open()
     const optional = (name: string) => ({ name, label: name, type: 'text' as const, required: false })
     const usual = ['iso', 'cores', 'memory', 'disk', 'node'].map(optional)
@@ -791,7 +810,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await marked.getByText('j-0123456789abcdef').waitFor()
   })
 
-  test('a table that loses its room stacks its rows with their headings, and a long button wraps', async () => {
+  testDetail('a table that loses its room stacks its rows with their headings, and a long button wraps', async () => {
     const label = `vm create name:web1 ${'iso:debian-12.iso cores:2 '.repeat(4)}`
     const id = fixture.say({ ...samples.table, actions: [{ id: 'retry', label }] })
     const page = await open({ viewport: { width: 1800, height: 900 } })
@@ -812,7 +831,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(Math.max(...rightEdges)).toBeLessThan(390)
   })
 
-  test('a time on the day of its card is shown without the date', async () => {
+  testDetail('a time on the day of its card is shown without the date', async () => {
     const page = await open()
     const text = `down since ${timestampMarkup(Date.now(), { language: 'en', tz: 'UTC' })}`
     const said = card(page, fixture.say({ title: 'Node pve2 offline', state: 'failed', text })).locator('.text')
@@ -833,7 +852,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(readFileSync(await saved.path(), 'utf8')).toBe(text)
   })
 
-  test('a guest travels to its new node, unless less motion is wanted', async () => {
+  testDetail('a guest travels to its new node, unless less motion is wanted', async () => {
     const move = async (options: Options) => {
       fixture.lab = demoLab()
       const page = await open(options)
@@ -854,7 +873,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await move({ reducedMotion: 'reduce' })).toBeUndefined()
   })
 
-  test('a guest asks for its card, by a click or by the keyboard, and a phone turns to the chat', async () => {
+  testDetail('a guest asks for its card, by a click or by the keyboard, and a phone turns to the chat', async () => {
     const page = await open({ viewport: { width: 390, height: 800 } })
     const clusterTab = page.getByRole('link', { name: 'Cluster' })
     const guest = page.locator('button[data-sid="vm:100"]')
@@ -868,7 +887,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await posted('/api/messages').toEqual(Array(2).fill({ user: 'admin', channel: 'general', text: 'vm show 100' }))
   })
 
-  test('the switch for the mains is there only with a UPS, and shows its state', async () => {
+  testDetail('the switch for the mains is there only with a UPS, and shows its state', async () => {
     const page = await open()
     await page.getByRole('button', { name: 'Reset lab' }).waitFor()
     expect(await page.getByText(/UPS/).count()).toBe(0)
@@ -909,7 +928,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await page.locator('.quorum .votes').textContent()).toBe('2 of 3 votes')
   })
 
-  test('without a lab there is no picture, and it is asked for once', async () => {
+  testDetail('without a lab there is no picture, and it is asked for once', async () => {
     fixture.lab = undefined
     const page = await open({ expects: /status of 404/ }, (fresh) => fresh.clock.install())
     await expect.poll(() => fixture.labLooks).toBe(1)
@@ -978,7 +997,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await list.evaluate((box) => box.scrollTop)).toBe(0)
   })
 
-  test('the chat follows a card that grows beyond the window, also if it shrinks for a moment', async () => {
+  testDetail('the chat follows a card that grows beyond the window, also if it shrinks for a moment', async () => {
     for (let i = 0; i < 30; i++) fixture.say({ title: `message ${i}`, state: 'info' })
     const id = fixture.say({ title: 'grows', state: 'warning', text: 'line\n'.repeat(10) })
     const page = await open()
@@ -999,40 +1018,43 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(pxToEnd).toBe(0)
   })
 
-  test.each([390, 1366])('at %i px a countdown leads the banner, and a resolved incident leaves it', async (width) => {
-    const lostNode = fixture.say({ ...samples.spanish, incidentState: 'open' }, { id: 'i-1.web.general' })
-    const powerCut: Message = {
-      title: 'Corte de energía: main está a punto de apagarse',
-      state: 'failed',
-      incident: 'i-2',
-      incidentState: 'acknowledged',
-      event: { kind: 'ups.on-battery', cluster: 'main' },
-      countdownEndsAt: new Date(Date.now() + 600_000).toISOString(),
-      actions: [{ id: 'cancel', label: 'Abortar', style: 'danger' }],
-    }
-    const cut = fixture.say(powerCut, { id: 'i-2.web.general' })
-    fixture.say(samples.table)
+  test.each([390, ...inWholeRun(1366)])(
+    'at %i px a countdown leads the banner, and a resolved incident leaves it',
+    async (width) => {
+      const lostNode = fixture.say({ ...samples.spanish, incidentState: 'open' }, { id: 'i-1.web.general' })
+      const powerCut: Message = {
+        title: 'Corte de energía: main está a punto de apagarse',
+        state: 'failed',
+        incident: 'i-2',
+        incidentState: 'acknowledged',
+        event: { kind: 'ups.on-battery', cluster: 'main' },
+        countdownEndsAt: new Date(Date.now() + 600_000).toISOString(),
+        actions: [{ id: 'cancel', label: 'Abortar', style: 'danger' }],
+      }
+      const cut = fixture.say(powerCut, { id: 'i-2.web.general' })
+      fixture.say(samples.table)
 
-    const page = await open({ viewport: { width, height: 768 } })
-    const banner = page.locator('.open-incidents')
-    const listTitles = () => banner.getByRole('link').allTextContents()
-    const readSeconds = async () => Number.parseInt(await banner.getByRole('timer').innerText(), 10)
-    await expect.poll(listTitles).toEqual([powerCut.title, samples.spanish.title])
-    await expect.poll(readSeconds).toBeLessThan(await readSeconds())
-    expect(await scrollsSideways(page)).toEqual([])
-    expect(await barriers(page)).toEqual([])
-    for (const row of await banner.getByRole('link').all()) expect((await row.boundingBox())!.height).toBeLessThan(40)
+      const page = await open({ viewport: { width, height: 768 } })
+      const banner = page.locator('.open-incidents')
+      const listTitles = () => banner.getByRole('link').allTextContents()
+      const readSeconds = async () => Number.parseInt(await banner.getByRole('timer').innerText(), 10)
+      await expect.poll(listTitles).toEqual([powerCut.title, samples.spanish.title])
+      await expect.poll(readSeconds).toBeLessThan(await readSeconds())
+      expect(await scrollsSideways(page)).toEqual([])
+      expect(await barriers(page)).toEqual([])
+      for (const row of await banner.getByRole('link').all()) expect((await row.boundingBox())!.height).toBeLessThan(40)
 
-    await banner.getByRole('button', { name: 'Abortar' }).click()
-    await posted('/api/actions').toEqual([{ user: 'admin', messageId: cut, actionId: 'cancel' }])
-    const error = { code: 'not-allowed', says: 'You need the role operator.', hint: '' }
-    fixture.say({ title: 'Abort', state: 'refused', error, thread: cut })
-    await banner.getByText(error.says).waitFor()
+      await banner.getByRole('button', { name: 'Abortar' }).click()
+      await posted('/api/actions').toEqual([{ user: 'admin', messageId: cut, actionId: 'cancel' }])
+      const error = { code: 'not-allowed', says: 'You need the role operator.', hint: '' }
+      fixture.say({ title: 'Abort', state: 'refused', error, thread: cut })
+      await banner.getByText(error.says).waitFor()
 
-    const actions = [commandButton('ha failback', 'Move 1 guest back')]
-    fixture.edit(lostNode, { ...samples.spanish, incidentState: 'resolved', actions })
-    await expect.poll(listTitles).toEqual([powerCut.title])
-  })
+      const actions = [commandButton('ha failback', 'Move 1 guest back')]
+      fixture.edit(lostNode, { ...samples.spanish, incidentState: 'resolved', actions })
+      await expect.poll(listTitles).toEqual([powerCut.title])
+    },
+  )
 
   test('a phone: nothing scrolls sideways, times are in its own zone; chat and cluster are two tabs', async () => {
     const cards = [samples.odd, samples.table, samples.form, samples.running, samples.spanish, samples.stale]
@@ -1081,7 +1103,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     }
   })
 
-  test('the theme that was chosen stays', async () => {
+  testDetail('the theme that was chosen stays', async () => {
     const page = await open({ colorScheme: 'light' })
     const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor)
     const light = await background()

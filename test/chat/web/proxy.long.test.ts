@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { findFreePort } from '../../fixtures/free-port.ts'
 import { ask } from '../../fixtures/http.ts'
 import { program, TestInstallation } from '../../fixtures/test-installation.ts'
+import { isWholeRun } from '../../sample.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 import { startNginx } from './nginx.ts'
 
@@ -33,6 +34,8 @@ const setups: Record<string, Setup> = {
     locations: (web, http) => ({ '/quorum': `${web}/`, '/quorum/secret': `${http}/secret` }),
   },
 }
+
+const triedSetups = isWholeRun ? Object.keys(setups) : ['below a path that the proxy removes']
 
 describe.skipIf(!hasBrowser)('behind nginx', () => {
   let installation: TestInstallation
@@ -70,63 +73,61 @@ describe.skipIf(!hasBrowser)('behind nginx', () => {
     await page.keyboard.press('Enter')
   }
 
-  test.for(Object.entries(setups))(
-    '%s, a person signs in, creates a VM and sees its card change',
-    async ([, setup]) => {
-      const { bot, address, link } = await start(setup)
-      const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1400, height: 900 } })
-      onTestFinished(() => context.close())
-      const page = await context.newPage()
-      const failures: string[] = []
-      page.on('pageerror', (error) => failures.push(error.message))
-      page.on('response', (response) => {
-        const isFailure = response.status() >= 400 && !response.url().endsWith('/favicon.ico')
-        if (isFailure) failures.push(`${response.status()} ${response.url()}`)
-      })
+  test.for(triedSetups)('%s, a person signs in, creates a VM and sees its card change', async (setupName) => {
+    const setup = setups[setupName]!
+    const { bot, address, link } = await start(setup)
+    const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1400, height: 900 } })
+    onTestFinished(() => context.close())
+    const page = await context.newPage()
+    const failures: string[] = []
+    page.on('pageerror', (error) => failures.push(error.message))
+    page.on('response', (response) => {
+      const isFailure = response.status() >= 400 && !response.url().endsWith('/favicon.ico')
+      if (isFailure) failures.push(`${response.status()} ${response.url()}`)
+    })
 
-      await page.goto(link)
-      await page.getByRole('button', { name: 'Sign in as ana' }).click()
-      await page.waitForURL(`${address}/#general`)
+    await page.goto(link)
+    await page.getByRole('button', { name: 'Sign in as ana' }).click()
+    await page.waitForURL(`${address}/#general`)
 
-      expect(await context.cookies()).toMatchObject([{ path: setup.path.replace(/\/$/, '') || '/' }])
+    expect(await context.cookies()).toMatchObject([{ path: setup.path.replace(/\/$/, '') || '/' }])
 
-      // The job cannot end while its first write is held, so the page has to get its result as an edit.
-      const { promise: released, resolve: release } = createGate()
-      installation.sim.cluster.intercept = (call, carryOut) =>
-        call.method === 'GET' ? carryOut() : released.then(carryOut)
-      const name = `proxied${count}`
-      await send(page, `vm create ${name}`)
-      await page.locator('.card.state-running', { hasText: name }).waitFor()
-      release()
-      await page.locator('.card.state-ok', { hasText: name }).waitFor()
-      expect(await page.locator('.card.state-running').count()).toBe(0)
+    // The job cannot end while its first write is held, so the page has to get its result as an edit.
+    const { promise: released, resolve: release } = createGate()
+    installation.sim.cluster.intercept = (call, carryOut) =>
+      call.method === 'GET' ? carryOut() : released.then(carryOut)
+    const name = `proxied${count}`
+    await send(page, `vm create ${name}`)
+    await page.locator('.card.state-running', { hasText: name }).waitFor()
+    release()
+    await page.locator('.card.state-ok', { hasText: name }).waitFor()
+    expect(await page.locator('.card.state-running').count()).toBe(0)
 
-      await page.locator('.guest', { hasText: name }).first().waitFor()
-      const imageWidths = await page
-        .locator('img')
-        .evaluateAll((images) => images.map((image) => (image as HTMLImageElement).naturalWidth))
-      expect(imageWidths).not.toContain(0)
-      expect(failures).toEqual([])
+    await page.locator('.guest', { hasText: name }).first().waitFor()
+    const imageWidths = await page
+      .locator('img')
+      .evaluateAll((images) => images.map((image) => (image as HTMLImageElement).naturalWidth))
+    expect(imageWidths).not.toContain(0)
+    expect(failures).toEqual([])
 
-      await page.goto(`${address}/secret/unknown`)
-      expect(await page.title()).toContain('Quorum')
+    await page.goto(`${address}/secret/unknown`)
+    expect(await page.title()).toContain('Quorum')
 
-      // People type the address without its trailing slash.
-      await page.goto(address)
-      await page.locator('.card.state-ok', { hasText: name }).waitFor()
-      expect(page.url()).toBe(`${address}/#general`)
+    // People type the address without its trailing slash.
+    await page.goto(address)
+    await page.locator('.card.state-ok', { hasText: name }).waitFor()
+    expect(page.url()).toBe(`${address}/#general`)
 
-      await page.getByRole('button', { name: 'Sign out' }).click()
-      await page.getByText('quorum web-login').first().waitFor()
-      expect(await context.cookies()).toEqual([])
+    await page.getByRole('button', { name: 'Sign out' }).click()
+    await page.getByText('quorum web-login').first().waitFor()
+    expect(await context.cookies()).toEqual([])
 
-      // nginx has dropped the port from `Host`, which must not let in the site on port 443 of that name.
-      const fromOtherPort = await ask(`${bot.url}/api/me`, {
-        headers: { host: hostname, origin: `https://${hostname}` },
-      })
-      expect(JSON.parse(fromOtherPort.body).error.code).toBe('wrong-origin')
-    },
-  )
+    // nginx has dropped the port from `Host`, which must not let in the site on port 443 of that name.
+    const fromOtherPort = await ask(`${bot.url}/api/me`, {
+      headers: { host: hostname, origin: `https://${hostname}` },
+    })
+    expect(JSON.parse(fromOtherPort.body).error.code).toBe('wrong-origin')
+  })
 })
 
 function createGate(): { promise: Promise<void>; resolve(): void } {

@@ -29,8 +29,10 @@ const findLetter = ({ message }: ListedMessage, pattern: string) =>
 const readDraw = ({ message }: ListedMessage, number: number) =>
   solutions[number - 1]!.goal.exec(message.text!)!.slice(1)
 
+const challengeNumbers = solutions.map((_, index) => index + 1)
+
 describe.concurrent('a student who reads only the cards', () => {
-  test.for(solutions.map((_, index) => index + 1))('gets 10 in challenge %i, in Spanish', async (number) => {
+  test.for(isWholeRun ? challengeNumbers : [1, 7, 10])('gets 10 in challenge %i, in Spanish', async (number) => {
     const { solve, answer } = solutions[number - 1]!
     const student = await graduate(`lectora-${number}`)
     const drawn = readDraw(await student.say(`aprender reto ${number}`), number)
@@ -47,7 +49,7 @@ describe.concurrent('a student who reads only the cards', () => {
 })
 
 describe.concurrent('a student who takes every hint and sends every command that it gives', () => {
-  test.for(solutions.map((_, index) => index + 1).filter((number) => isWholeRun || number % 3 === 0))(
+  test.for(isWholeRun ? challengeNumbers : [3])(
     'meets the goal of challenge %i, for at most 1 point',
     async (number) => {
       const student = await graduate(`copiona-${number}`)

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { until } from '../../until.ts'
 import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
 
@@ -66,7 +66,10 @@ describe('the first attempts of a Spanish-speaking student', () => {
     ['borra db1', 'vm eliminar db1'],
     ['siguiente', 'aprender comprobar'],
     ['la b', 'aprender comprobar'],
-  ])('%s leads to %s', async (line, command) => expect((await say(line)).error?.commands?.[0]).toBe(command))
+  ])('%s leads to %s', async (line, command) => {
+    const { error, actions } = await say(line)
+    expect(error?.commands?.[0] ?? actions?.[0]?.line).toBe(command)
+  })
 })
 
 describe('the way through a lesson', () => {
@@ -118,6 +121,7 @@ describe('the way through a lesson', () => {
 describe('the cards of a practice cluster', () => {
   async function openLesson(user: string, number: number) {
     const student = course.student(user, 'es')
+    onTestFinished(() => course.remove(user))
     await student.say(`learn start ${number}`)
     const read = async (line: string): Promise<string> => JSON.stringify((await student.say(line)).message)
     return { student, read }
@@ -135,6 +139,7 @@ describe('the cards of a practice cluster', () => {
 
   test('a cluster that the student creates has their name, and a good join reads as one', async () => {
     const { student, read } = await openLesson('beto', 5)
+    await read('learn speed 20')
     for (const line of ['cluster create tienda', 'cluster join pve2']) {
       await student.click(await student.say(line), 'confirm')
     }
@@ -151,6 +156,7 @@ describe('the cards of a practice cluster', () => {
 
   test('without quorum every card shows the view of one node, and without any node the way back', async () => {
     const { student, read } = await openLesson('carla', 6)
+    await read('learn speed 10')
     await read('learn cut pve3')
     await read('learn cut pve2 network')
     await until(async () => (await read('quorum')).includes('Visto desde'), 'the loss of quorum')
@@ -168,8 +174,8 @@ describe('the cards of a practice cluster', () => {
 
   test('nodes that are off when a lesson begins are an incident', async () => {
     const { student, read } = await openLesson('dario', 12)
-    await student.card(({ message }) => message.event?.kind === 'quorum.lost')
     await read('learn speed 10')
+    await student.card(({ message }) => message.event?.kind === 'quorum.lost')
     await read('learn restore pve2')
     await student.card(({ message }) => message.title.startsWith('Nodo pve3 fuera de línea'))
     expect(await read('status')).toContain('Nodo pve3 fuera de línea')
@@ -180,6 +186,7 @@ describe('the cards of a practice cluster', () => {
     const [, manager] = /gestor en (pve\d)/.exec(await read('status'))!
     await read(`learn cut ${manager}`)
     await read(`learn cut ${manager === 'pve3' ? 'pve2' : 'pve3'}`)
+    await read('learn speed 5')
     await until(async () => (await read('status')).includes('Sin quórum: 1 de 3'), 'the loss of quorum')
     expect(await read('status')).toContain('sin quórum ningún otro nodo toma su lugar')
   })

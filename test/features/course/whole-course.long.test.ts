@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
-import { inWholeRun } from '../../sample.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
 import { buttonOf, commandsIn, reader } from './reader.ts'
 
@@ -28,6 +28,9 @@ const readers = [
     end: 'You have passed the guided part of all 13 lessons',
   }),
 ]
+
+/** A regular run passes one lesson of each kind: on a cluster, on separate hosts, and with a lost node. */
+const lessonNumbers = isWholeRun ? [...Array.from({ length: 12 }, (_, index) => index + 1), 14] : [1, 5, 6]
 
 describe.each(readers)('a student who knows only what the cards say ($language)', (strings) => {
   // The browser is English in both cases, so Spanish has to follow from what is typed.
@@ -60,24 +63,25 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
     expect(shown.message.title).toMatch(/ 1 (?:of|de) 13/)
   })
 
-  test.each([...Array.from({ length: 12 }, (_, index) => index + 1), 14])('passes lesson %i', async (number) => {
+  test.each(lessonNumbers)('passes lesson %i', async (number) => {
+    if (!isWholeRun && number === 5) shown = await student().say(`aprender empezar ${number}`)
     expect(shown.message.title).toMatch(new RegExp(` ${number}(?: of 13| de 13)?:`))
     shown = await pass(shown)
   })
 
-  test('is told that the course is complete, and that the exam follows', () => {
+  test.runIf(isWholeRun)('is told that the course is complete, and that the exam follows', () => {
     expect(shown.message.title).toBe(strings.end)
     expect(shown.message.text).toMatch(/`\/pve (?:learn exam|aprender examen)`/)
   })
 
-  test('passes the optional lesson that the last card offers', async () => {
+  test.runIf(isWholeRun)('passes the optional lesson that the last card offers', async () => {
     const offer = commandsIn(shown.message.text).find((line) => line.endsWith(' 13'))
     const end = await pass(await student().say(offer!))
     expect(end.message.table!.rows.map(([, state]) => state!.at(0))).toEqual(Array(14).fill('✅'))
   })
 })
 
-describe('other right ways, through the chat', () => {
+describe.runIf(isWholeRun)('other right ways, through the chat', () => {
   const luis = () => course.student('luis', 'es')
   const passes = () => reader(luis()).reachQuestion()
 

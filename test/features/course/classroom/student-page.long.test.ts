@@ -81,6 +81,7 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
     const listen = { host: '127.0.0.1', port: await findFreePort() }
     const { lessons } = await loadLessons(folder)
     running = await startClass({ environment, listen, publicUrl: `http://127.0.0.1:${listen.port}`, size: 30, lessons })
+    await running.registry!.exam.open({ teacher: 'web:teacher', once: 'open-exam' })
     browser = await startBrowser()
   })
 

@@ -12,6 +12,7 @@ import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
+import { inWholeRun } from '../../../sample.ts'
 import { finishedStudent, studentWith } from './graded-students.ts'
 
 const lessons = readBuiltInLessons()
@@ -142,41 +143,47 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     await teacher.locator('.said', { hasText: `class export ${platform.toLowerCase()}` }).waitFor()
   })
 
-  test.each([laptop, phone])("at $width px a student's chat is shown live, with nothing to click", async (viewport) => {
-    const teacher = panels.get(viewport)!
-    await teacher.getByRole('button', { name: 'Ana', exact: true }).click()
-    const chat = teacher.getByRole('region', { name: 'Chat de Ana' })
-    await chat
-      .getByRole('heading', { name: /Por qué converger/ })
-      .first()
-      .waitFor()
+  test.each([laptop, ...inWholeRun(phone)])(
+    "at $width px a student's chat is shown live, with nothing to click",
+    async (viewport) => {
+      const teacher = panels.get(viewport)!
+      await teacher.getByRole('button', { name: 'Ana', exact: true }).click()
+      const chat = teacher.getByRole('region', { name: 'Chat de Ana' })
+      await chat
+        .getByRole('heading', { name: /Por qué converger/ })
+        .first()
+        .waitFor()
 
-    const line = `vm show missing${viewport.width}`
-    await student.locator('.entry').fill(line)
-    await student.locator('.entry').press('Enter')
-    await chat.locator('.said', { hasText: line }).waitFor()
+      const line = `vm show missing${viewport.width}`
+      await student.locator('.entry').fill(line)
+      await student.locator('.entry').press('Enter')
+      await chat.locator('.said', { hasText: line }).waitFor()
 
-    expect(await chat.locator('.command, .actions, form, a[href^="#"]').count()).toBe(0)
-    expect(await barriers(teacher)).toEqual([])
-    await teacher.getByRole('button', { name: 'Volver a la clase' }).click()
-  })
+      expect(await chat.locator('.command, .actions, form, a[href^="#"]').count()).toBe(0)
+      expect(await barriers(teacher)).toEqual([])
+      await teacher.getByRole('button', { name: 'Volver a la clase' }).click()
+    },
+  )
 
-  test.each([laptop, phone])('a message from $width px is text on a phone that shows the lesson', async (viewport) => {
-    const text = `<b>${viewport.width}</b> "ya" 'tis \`/pve learn reset\` --explain @everyone`
-    await student.locator('.tabs').getByText('Lección').click()
-    const teacher = panels.get(viewport)!
-    await teacher.getByLabel('Mensaje para todos').fill(text)
-    await teacher.getByRole('button', { name: 'Enviar a todos' }).click()
+  test.each([...inWholeRun(laptop), phone])(
+    'a message from $width px is text on a phone that shows the lesson',
+    async (viewport) => {
+      const text = `<b>${viewport.width}</b> "ya" 'tis \`/pve learn reset\` --explain @everyone`
+      await student.locator('.tabs').getByText('Lección').click()
+      const teacher = panels.get(viewport)!
+      await teacher.getByLabel('Mensaje para todos').fill(text)
+      await teacher.getByRole('button', { name: 'Enviar a todos' }).click()
 
-    const news = student.getByRole('complementary', { name: 'De tu docente' })
-    await news.getByText(text).waitFor()
-    expect(await student.locator('.quote').last().textContent()).toBe(text)
-    expect(await student.locator('.quote *').count()).toBe(0)
-    expect(await barriers(student)).toEqual([])
+      const news = student.getByRole('complementary', { name: 'De tu docente' })
+      await news.getByText(text).waitFor()
+      expect(await student.locator('.quote').last().textContent()).toBe(text)
+      expect(await student.locator('.quote *').count()).toBe(0)
+      expect(await barriers(student)).toEqual([])
 
-    await news.getByRole('button', { name: 'Cerrar' }).click()
-    await news.waitFor({ state: 'hidden' })
-  })
+      await news.getByRole('button', { name: 'Cerrar' }).click()
+      await news.waitFor({ state: 'hidden' })
+    },
+  )
 
   test('the exam is opened and closed with buttons, and its state is shown', async () => {
     const teacher = panels.get(laptop)!

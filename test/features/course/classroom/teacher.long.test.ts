@@ -90,7 +90,7 @@ test('the grades are shown for the class and for one student', async () => {
     'Resultado',
   ])
   expect(message.table?.rows.at(-1)).toEqual(['Examen', 'sin empezar', '', '', '', ''])
-  expect((await teacher.say('class progress')).message.text).toMatch(/first exam counts|primer examen/)
+  expect((await teacher.say('class progress')).message.text).toMatch(/exam is closed|examen está cerrado/)
 })
 
 test('a message reaches every student unchanged, names the teacher, and starts no cluster', async () => {

@@ -14,10 +14,8 @@ import type { ExamChat } from './card-reader.ts'
 /** Returns the text that a user sees in a chat message, without its buttons. */
 export const textOf = ({ message }: ListedMessage): string => bodyText(message)
 
-/** Together, the exams for these seeds contain every kind of fault. */
-const seedsWithEveryFault = [1, 2, 3, 5, 9, 10]
-/** The seeds to test: 1 to 20 if `PROOF_SEED` is set, and otherwise a smaller sample. */
-export const examSeeds = isWholeRun ? Array.from({ length: 20 }, (_, index) => index + 1) : seedsWithEveryFault
+/** The seeds to test: 1 to 20 in a whole run, and otherwise two. */
+export const examSeeds = Array.from({ length: isWholeRun ? 20 : 2 }, (_, index) => index + 1)
 
 const concurrentStudents = 3
 

@@ -6,9 +6,11 @@ import {
   drawExamScenario,
   type ExamFault,
   type ExamScenario,
+  type FaultKind,
   faultKinds,
   startingStateOf,
 } from '../../../../src/features/course/exam/scenario.ts'
+import { isWholeRun } from '../../../sample.ts'
 import { Caller } from '../../../simulator/calls.ts'
 import { until } from '../../../until.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
@@ -25,13 +27,20 @@ const longWaitSeconds = 900
 
 const freshAttempt = { seed: 0, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
 
+const combinations: FaultKind[][] = [
+  ['lost-quorum', 'local-iso', 'ha-disabled'],
+  ['lost-quorum', 'local-disk', 'full-storage'],
+  ['cut-cable', 'frozen', 'strict-rule'],
+  ['power-cut', 'crashed', 'leftover-lock'],
+]
+
+/** A regular run tries a fault alone only if no combination has it. */
+const isTriedAlone = (kind: FaultKind): boolean => isWholeRun || !combinations.flat().includes(kind)
+
 const nights: ExamScenario[] = [
   drawExamScenario(1, []),
-  ...faultKinds.map((kind, index) => drawExamScenario(index, [kind])),
-  drawExamScenario(7, ['lost-quorum', 'local-iso', 'ha-disabled']),
-  drawExamScenario(7, ['lost-quorum', 'local-disk', 'full-storage']),
-  drawExamScenario(7, ['cut-cable', 'frozen', 'strict-rule']),
-  drawExamScenario(7, ['power-cut', 'crashed', 'leftover-lock']),
+  ...faultKinds.flatMap((kind, index) => (isTriedAlone(kind) ? drawExamScenario(index, [kind]) : [])),
+  ...combinations.map((kinds) => drawExamScenario(7, kinds)),
 ]
 
 const cases = nights.map((night, index) => ({

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { drawFaultKinds, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
 import { passMark } from '../../../../src/features/course/grades.ts'
+import { isWholeRun } from '../../../sample.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
 import { handIn, solveExam } from './card-reader.ts'
 import { examSeeds, seatExaminee, takeExams } from './examinee.ts'
@@ -15,7 +16,7 @@ afterAll(() => course.close())
 
 const timeout = examSeeds.length * 60_000
 
-test('these exams have every kind of fault', () => {
+test.runIf(isWholeRun)('these exams have every kind of fault', () => {
   expect(new Set(examSeeds.flatMap(drawFaultKinds))).toEqual(new Set(faultKinds))
 })
 

@@ -49,7 +49,7 @@ test('the welcome and the incidents of the lab are in the language of the person
   await say('hola')
   expect((await card(/^Hola/)).text).toContain('/pve aprender empezar')
   await say('apagar pve3')
-  expect((await card(/^¿Apagar .*pve3/)).error?.commands).toEqual(['nodo apagar pve3'])
+  expect((await card(/^¿Apagar .*pve3/)).text).toContain('nodo apagar pve3')
   await say(firstLine)
   await card(/web1.* creada/)
   await post('lab/nodes/pve3', { power: 'off' })
