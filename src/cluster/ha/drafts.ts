@@ -18,11 +18,14 @@ export interface GroupDraft {
   strict: boolean
   /** Set if the rule selected all nodes except `nodes`, so that it does so again when it is recreated. */
   avoidsNodes?: true | undefined
-  /** Whether failback is turned off for guests that join the group. Defaults to `false`. */
+  /**
+   * Whether failback is turned off for guests that join the group. If absent, the group's guests show it, and a
+   * group without guests fails back.
+   */
   nofailback?: boolean
 }
 
-/** A draft as the current release stores it, always with `nofailback`. */
+/** A draft whose failback setting has been decided. */
 export type SavedDraft = GroupDraft & { nofailback: boolean }
 
 export interface Drafts {
@@ -46,10 +49,8 @@ export class RedisDrafts extends ClusterRecords<GroupDraft> implements Drafts {
     })
   }
 
-  async keep(cluster: string, draft: GroupDraft): Promise<void> {
-    // An earlier release of Quorum may have set a TTL on the Redis hash. Remove it, or all drafts would expire.
-    await this.removeExpiry(cluster)
-    await this.save(cluster, draft)
+  keep(cluster: string, draft: GroupDraft): Promise<void> {
+    return this.save(cluster, draft)
   }
 
   forget(cluster: string, name: string): Promise<void> {
