@@ -219,7 +219,7 @@ function buildFields(facts: DownFacts, context: ReplyContext): Field[] {
     ...optionalField(translate('cause'), describeNamedCauses(facts.faults, context)),
     ...tonedField(translate('unknown'), listGuests(unreachedGuests, context), 'unknown'),
     ...optionalField(strings.ha.outlook.labels.next, facts.haForecast),
-    ...tonedField(strings.guests.formerNode.label, onFormerNodes?.value ?? '', 'warning'),
+    ...tonedField(strings.guests.removedNode.label, onFormerNodes?.value ?? '', 'warning'),
     ...tonedField(translate('late'), listGuests(lateGuests, context), 'unknown'),
     ...tonedField(translate('unfamiliar'), listWithStatus(groups.unfamiliar, context), 'unknown'),
     ...tonedField(translate('agentSilent'), listGuests(groups.agentSilent, context), 'warning'),

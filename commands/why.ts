@@ -7,9 +7,9 @@
  */
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
-import { describeFormerNode, isOnFormerNode } from '../src/cluster/guests/former-nodes.ts'
 import { guestTitle } from '../src/cluster/guests/guest.ts'
 import { GuestId } from '../src/cluster/guests/guest-job.ts'
+import { describeRemovedNode, isOnRemovedNode } from '../src/cluster/guests/removed-nodes.ts'
 import { readWhyFactsAhead } from '../src/cluster/ha/why/why-facts.ts'
 import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readLikelyQdevice } from '../src/cluster/hosts/voters.ts'
@@ -111,8 +111,8 @@ export default defineCommand({
 
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
     if (!node) {
-      const formerNodeCard = explainFormerNode(context, snapshot)
-      if (formerNodeCard) return answer(formerNodeCard)
+      const removedNodeCard = explainRemovedNode(context, snapshot)
+      if (removedNodeCard) return answer(removedNodeCard)
 
       const [card, notes] = await Promise.all([
         explainGuest(context, snapshot, args.guest).catch(rethrowWithDeletion),
@@ -150,7 +150,7 @@ export default defineCommand({
  * Builds the card for a guest whose node was removed or renamed, or returns `undefined` for any other guest. The user
  * may also have typed the name of that node.
  */
-function explainFormerNode(
+function explainRemovedNode(
   { args, strings }: CommonPlanContext<{ guest: string }>,
   { nodes, guests }: Pick<Resources, 'guests' | 'nodes'>,
 ): Answer | undefined {
@@ -162,11 +162,11 @@ function explainFormerNode(
   if (named.length > 1) return undefined
 
   const guest = named[0] ?? guests.find(({ node }) => node.toLowerCase() === given)
-  if (!guest || !isOnFormerNode(nodes, guest)) return undefined
+  if (!guest || !isOnRemovedNode(nodes, guest)) return undefined
 
-  const { cause, action } = describeFormerNode(nodes, guest, strings)
+  const { cause, action } = describeRemovedNode(nodes, guest, strings)
   return {
-    title: interpolate(strings.guests.formerNode.title, { guest: guestTitle(guest) }),
+    title: interpolate(strings.guests.removedNode.title, { guest: guestTitle(guest) }),
     state: 'warning',
     text: cause,
     fields: [{ name: strings.ha.outlook.labels.action, value: action }],

@@ -73,10 +73,7 @@ test('vm start fails after the first failed move, and gives the cause', async ()
 
 test('a stop during the loop is not refused as "not running", and names the line that ends the loop', async () => {
   const site = await open(startMoveLoop)
-  await expect(site.type('vm stop 100')).rejects.toMatchObject({
-    code: 'ha-moving',
-    values: { textCode: 'stop-in-failing-move' },
-  })
+  await expect(site.type('vm stop 100')).rejects.toMatchObject({ code: 'stop-in-failing-move' })
 
   expect((await site.type('ha set 100 state:stopped')).outcome?.warnings).toEqual([])
   expect(site.service?.state).toBe('stopped')

@@ -3,7 +3,7 @@
  * says, and checks that the diagnosis no longer appears. The lines come from the card, never from the case.
  */
 import { expect, onTestFinished } from 'vitest'
-import { type Field, forPeople, type Message } from '../../src/core/message.ts'
+import type { Field, Message } from '../../src/core/message.ts'
 import { moveGuest } from '../../src/simulator/model/replication.ts'
 import { findLinesInProse } from '../../src/syntax/lines-in-prose.ts'
 import { tokenize } from '../../src/syntax/parse.ts'
@@ -51,12 +51,12 @@ const findCommand = (line: string) => catalogue.findExact(tokenize(line))?.entry
 
 /** Returns the card's lines and buttons that change something, in the order in which a reader meets them. */
 function listSteps(card: Message, diagnosis: RegExp, field: string | undefined): string[] {
-  const { fields = [], actions = [] } = forPeople(card)
+  const { fields = [], actions = [] } = card
   const isAboutDiagnosis = ({ name, value }: Field) =>
     name !== 'Otherwise' && (name !== 'Also' || diagnosis.test(value))
   const text = field
     ? fields.find(({ name }) => name === field)!.value
-    : bodyText({ ...forPeople(card), fields: fields.filter(isAboutDiagnosis) })
+    : bodyText({ ...card, fields: fields.filter(isAboutDiagnosis) })
 
   // Splitting on a capture group leaves the prose at the even indexes and the code at the odd ones.
   const written = text

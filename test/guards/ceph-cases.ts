@@ -42,6 +42,11 @@ const destroyStoppedOsd: Change = (site) => {
   site.beforeStep.set('destroy', () => site.config.ceph!.osds.splice(2, 1))
 }
 
+const stopMonitorOfPve3 = inTurn(
+  ({ harness }) => harness.proxmox.stopCephService('pve3', 'mon.pve3'),
+  (site) => site.wait(60),
+)
+
 /** Attaches the same LUN of a disk array to both pve2 and pve3. */
 const mapLun: Change = (site) => {
   for (const number of [2, 3]) insertDisk(site.cluster, site.node(number), '/dev/sdd').serial = 'LUN'
@@ -93,16 +98,18 @@ export const cephCases: GuardCase[] = [
   { code: 'ceph-few-disks', line: 'ceph setup', given: inTurn(oneFreeDiskEach, addPartitions) },
   { code: 'ceph-disk-unsuited', line: 'ceph setup disks:sdb', given: setDiskOfPve2({ health: 'FAILED' }) },
   { code: 'ceph-disk-changed', line: 'ceph setup disks:sdb', meanwhile: setDiskOfPve2({ serial: 'ANOTHER' }) },
+  { code: 'ceph-disk-is-osd', line: `${replace} disk:sdc`, given: sixOsds },
   { code: 'ceph-name-taken', line: 'ceph setup local' },
   { code: 'ceph-node-offline', line: 'ceph setup', given: losePve3 },
   { code: 'ceph-other-network', line: 'ceph setup network:0.0.0.0/0', given: threeOsds },
+  { code: 'ceph-monitor-outside', line: 'ceph setup', given: inTurn(threeOsds, stopMonitorOfPve3) },
   {
-    code: 'ceph-monitor-outside',
+    code: 'ceph-monitor-lost',
     line: 'ceph setup',
-    given: inTurn(
-      threeOsds,
-      ({ harness }) => harness.proxmox.stopCephService('pve3', 'mon.pve3'),
-      (site) => site.wait(60),
+    given: inTurn(threeOsds, stopMonitorOfPve3, (site) =>
+      site.rewrite(/\/ceph\/mon$/, (rows: { name: string }[]) =>
+        rows.map((row) => ({ ...row, direxists: row.name !== 'pve3' })),
+      ),
     ),
   },
 

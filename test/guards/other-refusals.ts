@@ -41,6 +41,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
     'join-version',
     'join-would-lose',
   ],
+  'test/cluster/nodes/leave-ha.test.ts': ['leave-ha', 'leave-ha-in-shell'],
   'test/cluster/nodes/join-plan.test.ts': ['join-link'],
   'test/cluster/nodes/cluster-address.test.ts': ['join-already-member'],
 }
@@ -57,6 +58,7 @@ const results = codes(`
   replication-slow shutdown-interrupted still-cut still-listed still-moving still-no-quorum still-scheduled still-set
   still-there still-up stopped-after-start storage-not-saved storage-still-there task-failed update-guests-away
   update-guests-down update-old-kernel volume-still-there was-blocked
+  no-websocket stop-in-failing-move
 `)
 
 /** Codes that protect permissions, secrets and the identity of a host. */
@@ -64,13 +66,14 @@ const rights = codes(`
   access-no-role access-role access-wish access-wish-elsewhere fingerprint-of-listed-host
   join-certificate-changed join-foreign-certificate join-local-address join-name-reserved join-not-proxmox
   join-not-simulated join-other-fingerprint last-admin no-access-token not-allowed private-key realm-changed
-  realm-other realm-ours realm-taken restore-needs-root restore-second-factor root-password root-second-factor
+  realm-other realm-ours realm-taken restore-needs-root root-password root-second-factor
   root-untrusted startup-outside-pools team-changed url-local
+  create-mistyped-password entered-root-password second-factor-in-job
 `)
 
 /** Codes that keep guests available, or on the nodes that users chose. No data would be lost without them. */
 const availability = codes(`
-  booted-since comment-gone device-test-failed ha-avoids-nodes ha-unknown-keys
+  booted-since comment-gone device-test-failed ha-avoids-nodes ha-group-restricted ha-unknown-keys
   ha-cannot-move ha-changed-meanwhile ha-error-first ha-in-maintenance
   ha-is-blocked ha-is-busy ha-is-disarmed ha-is-ignored ha-node-not-ready ha-not-allowed ha-still-queued nothing-moves
   on-battery only-closed-node rescue-closed-target too-early undrain-in-maintenance update-ha-policy
@@ -87,10 +90,10 @@ const impossible = codes(`
   clone-lacks-disc-storage clone-needs-stop clone-of-device clone-to-older-node missing-pool storage-inactive
   clone-to-local-storage container-lock disk-unused disk-without-snapshots drill-decided fixed-size
   gateway-without-address guest-and-filter guest-names-unknown guest-names-unknown-near ha-bad-group-nodes ha-bad-name
-  guest-on-former-node ha-name-taken ha-since-nine has-name in-other-state incident-elsewhere installer-too-old is-a-group is-container
+  ha-name-taken ha-since-nine has-name in-other-state incident-elsewhere installer-too-old is-a-group is-container
   ambiguous-image image-elsewhere image-unread is-packed no-such-image-near not-a-disk-image
   is-disarmed is-halted is-html is-paused is-starting is-stranded iso-elsewhere join-bad-name join-no-answer join-offline-member
-  join-unknown-name key-lost key-paused migrate-unknown
+  join-unknown-name key-lost key-paused
   linked-stays name-taken network-from-snippet network-no-port network-other-type network-so-already
   no-drive no-place which-drive
   network-which no-free-slot no-images-storage no-import no-install-listener no-links no-node no-node-large-enough
@@ -101,6 +104,8 @@ const impossible = codes(`
   template-without-disk too-little-memory twice two-storages unknown-backup unknown-guest unknown-person
   unknown-schedule unknown-storage unknown-vmids user-from-snippet vlan-not-allowed which-schedule which-unused-disk
   whole-class
+  container-locked guest-in-backup guest-node-offline lacks-disk migrate-late no-base-volume unknown-practice-host
+  rejoin-ceph rejoin-ceph-monitor rejoin-ceph-unread
 `)
 
 /** The codes that protect neither data nor quorum, and so don't need a case. */

@@ -98,6 +98,7 @@ const deadNodeCases: GuardCase[] = [
 
 const membershipCases: GuardCase[] = [
   { code: 'leave-guests', line: remove, given: losePve3 },
+  { code: 'leave-online-guests', line: remove },
   { code: 'leave-online', line: remove, given: loseEmptyPve3, meanwhile: bootPve3 },
   { code: 'leave-one-witness', line: remove, given: inTurn(setVotes(1, 3), loseQuorum) },
   {
@@ -115,7 +116,7 @@ const membershipCases: GuardCase[] = [
     given: inTurn(loseEmptyPve3, ({ config }) => Object.assign(config.corosync!, { qdevice: { isConnected: true } })),
   },
   {
-    code: 'leave-ha',
+    code: 'leave-ha-alone',
     line: remove,
     given: inTurn(loseEmptyPve3, ({ config }) =>
       config.ha.rules.set('near', {

@@ -81,7 +81,9 @@ test('a host joins by its address, after an approval and two passwords that the 
 
   expect(end.title).toBe('pve2 joined cluster office; pve1 confirms its vote')
   expect(visibleText(end)).toContain('The cluster has two nodes')
-  expect(end.fields).toContainEqual({ name: 'Fingerprint of pve2', value: node('pve2').certificate.fingerprint })
+  expect(end.fields?.find(({ name }) => name === 'Fingerprint of pve2')?.value).toBe(
+    node('pve2').certificate.fingerprint,
+  )
   expect(node('pve1').config.corosync?.nodes).toEqual([
     { name: 'pve1', nodeid: 1, votes: 1, ring0: node('pve1').ip },
     { name: 'pve2', nodeid: 2, votes: 1, ring0: node('pve2').ip },

@@ -18,7 +18,7 @@ test('a node that hangs fails only its own guests of a job, unlike a cluster tha
 
 test('a time-out keeps its wording in a refusal with several faults', () => {
   const values = { name: 'web', nodes: 'pve2', key: 'net0' }
-  const late = new UserError('ha-start-late', values).withCode('ha-start-unknown')
+  const late = UserError.unchecked('ha-start-unknown', { ...values, textCode: 'ha-start-late' })
   const refusal = UserError.unchecked(late.code, late.values, { others: [late] })
 
   expect(toMessageError(en, undefined, refusal).says.match(/did not answer in time/g)).toHaveLength(2)

@@ -406,8 +406,7 @@ async function readServices({ proxmox }: Context, guests: readonly NamedGuest[])
 export function awaitGuests(guests: readonly NamedGuest[], state: AwaitedGuest['state']) {
   const [first, ...alsoAwaits] = guests.map(({ sid, name }) => ({ sid, name }))
   if (!first) return {}
-  // Omit `alsoAwaits` if it's empty. A job that an earlier release queued must get the same payload when it's
-  // replanned.
+  // Omit `alsoAwaits` if it's empty, as stored jobs do. A job must get the same payload when it's replanned.
   const awaits = { ...first, state }
   return alsoAwaits.length > 0 ? { awaits, alsoAwaits } : { awaits }
 }

@@ -32,7 +32,7 @@ const RuleSettings = z.object({
   sids: z.array(z.string()),
   nodes: rankedNodes,
   strict: z.boolean(),
-  /** Set if the node affinity selects all nodes except `nodes`. Otherwise omitted, as in jobs from earlier releases. */
+  /** Set if the node affinity selects all nodes except `nodes`. */
   avoidsNodes: z.literal(true).optional(),
   /** The rule's keys that Quorum doesn't recognize. Omitted if there are none. */
   unknownKeys: z.array(z.string()).optional(),

@@ -10,7 +10,7 @@
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import type { Placeholders } from '../../core/placeholders.ts'
 import { networkOf } from '../hosts/ipv4.ts'
-import { type AptSources, findStandardUri, judgeRepositories } from '../hosts/packages/repositories.ts'
+import { type AptSources, judgeRepositories } from '../hosts/packages/repositories.ts'
 import { isQdeviceFaulty, listUnaskedNodes, type Qdevice } from '../hosts/quorum.ts'
 import { classifySmartHealth } from '../hosts/smart.ts'
 import type { hostsEn } from './texts.ts'
@@ -61,7 +61,6 @@ export interface NodeFacts {
   /** PCI devices. The `cards` topic is about network cards and uses `interfaces` instead. */
   cards?: readonly { iommuGroup?: number }[]
   repositories?: readonly { handle: string; on?: boolean }[]
-  /** Omitted if the host was measured by a worker that runs an earlier release of Quorum. */
   aptSources?: AptSources
   subscription?: string
   /** The node's IP address in the cluster. */
@@ -248,10 +247,9 @@ function checkMemory({ status, served: storageBytes, promised }: NodeFacts) {
 }
 
 function checkRepositories({ repositories, aptSources, subscription }: NodeFacts): Result {
-  if (!repositories || subscription === undefined) return notReadable
+  if (!repositories || !aptSources || subscription === undefined) return notReadable
   const handles = repositories.filter(({ on }) => on).map(({ handle }) => handle)
-  const sources = aptSources ?? { errors: [], enabledUris: handles.map(findStandardUri) }
-  const verdict = judgeRepositories(sources, subscription)
+  const verdict = judgeRepositories(aptSources, subscription)
 
   if (verdict.state === 'missing') return createResult('fail', 'no-repository', {}, 'no-subscription')
   if (verdict.state === 'malformed') {

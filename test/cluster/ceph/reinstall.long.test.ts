@@ -82,48 +82,45 @@ async function followSteps(steps: string): Promise<Message[]> {
 const story = test.skipIf(ownAddresses() === undefined)
 
 story.each([
-  { nodeCount: 3, name: 'pve3', hasMonitor: true, how: 'at its old address', code: 'join-offline-member' },
-  { nodeCount: 3, name: 'pve1', hasMonitor: true, how: 'at another address', code: 'join-name-in-use' },
-  { nodeCount: 4, name: 'pve4', hasMonitor: false, how: 'at its old address', code: 'join-offline-member' },
-])(
-  '$name of $nodeCount nodes returns $how with its OSDs and guests',
-  async ({ nodeCount, name, hasMonitor, ...row }) => {
-    const ceph = await openCeph(nodeCount)
-    const { config } = node('pve2')
-    const osdsBefore = [...ceph.osds]
-    addGuest(cluster(), {
-      vmid: 200,
-      name: 'plain',
-      node: name,
-      state: 'stopped',
-      keys: { scsi0: 'vms:vm-200-disk-0,size=8G' },
-    })
-    await loseBootDisk(name)
-    if (row.how === 'at another address') {
-      // A simulated server cannot move, so the cluster remembers the old node at another address.
-      const entry = config.corosync!.nodes.find((member) => member.name === name)!
-      entry.ring0 = node(name).ip.replace(/\d+$/, '99')
-    }
+  { nodeCount: 3, name: 'pve3', hasMonitor: true, how: 'at its old address' },
+  { nodeCount: 3, name: 'pve1', hasMonitor: true, how: 'at another address' },
+  { nodeCount: 4, name: 'pve4', hasMonitor: false, how: 'at its old address' },
+])('$name of $nodeCount nodes returns $how with its OSDs and guests', async ({ nodeCount, name, hasMonitor, how }) => {
+  const ceph = await openCeph(nodeCount)
+  const { config } = node('pve2')
+  const osdsBefore = [...ceph.osds]
+  addGuest(cluster(), {
+    vmid: 200,
+    name: 'plain',
+    node: name,
+    state: 'stopped',
+    keys: { scsi0: 'vms:vm-200-disk-0,size=8G' },
+  })
+  await loseBootDisk(name)
+  if (how === 'at another address') {
+    // A simulated server cannot move, so the cluster remembers the old node at another address.
+    const entry = config.corosync!.nodes.find((member) => member.name === name)!
+    entry.ring0 = node(name).ip.replace(/\d+$/, '99')
+  }
 
-    const { error } = await run(`cluster join {${name}}`)
-    expect(error?.code).toBe(row.code)
-    expect(error!.says.includes(`ceph mon remove ${name}`)).toBe(hasMonitor)
+  const { error } = await run(`cluster join {${name}}`)
+  expect(error?.code).toBe(hasMonitor ? 'rejoin-ceph-monitor' : 'rejoin-ceph')
+  expect(error!.says.includes(`ceph mon remove ${name}`)).toBe(hasMonitor)
 
-    const [join, setup] = await followSteps(error!.says)
-    expect(join!.title, visibleText(join!)).toContain(`${name} joined cluster`)
-    expect(visibleText(setup!)).not.toContain('Usable space: 0 B')
-    expect(visibleText(setup!)).toMatch(new RegExp(`Down on ${name}, .*ceph-volume lvm activate --all`))
-    expect(proof.effects.filter(({ call }) => /wipedisk|\/ceph\/osd/.test(call))).toEqual([])
+  const [join, setup] = await followSteps(error!.says)
+  expect(join!.title, visibleText(join!)).toContain(`${name} joined cluster`)
+  expect(visibleText(setup!)).not.toContain('Usable space: 0 B')
+  expect(visibleText(setup!)).toMatch(new RegExp(`Down on ${name}, .*ceph-volume lvm activate --all`))
+  expect(proof.effects.filter(({ call }) => /wipedisk|\/ceph\/osd/.test(call))).toEqual([])
 
-    await cluster().clock.sleep(600)
-    expect(await run('ceph status')).toMatchObject({ state: 'ok' })
-    expect(ceph.osds.filter((osd) => osdsBefore.includes(osd) && osd.isUp)).toHaveLength(2 * nodeCount)
-    expect(ceph.quorum.toSorted()).toEqual(['pve1', 'pve2', 'pve3'])
-    expect(ceph.managers).toHaveLength(3)
-    expect(await run('vm start plain')).toMatchObject({ state: 'ok' })
-    expect(node(name).processes.has(200)).toBe(true)
-  },
-)
+  await cluster().clock.sleep(600)
+  expect(await run('ceph status')).toMatchObject({ state: 'ok' })
+  expect(ceph.osds.filter((osd) => osdsBefore.includes(osd) && osd.isUp)).toHaveLength(2 * nodeCount)
+  expect(ceph.quorum.toSorted()).toEqual(['pve1', 'pve2', 'pve3'])
+  expect(ceph.managers).toHaveLength(3)
+  expect(await run('vm start plain')).toMatchObject({ state: 'ok' })
+  expect(node(name).processes.has(200)).toBe(true)
+})
 
 story('each command on the way says what is missing, and none offers to wipe a kept disk', async () => {
   await openCeph(3)
@@ -157,7 +154,7 @@ story('each command on the way says what is missing, and none offers to wipe a k
   await run('cluster join {pve3}')
   await proof.settle()
   const { error } = await run('ceph setup')
-  expect(error).toMatchObject({ code: 'ceph-monitor-outside', says: expect.stringContaining('`ceph mon remove pve3`') })
+  expect(error).toMatchObject({ code: 'ceph-monitor-lost', says: expect.stringContaining('`ceph mon remove pve3`') })
 
   removeMonitor(cluster(), node('pve1'), 'pve3')
   await proof.settle()

@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
 import { StoredSteps } from '../../../src/core/steps.ts'
 import type { OwnJob } from '../../../src/core/work/own-work.ts'
 import { fillPool, pullDisk, setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
@@ -92,11 +91,10 @@ function runJob(worker: string, payload: object): OwnJob {
   return job as OwnJob
 }
 
-test('in a drill, only what the drill does not explain keeps its advice, and programs read the usual fields', async () => {
+test('in a drill, only what the drill does not explain keeps its advice', async () => {
   node(1).config.ceph!.flags.add('noout')
   cutPower(harness.sim.cluster, node(3))
   await advance(120)
-  const withoutJob = await say('ceph status')
 
   const job = runJob('drill', { node: 'pve3', kind: 'power' })
   harness.services.work.listOutages = async () => [{ job, node: 'pve3', guests: [], untilMs: 0, isExpected: true }]
@@ -106,11 +104,10 @@ test('in a drill, only what the drill does not explain keeps its advice, and pro
   const card = await say('ceph status')
   expect(visibleText(card)).toContain('pve3: A job is working on it: “Work”')
   expect(visibleText(card).match(/Next step: .{12}/g)).toEqual(Array(5).fill('Next step: Wait for job'))
-  expect([card.text, card.fields]).toEqual([withoutJob.text, withoutJob.fields])
 
   pullDisk(harness.sim.cluster, node(2), '/dev/sdb')
   await advance(60)
-  const shown = forPeople(await say('ceph status'))
+  const shown = await say('ceph status')
   expect(fieldOf(shown, 'OSD_DOWN')).toContain('Leave pve3 to job j-1. Power on its node')
   expect(fieldOf(shown, 'MON_DOWN')).toContain('Wait for job j-1')
 })
@@ -128,5 +125,5 @@ test('`ceph setup` is not advised while it runs', async () => {
   node(1).config.ceph!.pools.length = 0
   expect(visibleText(await say('ceph status'))).toContain('`ceph setup`')
   runJob('ceph-setup', {})
-  expect(forPeople(await say('ceph status')).text).toMatch(/^Ceph has no pool yet.\nA job is working on it: [^`]*$/)
+  expect((await say('ceph status')).text).toMatch(/^Ceph has no pool yet.\nA job is working on it: [^`]*$/)
 })

@@ -6,7 +6,6 @@ import { judgeNodeLoss } from '../../../src/cluster/ha/capacity/node-loss.ts'
 import { overviewCard } from '../../../src/cluster/ha/capacity/overview-card.ts'
 import { capacityTexts } from '../../../src/cluster/ha/capacity/texts.ts'
 import { sumNodeUsages } from '../../../src/cluster/ha/capacity/usage.ts'
-import { forPeople } from '../../../src/core/message.ts'
 import { GiB } from '../../../src/core/values/args.ts'
 import type { Guest, Node, StorageOnNode } from '../../../src/proxmox/port.ts'
 import { en } from '../../../src/text/en.ts'
@@ -269,7 +268,7 @@ describe('the overview', () => {
     const card = { state: 'info' as const, ...overviewCard(makeFacts(many, guests), 'main', renderContext) }
 
     expect(card.title).toBe('main uses 78 % of its memory; there is enough even without n0')
-    expect(card.table?.rows).toHaveLength(32)
-    expect(forPeople(card).table?.rows).toHaveLength(6)
+    expect(card.text).toMatch(/\b6\b.*\b32\b/)
+    expect(card.table?.rows).toHaveLength(6)
   })
 })

@@ -6,6 +6,7 @@ import { nextSteps } from '../../../src/features/drills/next-step/offer-step.ts'
 import { visibleText } from '../../card-text.ts'
 import { done, openHaHarness, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue, strings } from '../../commands/fixtures/harness.ts'
+import { readImpact } from './failing-cluster.ts'
 
 /** Three nodes, with the VMs web (100), db (101) and mail (102) on pve1. */
 async function openSite(pve: '8.4' | '9.2' = '9.2') {
@@ -21,6 +22,12 @@ async function openSite(pve: '8.4' | '9.2' = '9.2') {
     return { planned: warningsOf(card), outcome: card.outcome!, warnings: card.outcome!.warnings ?? [] }
   }
 
+  function listManaged(): unknown[] {
+    const { guests, ha } = nodes[0]!.config
+    const managed = [...guests.values()].filter(({ vmid }) => ha.resources.has(`vm:${vmid}`))
+    return managed.map(({ keys }) => keys.name)
+  }
+
   return {
     harness,
     nodes,
@@ -31,8 +38,10 @@ async function openSite(pve: '8.4' | '9.2' = '9.2') {
       expect((await run(line)).warnings).toEqual([])
 
       for (const { name } of nodes) {
-        const rows = (await harness.say(`impact ${name}`)).table?.rows.map((row) => row.join(' ')) ?? []
-        for (const row of rows.filter((text) => !text.includes('Not managed'))) expect(row).toContain('restarts on')
+        const outcomes = Object.entries(await readImpact(harness, name))
+        for (const [guest, outcome] of outcomes.filter(([one]) => listManaged().includes(one))) {
+          expect(outcome, guest).toContain('restarts on')
+        }
       }
     },
   }

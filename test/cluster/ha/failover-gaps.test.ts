@@ -65,7 +65,7 @@ test('impact does not claim how HA chooses a node if the scheduler could not be 
   const site = await openSite('9.2', { managed: ['web'] })
   wrapClient(site.harness, (name, call) => (name === 'clusterOptions' ? () => Promise.reject(new Error('lost')) : call))
 
-  expect(JSON.stringify(await site.say('impact pve1'))).toContain(
-    'The target is open: it depends on the scheduler of HA (crs) and the load at that moment.',
-  )
+  const card = await site.say('impact pve1')
+  expect(card.text).toContain('HA would restart web on pve2 or pve3.')
+  expect(warningsOf(card)).toEqual(['datacenter.cfg cannot be read'])
 })

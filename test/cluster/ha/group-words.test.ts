@@ -1,6 +1,5 @@
 /** Before Proxmox VE 9 there are groups and no rules, and cards and advice follow that. */
 import { expect, onTestFinished, test } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
 import { visibleText } from '../../card-text.ts'
 import { done, fieldOf, openHaHarness } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -13,33 +12,29 @@ async function open(pve: '7.2' | '8.4' | '9.2'): Promise<CommandHarness> {
 
 const wordsOfRules = /affinity|strict\b|(?<!no)failback/i
 
-test('people read Group, restricted and nofailback, and programs keep the released names', async () => {
+test('the cards say Group, restricted and nofailback, and have no word of rules', async () => {
   const harness = await open('8.4')
   const create = 'ha group create shop nodes:pve1:2,pve2:1 restricted:true'
   expect(visibleText(await harness.say(`${create} --explain`))).toContain('restricted yes; nofailback no')
 
   const created = await done(harness, create)
   expect(visibleText(created)).toContain('shop: restricted: yes\nshop: nofailback: no')
-  expect([fieldOf(created, 'shop: Strict'), fieldOf(created, 'shop: Failback')]).toEqual(['yes', 'yes'])
 
   const explained = await harness.say('ha add web group:shop --explain')
   expect(visibleText(explained)).toContain('Group shop')
   const added = await done(harness, 'ha add web group:shop')
-  expect([fieldOf(added, 'Group'), fieldOf(added, 'Node affinity rule')]).toEqual(['shop', 'shop'])
+  expect(fieldOf(added, 'Group')).toBe('shop')
 
   const status = await harness.say('ha status')
-  expect([forPeople(status).table?.columns.at(-1), status.table?.columns.at(-1)]).toEqual([
-    'Group',
-    'Node affinity rule',
-  ])
+  expect(status.table?.columns.at(-1)).toBe('Group')
 
   const left = await done(harness, 'ha set web group:none')
   for (const card of [created, explained, added, left]) expect(visibleText(card)).not.toMatch(wordsOfRules)
 })
 
-test.each(['ha unrule nope', 'ha add web prefer:nope'])('%s misses a group, under its released code', async (line) => {
+test.each(['ha unrule nope', 'ha add web prefer:nope'])('%s misses a group, not a rule', async (line) => {
   const harness = await open('8.4')
-  expect((await harness.say(line)).error).toMatchObject({ code: 'ha-no-rule', says: 'There is no HA group nope.' })
+  expect((await harness.say(line)).error).toMatchObject({ code: 'ha-no-group', says: 'There is no HA group nope.' })
 })
 
 test('the repair of a group that names a removed node keeps its priorities and its restriction', async () => {

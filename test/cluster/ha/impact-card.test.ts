@@ -1,5 +1,4 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
 import { cutNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -11,7 +10,7 @@ async function openWith(unmanagedVmids: number[]) {
   addBareVm(sim, 100, { name: 'web1', state: 'ha' })
   for (const vmid of unmanagedVmids) addBareVm(sim, vmid, { state: 'running' })
   await sim.clock.advance(120)
-  const see = async (line: string, language = 'en') => forPeople(await harness.say(line, 'viewer', language))
+  const see = (line: string, language = 'en') => harness.say(line, 'viewer', language)
   return { sim, see }
 }
 
@@ -46,7 +45,7 @@ test('a loss of quorum comes first, and offers no test', async () => {
   expect(linesOf(card)).toContain('No quorum: 1 of 3 votes, 2 needed')
 })
 
-test('a lone host is not said to lose quorum, not even to programs', async () => {
+test('a lone host is not said to lose quorum', async () => {
   const single = await CommandHarness.open({ scenario: 'single', speed: 0 })
   onTestFinished(() => single.close())
   expect(visibleText(await single.say('impact pve1'))).not.toMatch(/No quorum|vote/)

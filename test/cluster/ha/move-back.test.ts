@@ -3,7 +3,6 @@
  * `move-back.long.test.ts` has the advice about failback, and the further commands.
  */
 import { describe, expect, test, vi } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
 import { visibleText } from '../../card-text.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { makeResolvedIncident } from '../../features/incidents/failback-incident.ts'
@@ -63,14 +62,16 @@ describe('a VM with the CPU type host', () => {
     })
 
     const question = await site.say('node shutdown pve1', 'admin')
-    expect(visibleText(forPeople(question))).toContain('The failback can fail or crash it')
+    expect(visibleText(question)).toContain('The failback can fail or crash it')
   })
 })
 
 test.each(versions)('on %s, a migration out of a restricted group is refused, and one within it warns', async (pve) => {
   const site = await openSite(pve, { groups: { front: { nodes: 'pve1:2,pve2:1', guests: ['web'], restricted: true } } })
 
-  expect((await site.say('vm migrate web pve3')).error?.code).toBe('ha-not-allowed')
+  expect((await site.say('vm migrate web pve3')).error?.code).toBe(
+    pve === '8.4' ? 'ha-group-restricted' : 'ha-not-allowed',
+  )
   expect(warningsOf(await site.say('ha migrate web pve2 --explain'))).toEqual([
     expect.stringContaining('front prefers pve1'),
   ])

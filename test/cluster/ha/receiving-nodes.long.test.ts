@@ -16,8 +16,7 @@ const signal = new AbortController().signal
 const config = () => harness.sim.cluster.nodes[0]!.config
 const advance = (seconds: number) => harness.sim.cluster.clock.advance(seconds)
 const explain = (line: string, locale = 'en') => harness.say(`${line} --explain`, 'admin', locale)
-const predictionFor = async (line: string, locale = 'en') =>
-  (await harness.say(line, 'admin', locale)).table?.rows.find(([guest]) => guest === 'web (vm:100)')?.slice(1)
+const readImpactOfPve1 = async (locale = 'en') => visibleText(await harness.say('impact pve1', 'admin', locale))
 
 async function setMaintenance(mode: 'enable' | 'disable', ...nodes: string[]): Promise<void> {
   config().ha.commands.push(...nodes.map((node) => `node-maintenance ${mode} ${node}`))
@@ -53,8 +52,7 @@ describe('with the idle node pve2 in maintenance mode', () => {
   afterAll(() => setMaintenance('disable', 'pve2'))
 
   test('impact predicts the restart on pve3, and counts the vote of pve2', async () => {
-    expect((await predictionFor('impact pve1'))?.[0]).toBe('restarts on pve3')
-    expect(fieldOf(await harness.say('impact pve1'), 'Quorum then')).toMatch(/^Quorate: 2 of 3 votes/)
+    expect(await readImpactOfPve1()).toContain('HA would restart web on pve3. One more failure would lose quorum.')
   })
 
   test('a drain moves the guests with and without HA to pve3', async () => {
@@ -95,18 +93,15 @@ describe('with the idle node pve2 in maintenance mode', () => {
 
   test('the only node left is a certain target with any scheduler', async () => {
     setOption('crs', 'ha=static')
-    expect(await predictionFor('impact pve1')).toEqual([
-      'restarts on pve3',
-      'HA would recover it on pve3, the only node that can take it.',
-    ])
+    expect(await readImpactOfPve1()).toContain('HA would restart web on pve3.')
   })
 })
 
 describe('with the scheduler static or dynamic', () => {
   test.each(['static', 'dynamic'])('impact says that the target is open: %s', async (scheduler) => {
     setOption('crs', `ha=${scheduler},ha-rebalance-on-start=1`)
-    expect(await predictionFor('impact pve1')).toEqual(['restarts on pve2 or pve3', expect.stringContaining('is open')])
-    expect((await predictionFor('impact pve1', 'es'))?.[0]).toContain('pve2 o pve3')
+    expect(await readImpactOfPve1()).toContain('HA would restart web on pve2 or pve3.')
+    expect(await readImpactOfPve1('es')).toContain('pve2 o pve3')
   })
 
   test('a drill accepts each of the possible nodes, and no other', async () => {
@@ -134,8 +129,9 @@ describe('a frozen guest', () => {
   afterAll(setState('started'))
 
   test('is promised no restart', async () => {
-    expect(await predictionFor('impact pve1')).toEqual(['down until pve1 is back', expect.stringContaining('"freeze"')])
-    expect((await harness.say('impact pve1')).text).not.toContain('HA restarts')
+    const text = await readImpactOfPve1()
+    expect(text).toMatch(/web would be down until pve1 is back.*"freeze"/s)
+    expect(text).not.toContain('HA would restart')
   })
 
   test('stays in a drain', async () => {
@@ -153,11 +149,7 @@ describe('with all other nodes in maintenance mode', () => {
   beforeAll(() => setMaintenance('enable', 'pve2', 'pve3'))
 
   test('impact promises no restart, and names the cause', async () => {
-    expect(await predictionFor('impact pve1')).toEqual([
-      'down until pve1 is back',
-      expect.stringContaining('node-maintenance disable pve2'),
-    ])
-    expect((await harness.say('impact pve1')).text).toContain('are in maintenance mode')
+    expect(await readImpactOfPve1()).toMatch(/web would be down until pve1 is back.*node-maintenance disable pve2/s)
   })
 
   test('a shutdown warns that the guests stay down', async () => {

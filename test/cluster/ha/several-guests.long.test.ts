@@ -5,7 +5,7 @@ import { done, openHaHarness, runJob, warningsOf } from '../../commands/fixtures
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
 
 const listMainValues = ({ fields = [] }: Message): string[] =>
-  fields.filter(({ weight }) => weight !== 'detail').map(({ short, value }) => short ?? value)
+  fields.filter(({ weight }) => weight !== 'detail').map(({ value }) => value)
 
 describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   let harness: CommandHarness

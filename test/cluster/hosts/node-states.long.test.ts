@@ -83,7 +83,7 @@ test.each([
     const reason = seconds === 0 ? 'did not answer in time' : 'does not answer'
     expect(card.table?.rows[0]?.[2]).toBe(`unknown: pve3 ${reason}`)
   }
-  expect((await harness.say('node status pve3')).table?.rows).toEqual([['100', 'web', 'unknown']])
+  expect((await harness.say('node status pve3')).table?.rows).toEqual([['web', 'unknown', '100']])
   expect(fieldOf(await harness.say('status'), 'Guests')).toBe('2 of 3 running, 1 unknown')
 })
 

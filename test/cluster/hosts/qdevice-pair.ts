@@ -70,12 +70,15 @@ export async function expectTruePrediction({ server, pve1, pve2, lost, survivor,
   expect(isQuorate(cluster, node(survivor)) && node(survivor).bootedAt === bootedAt).toBe(isRecovered)
 
   for (const { impact, drill } of answers) {
-    const [, outcome] = impact.table!.rows.find(([guest]) => guest!.includes(`:${vmid}`))!
-    expect(outcome!.includes(`restarts on ${survivor}`)).toBe(isRecovered)
+    const { name } = node(survivor).config.guests.get(vmid)!.keys
+    const restart = new RegExp(
+      `${name}.*HA would recover it on ${survivor}|HA would restart .*${name}.* on ${survivor}`,
+    )
+    expect(restart.test(visibleText(impact)), visibleText(impact)).toBe(isRecovered)
     expect(/quorum/i.test(impact.title)).toBe(!isRecovered)
     expect(visibleText(drill).includes(`Without ${lost} the cluster has no quorum`)).toBe(!isRecovered)
     expect(visibleText(impact).includes(`HA would reset ${survivor} too`)).toBe(!isRecovered)
-    expect(impact.text!.includes('drill plan')).toBe(isRecovered)
+    expect(impact.actions!.some(({ line }) => line?.startsWith('drill plan'))).toBe(isRecovered)
     expect(drill.error === undefined).toBe(isRecovered)
   }
 }

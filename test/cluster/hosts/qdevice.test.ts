@@ -8,7 +8,6 @@ import { surveyCluster } from '../../../src/app/check/read-cluster.ts'
 import { judgeCluster } from '../../../src/app/check/result.ts'
 import { computeQuorum } from '../../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../../src/cluster/hosts/voters.ts'
-import { forPeople } from '../../../src/core/message.ts'
 import { injectFault } from '../../../src/features/drills/job/inject-fault.ts'
 import { requireSpareVotes } from '../../../src/features/updates/cluster-checks.ts'
 import { KnownNodes, KnownNodesFile } from '../../../src/proxmox/http/known-nodes.ts'
@@ -57,10 +56,7 @@ test('with one address, the other node is unknown: no alarm, and no drill or reb
   const unknown = "The QDevice's vote on pve2 is unknown"
   // This also replaces the stored findings, which `status` shows.
   expect((await say('health votes')).state).toBe('info')
-  for (const line of ['status', 'quorum']) {
-    const card = await say(line)
-    expect([forPeople(card).state, card.state], line).toEqual(['info', 'ok'])
-  }
+  for (const line of ['status', 'quorum']) expect((await say(line)).state, line).toBe('info')
   expect(await textOf('status')).toContain(unknown)
   expect((await say('impact pve1')).title).toContain('quorum is unknown')
   expect(await textOf('drill run pve1')).toContain('quorum without pve1 is unknown')
@@ -196,7 +192,7 @@ describe('the replica of a guest', () => {
 
   test('that was never made leaves it down, and no drill is accepted', async () => {
     changeJob({ hasNeverSynced: true })
-    expect((await say('impact pve1')).table?.rows).toContainEqual(['web (vm:100)', 'stays down', expect.any(String)])
+    expect((await say('impact pve1')).title).toMatch(/\bweb\b[^;]* would stay down/)
     expect((await say('drill run pve1')).error?.says).toContain('web (vm:100)')
   })
 
@@ -222,7 +218,7 @@ test.each(['repaired', 'ended', 'disconnected'] as const)(
     changeQdevice(node('pve1'), `qdevice-${service}`)
     const reading = await surveyCluster(startProcess({ endpoints: [harness.sim.endpoints[0]!] }), () => {})
 
-    const { findings, impact } = judgeCluster(reading, '9.2', { language: 'en', tz: 'UTC' }, 'program')
+    const { findings, impact } = judgeCluster(reading, '9.2', { language: 'en', tz: 'UTC' }, 'none')
 
     const text = expect.stringContaining('only with the vote of a QDevice on pve2')
     expect(impact.find((loss) => loss.node === 'pve1')).toMatchObject({ state: 'warning', text })

@@ -16,6 +16,12 @@ const disk = { devpath: '/dev/sda', type: 'ssd', size: 480 * GB, used: 'partitio
 const boot = (parent: string) => ({ ...disk, devpath: `${parent}2`, parent, type: 'partition', used: 'EFI' })
 const status = { machine: 'x86_64', flags: ['lm', 'vmx'], memory: 64 * GIB, version: '9.2.1', rootTotal: 90 * GB }
 
+/** Returns the facts of a node that has one repository, which is enabled if it has a URI. */
+const withRepository = (handle: string, ...enabledUris: string[]) => ({
+  repositories: [{ handle, on: enabledUris.length > 0 }],
+  aptSources: { errors: [], enabledUris },
+})
+
 /** A node that meets all requirements. */
 const good: NodeFacts = {
   name: 'pve1',
@@ -28,7 +34,7 @@ const good: NodeFacts = {
     { iface: 'vmbr0', type: 'bridge', active: true, cidr: '172.16.1.103/24' },
   ],
   cards: [{ iommuGroup: 3 }],
-  repositories: [{ handle: 'enterprise', on: true }],
+  ...withRepository('enterprise', 'https://enterprise.proxmox.com/debian/pve'),
   subscription: 'active',
   address: '172.16.1.103',
   clockOffset: 0,
@@ -81,8 +87,8 @@ describe.each<[string, CheckTopic, string, string, Partial<NodeFacts>]>([
   ['an older patch', 'version', 'warn', 'same-version', { status: { ...status, version: '9.1.4' } }],
   ['the major before', 'version', 'fail', 'same-version', { status: { ...status, version: '8.4.1' } }],
   ['enterprise unpaid', 'updates', 'fail', 'no-subscription', { subscription: 'notfound' }],
-  ['no repository', 'updates', 'fail', 'no-subscription', { repositories: [{ handle: 'enterprise', on: false }] }],
-  ['the test one', 'updates', 'warn', 'no-test', { repositories: [{ handle: 'test', on: true }] }],
+  ['no repository', 'updates', 'fail', 'no-subscription', withRepository('enterprise')],
+  ['the test one', 'updates', 'warn', 'no-test', withRepository('test', 'http://download.proxmox.com/debian/pve')],
   ['off', 'reach', 'fail', 'switch-on', { online: false }],
 ])('%s', (_, topic, verdict, todo, changes) => {
   test(`${topic}: ${verdict}, ${todo}`, () => {

@@ -159,7 +159,7 @@ describe('cluster create', () => {
     const { error } = await endOf(await orderCluster('factor'), 'factor')
     delete root.tfa
 
-    expect(error).toMatchObject({ code: 'root-second-factor', hint: expect.stringContaining('pvecm create office') })
+    expect(error).toMatchObject({ code: 'second-factor-in-job', hint: expect.stringContaining('pvecm create office') })
     expect((await chat.messages('factor')).filter(({ message }) => asksForPassword(message))).toEqual([])
   })
 
@@ -168,7 +168,7 @@ describe('cluster create', () => {
     await enterPassword('mistyped', 'mistyped')
 
     const { error, job } = await endOf(id, 'mistyped')
-    expect(error).toMatchObject({ code: 'root-password', commands: [line] })
+    expect(error).toMatchObject({ code: 'create-mistyped-password', commands: [line] })
     expect((await chat.answerTo('admin', `job retry ${job}`, 'again')).error?.code).toBe('decide-again')
     expect(creations()).toEqual([])
   })

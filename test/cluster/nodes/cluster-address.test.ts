@@ -6,7 +6,6 @@ import { isIP } from 'node:net'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { parseAddress, resolveAddress } from '../../../src/cluster/nodes/membership/join-address.ts'
 import { UserError } from '../../../src/core/errors.ts'
-import { forPeople } from '../../../src/core/message.ts'
 import type { NodeCertificate } from '../../../src/simulator/model/model.ts'
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
 import { complete } from '../../../src/syntax/complete.ts'
@@ -50,20 +49,19 @@ test('the plan shows the fingerprint, and the job waits for the approval of anot
   expect(host.requests).toEqual([])
 })
 
-test('people read the outcome first, then every warning, and the fingerprint to compare', async () => {
-  const card = await join()
-  const { text, fields } = forPeople(card)
+test('the question has the outcome first, then every warning, and the fingerprint to compare', async () => {
+  const { text, fields } = await join()
 
   expect(text).toMatch(/^The cluster will have 4 nodes\./)
-  const warnings = card.fields!.filter(({ name }) => name === 'Warning')
+  const warnings = (await join('--explain')).fields!.filter(({ name }) => name === 'Warning')
   expect(warnings).toHaveLength(3)
   for (const { value } of warnings) expect(text).toContain(value)
   expect(fields?.map(({ name }) => name)).toEqual([`Fingerprint of ${host.address} before the join`, 'Links'])
 })
 
 test('with lose:yes the question begins with what will be lost', async () => {
-  expect(forPeople(await join('lose:yes')).text).toMatch(/^Users, tokens and storages that only .+ will be lost\./)
-  expect(forPeople(await join('lose:yes', 'admin', 'es')).text).toMatch(/^Se perderán los usuarios/)
+  expect((await join('lose:yes')).text).toMatch(/^Users, tokens and storages that only .+ will be lost\./)
+  expect((await join('lose:yes', 'admin', 'es')).text).toMatch(/^Se perderán los usuarios/)
 })
 
 test('another certificate at the approval has to be confirmed again', async () => {

@@ -96,7 +96,7 @@ test('cluster create makes a cluster of the first host; before, no other host ca
   root.tfa = true
   const withFactor = await order('cluster create office first:pve1', 'factor')
   expect((await endOf(withFactor.id, 'factor')).error).toMatchObject({
-    code: 'root-second-factor',
+    code: 'second-factor-in-job',
     hint: 'Do it by hand, as root on pve1: `pvecm create office # pve1`',
   })
   delete root.tfa
@@ -222,7 +222,7 @@ test('a password that is not in the configuration is asked for outside of the ch
   await handOver(await handleIn('asks'), 'not-the-password')
   const { error } = await endOf(id, 'asks')
   expect(error).toMatchObject({
-    code: 'root-password',
+    code: 'entered-root-password',
     says: 'Wrong root password for pve3. Nothing was changed.',
     hint: `\`job retry ${id.replace('c-', 'j-')}\` (asks for it again)`,
   })
@@ -268,9 +268,8 @@ test('two joins at once, with bot and worker killed: the hosts join one after th
   expect(isQuorate(installation.sim.cluster, host('pve1'))).toBe(true)
   for (const [i, name] of ['pve2', 'pve3'].entries()) {
     const { fingerprint } = host(name).certificate
-    expect(ends[i]!.fields).toContainEqual({ name: `Fingerprint of ${name}`, value: fingerprint })
-    expect(ends[i]!.abridged?.fields?.filter((field) => field.name.startsWith('Fingerprint'))).toMatchObject([
-      { value: fingerprint },
+    expect(ends[i]!.fields?.filter((field) => field.name.startsWith('Fingerprint'))).toMatchObject([
+      { name: `Fingerprint of ${name}`, value: fingerprint },
     ])
   }
   expect(visibleText(ends[1]!)).toContain('Restarting pveproxy on pve3 created it')

@@ -147,7 +147,11 @@ describe("root's passwords", () => {
 
     const wrongPassword = { code: 'root-password', says: 'Wrong root password for pve1. Nothing was changed.' }
     expect(configured.error).toMatchObject({ ...wrongPassword, hint: expect.stringContaining('quorum.yaml') })
-    expect(entered.error).toMatchObject({ ...wrongPassword, hint: expect.stringContaining('job retry') })
+    expect(entered.error).toMatchObject({
+      ...wrongPassword,
+      code: 'entered-root-password',
+      hint: expect.stringContaining('job retry'),
+    })
     expect(site.questions).toEqual(["root's password of pve1"])
     expect(site.joinRequests).toEqual([])
   })
@@ -342,11 +346,11 @@ describe('a join by address', () => {
 
   test.each<[string, (host: SimNode) => unknown, string, string]>([
     ['a user of its own', (host) => addUser(host, 'luis@pve'), 'join-would-lose', 'cluster join ADDRESS lose:yes'],
-    ['a mistyped password', () => (site.answers[0] = 'mistyped'), 'root-password', 'cluster join ADDRESS'],
+    ['a mistyped password', () => (site.answers[0] = 'mistyped'), 'entered-root-password', 'cluster join ADDRESS'],
     [
       'a mistyped password of the member',
       () => (site.answers[1] = 'mistyped'),
-      'root-password',
+      'entered-root-password',
       'cluster join ADDRESS',
     ],
     ["a member's name in capitals", (host) => (host.name = 'PVE2'), 'join-name-in-use', '`cluster remove pve2`'],

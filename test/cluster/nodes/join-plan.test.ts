@@ -1,6 +1,5 @@
 /** What `cluster join` shows before anybody confirms it, and the joins that it refuses at once. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
 import { reinstallNode } from '../../../src/simulator/ceph/reinstall.ts'
 import { pasteLine } from '../../../src/simulator/system/paste.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
@@ -13,10 +12,11 @@ const refusalOf = async (line: string) => (await site.plan(line)).error
 
 describe('the plan', () => {
   test('names the host, the member that it joins through, and the new size of the cluster', async () => {
-    const card = await site.plan('cluster join PVE3')
+    const question = await site.plan('cluster join PVE3')
+    const card = await site.plan('cluster join PVE3 --explain')
 
-    expect(card).toMatchObject({ state: 'waiting', title: expect.stringContaining('Join pve3 to cluster office') })
-    expect(forPeople(card).text).toMatch(/^The cluster will have 3 nodes\. If pve3 fails its checks/)
+    expect(question).toMatchObject({ state: 'waiting', title: expect.stringContaining('Join pve3 to cluster office') })
+    expect(question.text).toMatch(/^The cluster will have 3 nodes\. If pve3 fails its checks/)
     expect(fieldOf(card, 'Address of the host')).toBe(site.sim.endpoints[2])
     expect(fieldOf(card, 'Joins through')).toBe('pve1 (172.16.1.103)')
     expect(fieldOf(card, 'Fingerprint of pve1')).toBe(site.node('pve1').certificate.fingerprint)
@@ -46,23 +46,23 @@ describe('the plan', () => {
   test('with lose:yes says what will be lost, instead of offering lose:yes', async () => {
     const card = await site.plan('cluster join pve3 lose:yes')
 
-    expect(forPeople(card).text).toMatch(/^Users, tokens and storages that only pve3 has will be lost\./)
-    expect(warningsOf(card).join()).not.toContain('lose:yes')
+    expect(card.text).toMatch(/^Users, tokens and storages that only pve3 has will be lost\./)
+    expect(card.text).not.toContain('lose:yes')
   })
 
   test('warns that a cluster of one node is read-only for a moment', async () => {
     await site.reset(['pve1'])
 
-    const warnings = warningsOf(await site.plan('cluster join pve3'))
+    const { text } = await site.plan('cluster join pve3')
 
-    expect(warnings).toContain('The cluster is read-only for some seconds while pve3 joins.')
+    expect(text).toContain('The cluster is read-only for some seconds while pve3 joins.')
   })
 
   test('warns that the QDevice must be removed first, by name and by address', async () => {
     site.node('pve1').config.corosync!.qdevice = { isConnected: true }
 
     for (const host of ['pve3', site.addressOf('pve3')]) {
-      expect(warningsOf(await site.plan(`cluster join ${host}`)).join(), host).toContain('pvecm qdevice remove')
+      expect((await site.plan(`cluster join ${host}`)).text, host).toContain('pvecm qdevice remove')
     }
   })
 
@@ -148,7 +148,7 @@ describe('in a cluster with links 0 and 2', () => {
 
   test('an address in another network gets a warning, unless the link is a routed mesh', async () => {
     site.addLink(2, '10.9.0')
-    const warn = async (host: string) => warningsOf(await site.plan(`cluster join ${host} link2:10.9.1.3`)).join()
+    const warn = async (host: string) => (await site.plan(`cluster join ${host} link2:10.9.1.3`)).text
 
     for (const host of ['pve3', site.addressOf('pve3')]) {
       expect(await warn(host)).toContain('link2: 10.9.1.3 is not in the network 10.9.0.1/24. Without a route')

@@ -31,13 +31,17 @@ test('after the suggested change, the group has its other nodes and the node can
 })
 
 test.each([
-  [{ nodes: 'pve3' }, 'ha unrule near'],
-  [{ nodes: 'pve2,pve3', affinity: 'negative' }, 'ha-manager rules set node-affinity near --nodes pve2'],
-  [{ nodes: 'pve2,pve3', disable: 1 }, 'ha-manager rules set node-affinity near --nodes pve2'],
-])('a rule with %j gets the advice "%s"', async (keys, hint) => {
+  [{ nodes: 'pve3' }, 'ha unrule near', 'leave-ha-alone'],
+  [
+    { nodes: 'pve2,pve3', affinity: 'negative' },
+    'ha-manager rules set node-affinity near --nodes pve2',
+    'leave-ha-in-shell',
+  ],
+  [{ nodes: 'pve2,pve3', disable: 1 }, 'ha-manager rules set node-affinity near --nodes pve2', 'leave-ha-in-shell'],
+])('a rule with %j gets the advice "%s"', async (keys, hint, code) => {
   const site = await openWithRule(keys)
 
   const { error } = await site.harness.say(remove, 'admin')
 
-  expect(error).toMatchObject({ code: 'leave-ha', hint: expect.stringContaining(hint) })
+  expect(error).toMatchObject({ code, hint: expect.stringContaining(hint) })
 })

@@ -43,14 +43,6 @@ const isProxmoxVeRepository = (uri: string): boolean => /pve|proxmox/i.test(uri)
 export const findCephRelease = (uri: string): string | undefined => /\/ceph-([a-z]+)\/?$/.exec(uri)?.[1]
 
 /**
- * Returns the URI of one of Proxmox's standard repositories from its handle, such as `enterprise` or `ceph-squid-test`.
- */
-export function findStandardUri(handle: string): string {
-  const server = handle.endsWith('enterprise') ? 'https://enterprise.proxmox.com' : 'http://download.proxmox.com'
-  return `${server}/debian/${/^ceph-[a-z]+/.exec(handle)?.[0] ?? 'pve'}`
-}
-
-/**
  * Classifies a node's repository setup.
  * @param subscription the status of the node's subscription as Proxmox reports it, such as `active`
  */

@@ -39,7 +39,7 @@ export function formatLogLines(lines: readonly (LogLine & { node?: string })[], 
 export const describeLogZone = ({ language, tz }: Locale): Field =>
   asDetail({ name: texts[language].timeZone, value: tz })
 
-/** Returns fields that explain how to grant the log privilege, which tokens from earlier releases don't have. */
+/** Returns fields that explain how to grant the log privilege to a token that lacks it. */
 export function describeMissingPrivilege(token: string, language: Language): Field[] {
   const { missing, lacks, asRoot } = texts[language]
   return [

@@ -120,8 +120,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
 
   test('the plan shows each setting before and after, and all guests of the group', async () => {
     const card = await site.say('ha group set shop pve1:2,pve3:1 restricted:false guests:dns')
-    expect(visibleText(card)).toContain('shop: Nodes: gains pve3; loses pve2 → pve1:2 pve3:1')
-    expect(fieldOf(card, 'shop: Nodes')).toBe('pve1:2 pve2:1 → pve1:2 pve3:1')
+    expect(fieldOf(card, 'shop: Nodes')).toBe('gains pve3; loses pve2 → pve1:2 pve3:1')
     expect(fieldOf(card, pve === '8.4' ? 'shop: restricted' : 'shop: Strict')).toBe('yes → no')
     expect(fieldOf(card, 'Guests')).toBe('dns (ct:200), web (vm:100), db (vm:101)')
   })
