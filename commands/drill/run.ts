@@ -22,7 +22,7 @@ import {
   requiredArguments,
 } from '../../src/features/drills/arguments.ts'
 import { shellCommands } from '../../src/features/drills/order.ts'
-import { describeChecks, describeFailure, drillFields, summarizePlan } from '../../src/features/drills/plan-card.ts'
+import { describeChecks, drillFields, findCheckError, summarizePlan } from '../../src/features/drills/plan-card.ts'
 import { listDrillTargets, selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
@@ -133,13 +133,13 @@ export default defineCommand({
     { input: 'drill run pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, translate, strings, caller, userError } = context
+    const { args, translate, strings, caller } = context
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)
     const { node, kind } = order
 
     // `planTypedDrill` doesn't throw on failed checks, because `drill plan` has to list them. We reject the run here.
-    const failure = describeFailure(plan.checks, order, strings)
-    if (failure) throw userError('checks-failed', failure)
+    const checkError = findCheckError(plan.checks, order, context)
+    if (checkError) throw checkError
 
     const fields = drillFields(plan, order, strings)
     // HA doesn't react to a lost storage, so a storage drill has no recovery time limit to show.

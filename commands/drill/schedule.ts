@@ -22,7 +22,7 @@ import {
 } from '../../src/features/drills/arguments.ts'
 import type { CheckCode } from '../../src/features/drills/check.ts'
 import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
-import { describeChecks, describeFailure, drillFields } from '../../src/features/drills/plan-card.ts'
+import { describeChecks, drillFields, findCheckError } from '../../src/features/drills/plan-card.ts'
 import { extractApprovedEffects } from '../../src/features/drills/schedules/schedule-approval.ts'
 import { schedulesCard } from '../../src/features/drills/schedules/schedule-cards.ts'
 import { formatRunTime } from '../../src/features/schedules/describe-run.ts'
@@ -191,8 +191,8 @@ export default defineCommand({
 
     // Reject the schedule if a check fails that isn't expected to pass by itself later.
     const lastingChecks = plan.checks.filter(({ code }) => !transientChecks.includes(code))
-    const failure = describeFailure(lastingChecks, order, strings)
-    if (failure) throw userError('checks-failed', failure)
+    const checkError = findCheckError(lastingChecks, order, context)
+    if (checkError) throw checkError
 
     const approved = extractApprovedEffects(plan)
     const texts = strings.ha.drill.schedule

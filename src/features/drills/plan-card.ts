@@ -11,6 +11,7 @@ import { describeReplication } from '../../cluster/nodes/guard/replicas.ts'
 import { isPlainRecovery, summarizeRecoveries } from '../../cluster/nodes/stop-summary.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import type { PlanSummary } from '../../core/cards/plan-summary.ts'
+import { UserError } from '../../core/errors.ts'
 import { getLanguage, interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { ValuesOf } from '../../core/placeholders.ts'
@@ -105,18 +106,23 @@ export const describeChecks = (
 export const lacksSecondNode = (checks: readonly DrillCheck[]): boolean =>
   checks.some(({ code }) => code === 'second-node')
 
-/**
- * Returns the values for the `checks-failed` error, or `undefined` if no check failed. `options` are the arguments with
- * which the user can run `drill plan` for the same drill.
- */
-export function describeFailure(
+interface RefusalContext {
+  strings: Strings
+  /** Each command and the worker have their own text for this error. */
+  userError(code: 'checks-failed', values: ValuesOf<'node' | 'options' | 'checks'>): UserError
+}
+
+/** Returns the error that refuses the drill, or `undefined` if no check failed. */
+export function findCheckError(
   checks: readonly DrillCheck[],
   order: DrillOrder,
-  strings: Strings,
-): ValuesOf<'node' | 'options' | 'checks'> | undefined {
+  { strings, userError }: RefusalContext,
+): UserError | undefined {
   const failed = describeChecks(checks, 'fail', order, strings)
   if (failed.length === 0) return undefined
-  // `textCode` selects another wording of the error, here the one for a cluster with a single node.
-  const textCode = lacksSecondNode(checks) ? 'only-node' : undefined
-  return { node: order.node, options: formatOptions(acceptAll(order, checks)), checks: failed.join('\n'), textCode }
+  if (lacksSecondNode(checks)) return new UserError('only-node')
+
+  // `options` are the arguments with which the user can run `drill plan` for the same drill.
+  const options = formatOptions(acceptAll(order, checks))
+  return userError('checks-failed', { node: order.node, options, checks: failed.join('\n') })
 }

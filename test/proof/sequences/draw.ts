@@ -43,6 +43,7 @@ const temporaryRefusals = [
   'ha-already-there',
   'ha-not-under',
   'leave-online',
+  'leave-online-guests',
 ]
 
 /** Matches the name of an existing guest, such as `web1` in `vm stop web1`. */

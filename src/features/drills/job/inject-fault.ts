@@ -18,7 +18,7 @@ import { Cancelled, UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { checkQuorum } from '../check.ts'
 import { nameFaultTarget } from '../order.ts'
-import { describeFailure } from '../plan-card.ts'
+import { findCheckError } from '../plan-card.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
 import { readSurvivors } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
@@ -189,13 +189,13 @@ async function requireSafeCeph(drill: Drill): Promise<void> {
 }
 
 async function requireQuorumWithoutNode(drill: Drill): Promise<void> {
-  const { payload, proxmox, strings, userError } = drill.context
-  const { node } = payload
-  const failure = describeFailure(checkQuorum(node, await readVoters(proxmox, {})), payload, strings)
-  if (!failure) return
+  const { payload, proxmox } = drill.context
+  const checks = checkQuorum(payload.node, await readVoters(proxmox, {}))
+  const checkError = findCheckError(checks, payload, drill.context)
+  if (!checkError) return
 
   await announceEnd(drill)
-  throw userError('checks-failed', failure)
+  throw checkError
 }
 
 /** Sends the command at most once. Returns `made` if this attempt sent it, and `there` if not. */

@@ -30,7 +30,7 @@ import { describeCheck, listStartedAtBoot } from '../check.ts'
 import { type DowntimeProbes, startProbes } from '../downtime-probes.ts'
 import { FailedStarts } from '../failed-starts.ts'
 import type { DrillOrder } from '../order.ts'
-import { describeFailure } from '../plan-card.ts'
+import { findCheckError } from '../plan-card.ts'
 import { findOtherNode, planDrill, readPlanFacts } from '../predict.ts'
 import { LiveCard } from './live-card.ts'
 import { DrillObserver } from './observe.ts'
@@ -154,8 +154,8 @@ async function readBaseline(context: DrillContext) {
   const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: powerDevices.powerControl(node) }
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
 
-  const failure = describeFailure(checks, payload, strings)
-  if (failure) throw context.userError('checks-failed', failure)
+  const checkError = findCheckError(checks, payload, context)
+  if (checkError) throw checkError
   const usesPowerDevice = checks.some(({ code }) => code === 'device')
   if (usesPowerDevice) await testPowerDevice(context)
 
