@@ -36,14 +36,7 @@ export async function release(version = '') {
     await run('npm', 'pack', '--silent')
 
     await run('git', 'add', '--', ...changedPaths)
-    await run(
-      'git',
-      'commit',
-      '-m',
-      `Release ${version}`,
-      '-m',
-      'Later versions are tested against its data.',
-    )
+    await run('git', 'commit', '-m', `Release ${version}`, '-m', 'Later versions are tested against its data.')
   } catch (error) {
     await undoChanges(version)
     throw error

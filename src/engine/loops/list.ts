@@ -87,11 +87,6 @@ const otherLoops = {
     en: 'offer to start {cluster} after a shutdown',
     es: 'ofrecer el inicio de {cluster} después de un apagado',
   },
-  'former-pager-alerts': {
-    limitMinutes: 1,
-    en: 'resolve earlier pager alerts of {cluster}',
-    es: 'resolver las alertas anteriores de {cluster} en el pager',
-  },
   health: { limitMinutes: 5, en: 'check the health of {cluster}', es: 'revisar la salud de {cluster}' },
   briefs: { limitMinutes: 15, en: 'post health briefs', es: 'publicar los resúmenes de salud' },
   tokens: { limitMinutes: 5, en: 'test its tokens on {cluster}', es: 'probar sus tokens en {cluster}' },

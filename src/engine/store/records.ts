@@ -89,11 +89,16 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'secret request': defineRecord({ label: text, person: text, purpose: text, target: text, language, until: number }),
 
   // Messages.
-  inbox: defineRecord({
-    kind: z.enum(['said', 'clicked']),
-    at: number,
-    event: z.object({ event: text, identity: text, target: text }),
-  }),
+  inbox: {
+    schema: z.discriminatedUnion('kind', [
+      z.object({
+        kind: z.enum(['said', 'clicked']),
+        at: number,
+        event: z.object({ event: text, identity: text, target: text }),
+      }),
+      z.object({ kind: z.literal('timer'), at: number, event: z.object({ event: text, card: text, ends: text }) }),
+    ]),
+  },
   card: defineRecord({ target: text, message }),
   turn: defineRecord({ card: text, atMs: number }),
   posted: { schema: text },
@@ -156,6 +161,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'oncall-alerted': defineRecord({ person: text, way: text, page: text }),
   'oncall-shown': defineRecord({ person: text, identity: text }),
   pager: defineRecord({ state: text, alerts: number }),
+  'pager event': defineRecord({ action: text, dedupKey: text }),
   push: defineRecord({ id: text, cause: object, person: text, service: text, state: text, notBeforeMs: number }),
   'page-request': defineRecord({
     id: text,

@@ -152,7 +152,11 @@ describe('somebody who can write to Redis', () => {
       prefix,
       recordCrypto,
       audit: async () => {},
-      dispatch: { handleLine: async (said) => void heard.push(said.event), click: async () => {} },
+      dispatch: {
+        handleTimer: async () => {},
+        handleLine: async (said) => void heard.push(said.event),
+        click: async () => {},
+      },
       log: { error: (_about, text) => void ignored.push(text) },
     })
     await inboxes[0]!.said(event)

@@ -63,7 +63,7 @@ test('a typed line whose answer Redis has lost is handled again', async () => {
   const inbox = new Inbox(redis, prefix, recordCrypto)
   await inbox.said({ event: 'e1', identity: 'web:ana', target: 'web:general', text: 'help', locales: [] })
   const answer = loseFirst(() => redis.set('answer', 'stored'))
-  const dispatch = { handleLine: answer.write, click: answer.write }
+  const dispatch = { handleLine: answer.write, click: answer.write, handleTimer: answer.write }
   const worker = startInbox({ redis, prefix, recordCrypto, audit: async () => {}, dispatch, log })
   testRedis.onClose(() => Promise.all([worker.close(true), inbox.close()]))
   await until(async () => answer.isLost && (await redis.get('answer')) === 'stored', 'the answer')

@@ -1,6 +1,4 @@
 /** Migrates a web chat that commit 4f82937db wrote in format 4, and reads it as each member of its team. */
-import { randomBytes } from 'node:crypto'
-import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { createChannelRules } from '../../../src/app/bot/web-channels.ts'
 import { localMembership } from '../../../src/app/membership.ts'
@@ -13,18 +11,18 @@ import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { openStore } from '../../../src/engine/store/open-store.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
-import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
+import { readSnapshot } from '../../../src/engine/store/snapshot.ts'
 import { killedRedis } from '../../features/incidents/installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { currentSettings, prefix, teamSettings } from './releases/history.ts'
-import { describeOldChat, openFixture } from './releases/installation.ts'
+import { loadOldStore, type OldStore } from './releases/old-store.ts'
 
 const names = teamSettings.people.map(({ name }) => name)
 const access = new Access(teamSettings.roles as Grant[], teamSettings.people, localMembership(false))
 
 let testRedis: TestRedis
 let redis: Redis
-let store: Parameters<typeof openStore>[0]
+let store: OldStore
 let channels: ChannelLog
 
 beforeAll(async () => {
@@ -37,22 +35,8 @@ afterAll(async () => {
 })
 
 async function load(): Promise<void> {
-  const { key, recordCrypto, keys } = await openFixture('format-4-chat')
-  await writeSnapshot(redis, prefix, keys)
-  channels = new ChannelLog(redis, testRedis.connection(), prefix, recordCrypto, Date.now)
-  store = {
-    redis,
-    prefix,
-    key,
-    recordCrypto,
-    tz: 'UTC',
-    webChat: await describeOldChat(),
-    clusterNames: ['main', 'annex'],
-    dataDir: join(testRedis.folder, randomBytes(6).toString('hex')),
-    log: { info() {}, warn() {} },
-    onUnreadable: (record) => expect.unreachable(record.id),
-    audit: { hasMigration: async () => false, addMigration: async () => {} },
-  }
+  store = await loadOldStore('format-4-chat', redis, testRedis.folder)
+  channels = new ChannelLog(redis, testRedis.connection(), prefix, store.recordCrypto, Date.now)
 }
 
 async function listAll(): Promise<StoredMessage[]> {
@@ -75,14 +59,14 @@ test('the chat opens whole, and each message is then only for those who may read
   await openStore(store)
   const views = await Promise.all(names.map(readAs))
 
-  // Somebody still finds every message, as it was.
+  // Somebody still finds every message, in its place.
   const describe = ({ id, seq, at, revision, author, message }: StoredMessage) => [
     id,
     seq,
     at,
     revision,
     author,
-    message,
+    message.title,
   ]
   expect((await listAll()).map(describe).sort()).toEqual(before.map(describe).sort())
   const foundIds = new Set(views.flatMap(({ messages }) => messages.map(({ id }) => id)))

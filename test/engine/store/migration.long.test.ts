@@ -7,6 +7,7 @@ import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { restoreBackup } from '../../../src/engine/store/backup.ts'
 import { readDataFiles } from '../../../src/engine/store/data-files.ts'
+import { renameLimitInLine } from '../../../src/engine/store/format-4/command-lines.ts'
 import { checkKeyFit } from '../../../src/engine/store/key-fit.ts'
 import { openStore } from '../../../src/engine/store/open-store.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
@@ -17,6 +18,7 @@ import { readLine } from '../../../src/orders/read-order.ts'
 import { assignArguments, convertArguments } from '../../../src/syntax/parse.ts'
 import { killedRedis } from '../../features/incidents/installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
+import { isWholeRun } from '../../sample.ts'
 import { prefix } from './releases/history.ts'
 import { describeOldChat, openFixture } from './releases/installation.ts'
 
@@ -92,7 +94,7 @@ test('a migration that is killed halfway is finished by the next start', async (
   const expected = await contents()
   let commandCount = 0
   for (let isKilled = true; isKilled;) {
-    commandCount += 23
+    commandCount += isWholeRun ? 23 : 71
     await load('format-1')
     isKilled = await openStore({ ...store, redis: killedRedis(redis, commandCount) }).then(
       () => false,
@@ -104,16 +106,17 @@ test('a migration that is killed halfway is finished by the next start', async (
   expect(commandCount).toBeGreaterThan(50)
 })
 
-/** Leaves out the keys that format 5 rewrites: the mark, the web chat, the cards and the incidents' index. */
-const withoutChat = (keys: object) =>
-  Object.entries(keys).filter(([key]) => !/^quorum:(?:format$|incidents:clusters$|chan|card:(?!c-planted))/.test(key))
+/** The keys that format 5 rewrites in these recordings. The format-5 tests check what it does to them. */
+const rewrittenKeys =
+  /^quorum:(?:format$|incidents:(?:clusters$|verdicts-since:)|health-report:|ups$|lane|chan|card:(?!c-planted))/
+const withoutRewritten = (keys: object) => Object.entries(keys).filter(([key]) => !rewrittenKeys.test(key))
 
-test('data of format 2 only gets the mark and the audiences of its messages', async () => {
+test('data of format 2 only gets the changes of format 5', async () => {
   await load('format-2')
   await plantCard({})
   const before = await contents()
   await openStore(store)
-  expect(Object.fromEntries(withoutChat(await contents()))).toEqual(Object.fromEntries(withoutChat(before)))
+  expect(Object.fromEntries(withoutRewritten(await contents()))).toEqual(Object.fromEntries(withoutRewritten(before)))
 })
 
 const readMark = async () => store.recordCrypto.verify('format', '', (await redis.get('quorum:format'))!)
@@ -124,7 +127,7 @@ const isShift = ([key]: readonly [string, ...unknown[]]): boolean => key.include
 
 // The first is from 3ba1838, and the others are from da049b8a.
 test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
-  'a restored backup of %s keeps its format until the next start, which changes only the mark, the chat and the shift',
+  'a restored backup of %s keeps its format until the next start, which only makes the changes of format 5',
   async (fixture) => {
     await load(fixture)
     const backup = await openFixture(fixture)
@@ -136,7 +139,8 @@ test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
     await Promise.all([1, 2, 3].map(() => openStore({ ...store, redis: testRedis.connection() })))
 
     expect(await readMark()).toEqual({ format: 5, hasAdopted: false })
-    const readRest = (all: typeof before) => Object.fromEntries(withoutChat(all).filter((entry) => !isShift(entry)))
+    const readRest = (all: typeof before) =>
+      Object.fromEntries(withoutRewritten(all).filter((entry) => !isShift(entry)))
     expect(readRest(await contents())).toEqual(readRest(before))
     expect([await readShift('shift', 'current'), await readShift('shift:main', 'main')]).toEqual([undefined, shift])
     expect(await readDataFiles(store.dataDir, prefix)).toEqual(backup.files)
@@ -233,11 +237,11 @@ test('every kind of record that the source signs has a schema', () => {
   expect([...kinds].filter((kind) => !(kind in recordDefinitions))).toEqual([])
 })
 
-test('every example that worked in a release is still understood', async () => {
+test('every example that worked in a release is still understood once it is migrated', async () => {
   const catalogue = await loadCatalogue()
   for (const line of readFileSync('test/engine/store/releases/command-lines.txt', 'utf8').trim().split('\n')) {
     expect(() => {
-      const { rest, entry } = readLine(line, catalogue)
+      const { rest, entry } = readLine(renameLimitInLine(line), catalogue)
       convertArguments(assignArguments(rest, entry.command), entry.command)
     }, line).not.toThrow()
   }

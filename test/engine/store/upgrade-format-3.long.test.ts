@@ -3,10 +3,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import type { Message } from '../../../src/core/message.ts'
 import { isAnswer } from '../../fixtures/web-chat.ts'
 import { classSettings, dueInMinutes, maintenanceLines, scheduledLines } from './releases/history.ts'
-import { upgradeFrom } from './releases/installation.ts'
+import { expectWholeAuditTrail, type Upgraded, upgradeFrom } from './releases/installation.ts'
 import { askAsStudent, isUnderWay } from './releases/student.ts'
-
-type Upgraded = Awaited<ReturnType<typeof upgradeFrom>>
 
 const jobTimeoutMs = 120_000
 
@@ -29,12 +27,6 @@ async function carryOut({ chat }: Upgraded, channel: string) {
     if (needsApproval) await chat.click('second', id, 'approve')
     else await chat.click('admin', id, 'confirm')
   }
-}
-
-async function expectWholeAuditTrail(quorum: Upgraded): Promise<void> {
-  expect(JSON.parse(await quorum.ask('audit verify'))).toMatchObject({ state: 'ok' })
-  const entries = (await quorum.redis.xrange('quorum:audit', '-', '+')).map(([, fields]) => JSON.parse(fields[1]!))
-  expect(entries.filter(({ kind }) => ['forged', 'lost'].includes(kind))).toEqual([])
 }
 
 describe('after an upgrade from format 3', () => {

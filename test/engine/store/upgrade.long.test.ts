@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import type { Message } from '../../../src/core/message.ts'
 import { until } from '../../until.ts'
-import { queuedLines, setPower } from './releases/history.ts'
-import { upgradeFrom } from './releases/installation.ts'
+import { dueInMinutes, queuedLines, setPower } from './releases/history.ts'
+import { expectWholeAuditTrail, type Upgraded, upgradeFrom } from './releases/installation.ts'
 import { recordedVersions } from './releases/versions.ts'
 
 const offices = [
@@ -13,7 +14,7 @@ const offices = [
 ]
 
 describe.each(offices)('after an upgrade from %s', (fixture) => {
-  let quorum: Awaited<ReturnType<typeof upgradeFrom>>
+  let quorum: Upgraded
   beforeAll(async () => {
     quorum = await upgradeFrom(fixture)
   })
@@ -105,6 +106,65 @@ describe.each(offices)('after an upgrade from %s', (fixture) => {
   })
 })
 
+describe('after an upgrade from 4f82937db', () => {
+  let quorum: Upgraded
+  beforeAll(async () => {
+    quorum = await upgradeFrom('format-4-unfinished', { downtimeMs: dueInMinutes * 60_000 })
+  })
+  afterAll(() => quorum.close())
+
+  const findQuestion = (channel: string) => quorum.chat.card(({ state }) => state === 'waiting', 'a question', channel)
+  const listRunning = (...vmids: number[]) => vmids.filter((vmid) => quorum.sim.cluster.nodes[0]!.processes.has(vmid))
+
+  /** Presses a button on the channel's old card, and returns the result. A second question would time out. */
+  async function answer(channel: string, user: string, action: string) {
+    const { id } = await findQuestion(channel)
+    expect(await quorum.chat.click(user, id, action)).toBe(202)
+    const isEnd = ({ job, state }: Message) => job !== undefined && !['queued', 'running'].includes(state)
+    return (await quorum.chat.card(isEnd, 'the end', channel)).message
+  }
+
+  test('an open offer runs with one click', async () => {
+    const { message } = await findQuestion('offer')
+    expect(message).toMatchObject({ kind: 'offer', text: expect.stringContaining('vm set web1 cores:3') })
+    expect(message.actions?.map(({ label }) => label)).toEqual(['Run', 'Cancel', 'Edit'])
+
+    expect(await answer('offer', 'admin', 'confirm')).toMatchObject({ state: 'ok' })
+    expect(String(quorum.sim.cluster.nodes[0]!.config.guests.get(102)?.keys.cores)).toBe('3')
+  })
+
+  test('a pending approval needs no new confirmation', async () => {
+    expect(await answer('approval', 'second', 'approve')).toMatchObject({ state: 'ok' })
+    expect(quorum.sim.cluster.nodes[0]!.config.guests.has(101)).toBe(false)
+  })
+
+  test('a pending confirmation with limit: runs', async () => {
+    expect(listRunning(110, 111)).toEqual([110, 111])
+    const end = await answer('confirmation', 'admin', 'confirm')
+    expect(end).toMatchObject({ state: 'ok', request: { line: 'vm stop tag:busy parallel:1' } })
+    expect(listRunning(110, 111)).toEqual([])
+  })
+
+  test('a scheduled job with limit: runs without a new question, one guest at a time', async () => {
+    const { job } = await quorum.endOf('scheduled')
+    expect(listRunning(112, 113)).toEqual([112, 113])
+    const plan = await quorum.redis.hget(`quorum:run:${job}`, 'plan')
+    expect(quorum.recordCrypto.unwrap('run plan', job!, plan)).toMatchObject({ value: { payload: { limit: 1 } } })
+  })
+
+  test('a running job finds its VM and creates no second one', async () => {
+    expect(await quorum.endOf('running')).toMatchObject({ state: 'ok' })
+    expect((await quorum.ask('vm list')).match(/unanswered/g)).toHaveLength(1)
+  })
+
+  test('a line with limit: that was still in the inbox runs', async () => {
+    expect(await answer('unread', 'admin', 'confirm')).toMatchObject({ state: 'ok' })
+    expect(listRunning(114, 115)).toEqual([114, 115])
+  })
+
+  test('nothing is reported as forged, lost or unreadable', () => expectWholeAuditTrail(quorum))
+})
+
 test.each(['format-1', 'format-2', 'format-3', ...recordedVersions])(
   'jobs of many kinds that %s queued all run',
   async (format) => {
@@ -149,7 +209,7 @@ test('a drill that format 1 began brings its node back', async () => {
 })
 
 describe('with damaged data', () => {
-  let quorum: Awaited<ReturnType<typeof upgradeFrom>>
+  let quorum: Upgraded
   beforeAll(async () => {
     quorum = await upgradeFrom('format-2')
   })

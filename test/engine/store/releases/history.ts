@@ -65,6 +65,19 @@ export const scheduledLines = {
 }
 export const dueInMinutes = 3
 
+/**
+ * What the story `unfinished` leaves open, by channel. Only releases up to format 4 accept `limit:`. Each tag is on two
+ * guests of its own.
+ */
+export const unfinishedLines = {
+  offer: 'give web1 2 more cores',
+  approval: 'vm delete db1',
+  confirmation: 'vm stop tag:busy limit:1',
+  scheduled: `vm start tag:night limit:1 at:"in ${dueInMinutes} minutes"`,
+  running: 'vm create unanswered node:pve1 storage:local-lvm disk:1G memory:512M',
+  unread: 'vm start tag:spare limit:1',
+}
+
 /** Returns the settings for a cluster that is shut down and restarted according to its UPS. */
 export function upsSettings({ endpoints, readToken, token, fingerprints }: RunningSim, upsPort: number): object {
   const ups = { address: `127.0.0.1:${upsPort}`, shutdown: { runtimeLeft: '10m', countdown: '1s', stableFor: '1s' } }

@@ -3,7 +3,7 @@
  * and starts the current bot and worker on top.
  */
 import { readFile } from 'node:fs/promises'
-import { vi } from 'vitest'
+import { expect, vi } from 'vitest'
 import { localMembership } from '../../../../src/app/membership.ts'
 import { loadCatalogue } from '../../../../src/app/runtime.ts'
 import { describeWebChat } from '../../../../src/app/store.ts'
@@ -127,4 +127,12 @@ export async function upgradeFrom(
       vi.restoreAllMocks()
     },
   }
+}
+
+export type Upgraded = Awaited<ReturnType<typeof upgradeFrom>>
+
+export async function expectWholeAuditTrail(quorum: Upgraded): Promise<void> {
+  expect(JSON.parse(await quorum.ask('audit verify'))).toMatchObject({ state: 'ok' })
+  const entries = (await quorum.redis.xrange('quorum:audit', '-', '+')).map(([, fields]) => JSON.parse(fields[1]!))
+  expect(entries.filter(({ kind }) => ['forged', 'lost'].includes(kind))).toEqual([])
 }

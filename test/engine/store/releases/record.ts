@@ -11,6 +11,7 @@ import { createInterface } from 'node:readline'
 import { parseRedisUrl } from '../../../../src/config.ts'
 import { takeBackup } from '../../../../src/engine/store/backup.ts'
 import { writeBackupFile } from '../../../../src/engine/store/backup-file.ts'
+import { openQueue } from '../../../../src/engine/store/queues.ts'
 import { connectOnce } from '../../../../src/engine/store/redis.ts'
 import { crashGuest } from '../../../../src/simulator/faults/guest-faults.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
@@ -30,6 +31,7 @@ import {
   setPower,
   settings,
   teamSettings,
+  unfinishedLines,
   upsSettings,
 } from './history.ts'
 import { askAsStudent } from './student.ts'
@@ -118,6 +120,12 @@ const changes: Change[] = [
 ]
 
 if (story === 'chat') changes.push({ atSeconds: startSeconds + 31, pool: 'web', pooledVmid: 102 })
+if (story === 'unfinished') {
+  for (const [index, tags] of ['busy', 'busy', 'night', 'night', 'spare', 'spare'].entries()) {
+    changes.push(post(31, '/nodes/pve1/qemu', { ...vm(110 + index, `${tags}${index}`), tags }))
+  }
+  for (const vmid of [110, 111]) changes.push(post(60, `/nodes/pve1/qemu/${vmid}/status/start`, {}))
+}
 
 /** Leaves a web chat with direct messages, answers for several roles, and changes inside and outside a pool. */
 async function webChat({ chat }: Release): Promise<void> {
@@ -156,6 +164,38 @@ async function office({ chat, killWorker }: Release): Promise<void> {
   await killWorker()
   await order(chat, 'queued-create', 'vm create queued node:pve1 storage:local-lvm disk:1G memory:512M', 'queued')
   await order(chat, 'pending', 'vm delete db1', 'approve')
+}
+
+/** Leaves the cards of a failover, the answers to common questions, and a command at each stage before its end. */
+async function unfinished({ chat, killWorker, stopBot }: Release): Promise<void> {
+  clock.setSpeed(5)
+  changes.push({ atSeconds: clock.now(), failedNode: 'pve3' })
+  await setPower(installation.sim, 'pve3', 'off')
+  await chat.card(({ incident }) => incident !== undefined, 'the incident', 'alerts', 200_000)
+  for (const line of ['status', 'health']) await chat.answerTo('admin', line)
+  await until(() => cluster.nodes.slice(0, 2).some(({ processes }) => processes.has(100)), 'the failover', 200_000)
+  changes.push({ atSeconds: clock.now(), restoredNode: 'pve3' })
+  await setPower(installation.sim, 'pve3', 'on')
+  await chat.card(({ incidentState }) => incidentState === 'resolved', 'its end', 'alerts', 300_000)
+  clock.setSpeed(1)
+  for (const line of ['vm show web1', 'storage list', 'impact pve1', 'help']) await chat.answerTo('admin', line)
+
+  const { offer, approval, confirmation, scheduled, running, unread } = unfinishedLines
+  await order(chat, 'running', running, 'running')
+  await until(() => changes.some((change) => 'params' in change && change.params.name === 'unanswered'), 'the request')
+  await killWorker()
+  await chat.answerTo('admin', offer, 'offer')
+  await order(chat, 'approval', approval, 'approve')
+  await order(chat, 'confirmation', confirmation, 'confirm')
+  await order(chat, 'scheduled', scheduled, 'queued')
+
+  // Pause the inbox, so that the bot stops with a line that it has received but not handled.
+  const inbox = openQueue('inbox', { redis, prefix }, {})
+  await inbox.pause()
+  await chat.say('admin', unread, 'unread')
+  await stopBot()
+  await inbox.resume()
+  await inbox.close()
 }
 
 /** Leaves jobs of many kinds in the queue of a healthy cluster. */
@@ -307,9 +347,8 @@ try {
     return params.name === 'unanswered' ? new Promise(() => {}) : reply
   }
   clock.setSpeed(1)
-  await { office, queue, drill, records, maintenance, update, team, outage, proofs, chat: webChat }[story]!(
-    await startRelease(release),
-  )
+  const stories = { office, queue, drill, records, maintenance, update, team, outage, proofs, unfinished }
+  await { ...stories, chat: webChat }[story]!(await startRelease(release))
   await killAll()
   if (laterRelease) await runLaterRelease(laterRelease)
   await killAll()
