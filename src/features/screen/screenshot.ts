@@ -80,7 +80,7 @@ function explainScreenError({ reason, hasNoSocket, width = 0, height = 0 }: Scre
   switch (reason) {
     case 'closed':
       // A WebSocket that never opened suggests a proxy in the way. Show that advice, under the same error code.
-      if (hasNoSocket) return new UserError('no-websocket', { vmid }).withCode('screen-closed')
+      if (hasNoSocket) return new UserError('no-websocket', { vmid })
       return screenError('screen-closed', { vmid })
     case 'timeout':
       return screenError('screen-stalled', { vmid })
