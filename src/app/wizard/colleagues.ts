@@ -1,9 +1,8 @@
 /**
  * The questions of the `quorum setup` wizard about the admin and their colleagues.
  *
- * In an answer such as `ana, luis, eva:viewer`, the first name is the admin. The others are operators, unless a role
- * follows the colon. We look up each name in the chat immediately, so that a typo leads to the question being repeated
- * instead of being saved.
+ * In an answer such as `luis, eva:viewer`, colleagues are operators unless a role follows the colon. We look up each
+ * name in the chat immediately, so that a typo leads to the question being repeated instead of being saved.
  */
 import { type Role, roles } from '../../core/roles.ts'
 import { parseChoice } from '../../core/values/choice.ts'
@@ -17,22 +16,15 @@ type FindAccount = (nameOrId: string) => Promise<Named>
 
 type People = Pick<ChatAnswers, 'admin' | 'colleagues'>
 
-/**
- * Asks for the admin and their colleagues, and adds those from `--colleague`. This has to be a single question, because
- * a script written for an earlier release would hang on an additional one.
- */
+/** Asks for the admin, and then for their colleagues. `--admin` without `--colleague` means that there are none. */
 export async function askForPeople(platform: Platform, context: SetupContext, find: FindAccount): Promise<People> {
   const { dialog, flags, translate } = context
-  const question = adminQuestion(platform, context)
-  const message = `${question.message}\n${translate('colleaguesToo')}`
-  const { admin, colleagues } = await dialog.ask({ ...question, message }, (typed) =>
-    readPeople(typed, find, translate),
-  )
+  const admin = await dialog.ask(adminQuestion(platform, context), (typed) => find(readNameOrId(typed)))
 
-  for (const answer of flags.colleague ?? []) {
-    const question = { message: translate('colleague'), flag: '--colleague', answer }
-    colleagues.push(...(await dialog.ask(question, (typed) => readColleagues(splitList(typed), find, translate))))
-  }
+  const question = { message: translate('colleagues'), flag: '--colleague', isOptional: true }
+  const isAnswered = flags.admin !== undefined || flags.colleague !== undefined
+  const answer = isAnswered ? (flags.colleague ?? []).join(',') : undefined
+  const colleagues = await dialog.ask({ ...question, answer }, (typed) => readColleagues(typed, find, translate))
 
   // Drop duplicates, and the admin if they were also listed as a colleague.
   const isFirstMention = ({ id }: Invitee, index: number): boolean =>
@@ -57,25 +49,9 @@ export async function askForSolo(people: People | 'keep', { dialog, flags, trans
   ])
 }
 
-async function readPeople(typed: string, find: FindAccount, translate: WizardTranslate): Promise<People> {
-  try {
-    // Try the whole answer as a single name first, because a full name can contain a comma.
-    return { admin: await find(readNameOrId(typed)), colleagues: [] }
-  } catch (error) {
-    const [admin, ...others] = splitList(typed)
-    // The whole answer doesn't identify an account. If it is a list, read it as the admin followed by colleagues.
-    if (!(error instanceof CliError) || admin === undefined || !typed.includes(',')) throw error
-    return { admin: await find(readNameOrId(admin)), colleagues: await readColleagues(others, find, translate) }
-  }
-}
+async function readColleagues(typed: string, find: FindAccount, translate: WizardTranslate): Promise<Invitee[]> {
+  const entries = typed.split(',').flatMap((entry) => entry.trim() || [])
 
-const splitList = (typed: string): string[] => typed.split(',').flatMap((entry) => entry.trim() || [])
-
-async function readColleagues(
-  entries: readonly string[],
-  find: FindAccount,
-  translate: WizardTranslate,
-): Promise<Invitee[]> {
   const colleagues: Invitee[] = []
   for (const entry of entries) {
     const [nameOrId = '', typedRole = 'operator'] = readNameOrId(entry).split(':')

@@ -17,6 +17,8 @@ export interface Prompt {
   answer?: string | undefined
   /** The default, which is used if the user just presses Enter or if there is no terminal. */
   suggestion?: string | undefined
+  /** Whether an empty answer is valid. */
+  isOptional?: boolean
 }
 
 export interface PromptChoice<T extends string> {
@@ -55,9 +57,9 @@ export interface Dialog {
 
 /** Creates a dialog that never prompts. A missing or invalid answer throws an error that says which flag to use. */
 export function createFlagDialog(translate: WizardTranslate, print: (text: string) => void): Dialog {
-  async function ask<T>({ message, flag, answer, suggestion }: Prompt, accept: Accept<T>): Promise<T> {
-    const value = answer || suggestion
-    if (!value) throw new CliError(translate('flagMissing', { flag, message }))
+  async function ask<T>({ message, flag, answer, suggestion, isOptional }: Prompt, accept: Accept<T>): Promise<T> {
+    const value = answer || suggestion || ''
+    if (!value && !isOptional) throw new CliError(translate('flagMissing', { flag, message }))
 
     try {
       return await accept(value)

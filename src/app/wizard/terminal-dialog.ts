@@ -44,15 +44,15 @@ export function openTerminalDialog(
     prompt: () => Promise<string | symbol>,
     accept: Accept<T>,
   ): Promise<T> {
-    let answer = question.answer ?? ''
+    let { answer } = question
     for (;;) {
-      while (!answer) answer = await awaitAnswer(prompt())
+      while (answer === undefined || (answer === '' && !question.isOptional)) answer = await awaitAnswer(prompt())
       try {
         return await accept(answer)
       } catch (error) {
         if (!(error instanceof CliError)) throw error
         log.error(wrap(error.message), streams)
-        answer = ''
+        answer = undefined
       }
     }
   }

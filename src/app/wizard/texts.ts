@@ -114,9 +114,8 @@ const en = {
   discordPostFailed:
     'The test message failed ({why}). Let the bot view the channel and send messages: Edit Channel → Permissions.',
   webAdmin: 'Who is the admin? A name to sign in with',
-  colleaguesToo:
-    'Any colleagues? Add them after commas: ana, luis, eva:viewer\nWithout a role they are operators, and share on-call',
-  colleague: 'Name or ID of a colleague, such as luis or eva:viewer',
+  colleagues:
+    'Any colleagues? For example: luis, eva:viewer. Press Enter for none\nWithout a role they are operators, and share on-call',
   solo: 'When nobody else can approve a deletion or a drill, how do you confirm it?\nA wait gives you time to cancel if somebody else is using your chat account.\nTyping the name only guards against choosing the wrong guest or node.',
   soloWait: 'Confirm twice, five minutes apart',
   soloName: 'Type the name of the guest or node, with no wait',
@@ -275,9 +274,8 @@ const es = defineTranslation(en, {
   discordPostFailed:
     'El mensaje de prueba falló ({why}). Permite que el bot vea el canal y envíe mensajes: Editar canal → Permisos.',
   webAdmin: '¿Quién es admin? Un nombre para iniciar sesión',
-  colleaguesToo:
-    '¿Hay colegas? Agrégalos con comas: ana, luis, eva:viewer\nSin un rol son operator y comparten la guardia',
-  colleague: 'Nombre o ID de un colega, como luis o eva:viewer',
+  colleagues:
+    '¿Hay colegas? Por ejemplo: luis, eva:viewer. Si no, presiona Enter\nSin un rol son operator y comparten la guardia',
   solo: 'Si nadie más puede aprobar un borrado o un simulacro, ¿cómo lo confirmas?\nLa espera te da tiempo de cancelar si otra persona usa tu cuenta del chat.\nEscribir el nombre solo evita que te equivoques de guest o de nodo.',
   soloWait: 'Confirmar dos veces, con cinco minutos de diferencia',
   soloName: 'Escribir el nombre del guest o del nodo, sin espera',

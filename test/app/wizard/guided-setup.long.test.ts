@@ -17,6 +17,7 @@ import { fail } from '../../../src/simulator/base/fault.ts'
 import { type SimOptions, startSim } from '../../../src/simulator/sim.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 import { forwardTo, listenAndHangUp } from '../../fixtures/tcp.ts'
+import { inWholeRun } from '../../sample.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
 import { startSlack } from '../../stand-ins/slack/index.ts'
 import { until } from '../../until.ts'
@@ -85,39 +86,42 @@ async function openSite(options: SimOptions = {}) {
   }
 }
 
-test.each(['9.2', '8.4', '7.2'] as const)('one login with a second factor sets up Proxmox VE %s', async (pve) => {
-  const site = await openSite({ pve })
-  Object.assign(site.access.users.get('root@pam')!, { tfa: true, tfaResponses: new Set(['totp:123456']) })
-  await expect(site.setupFirst()).rejects.toThrow('Missing option --tfa')
-  await expect(site.setupFirst({ tfa: '654321' })).rejects.toThrow('refuses the second factor')
-  const output = await site.setupFirst({ tfa: '123 456' })
+test.each(['9.2', ...inWholeRun('8.4', '7.2')] as const)(
+  'one login with a second factor sets up Proxmox VE %s',
+  async (pve) => {
+    const site = await openSite({ pve })
+    Object.assign(site.access.users.get('root@pam')!, { tfa: true, tfaResponses: new Set(['totp:123456']) })
+    await expect(site.setupFirst()).rejects.toThrow('Missing option --tfa')
+    await expect(site.setupFirst({ tfa: '654321' })).rejects.toThrow('refuses the second factor')
+    const output = await site.setupFirst({ tfa: '123 456' })
 
-  expect(output).toContain(site.sim.fingerprints[0])
-  expect(output).not.toMatch(/^!/m)
-  expect(site.access.roles.get('Quorum')!.has('SDN.Use')).toBe(pve !== '7.2')
-  expect(site.access.users.get('quorum@pve')!.tokens.get('read')!.privsep).toBe(true)
-  expect(site.config('bot')).toMatchObject({
-    clusters: [{ name: 'main', tls: { ca: join(site.folder, 'tls/main-ca.pem') } }],
-    channels: [{ post: [`slack:${slack.channels.ops}`] }],
-    people: [{ name: 'ana', ids: [`slack:${slack.users.ana}`] }],
-    roles: [{ role: 'admin', who: ['ana'] }],
-    oncall: { rotation: { everyone: ['ana'] } },
-    approvals: { soloMs: 300_000 },
-  })
-  const namesByFile = {
-    'quorum.env': ['PVE_READ_SECRET', 'QUORUM_KEY'],
-    'bot.env': ['SLACK_APP_TOKEN', 'SLACK_BOT_TOKEN'],
-    'worker.env': ['PVE_ACT_SECRET'],
-  }
-  for (const [file, names] of Object.entries(namesByFile)) {
-    expect(site.read(file)).toMatch(/^(\w+='[^']+'\n)+$/)
-    expect(Object.keys(parseEnv(site.read(file))).sort()).toEqual(names)
-    expect(statSync(join(site.folder, file)).mode & 0o777).toBe(0o600)
-  }
-  for (const secret of [...Object.values(site.variables()), site.sim.root.password]) {
-    expect(output + site.read('quorum.yaml')).not.toContain(secret)
-  }
-})
+    expect(output).toContain(site.sim.fingerprints[0])
+    expect(output).not.toMatch(/^!/m)
+    expect(site.access.roles.get('Quorum')!.has('SDN.Use')).toBe(pve !== '7.2')
+    expect(site.access.users.get('quorum@pve')!.tokens.get('read')!.privsep).toBe(true)
+    expect(site.config('bot')).toMatchObject({
+      clusters: [{ name: 'main', tls: { ca: join(site.folder, 'tls/main-ca.pem') } }],
+      channels: [{ post: [`slack:${slack.channels.ops}`] }],
+      people: [{ name: 'ana', ids: [`slack:${slack.users.ana}`] }],
+      roles: [{ role: 'admin', who: ['ana'] }],
+      oncall: { rotation: { everyone: ['ana'] } },
+      approvals: { soloMs: 300_000 },
+    })
+    const namesByFile = {
+      'quorum.env': ['PVE_READ_SECRET', 'QUORUM_KEY'],
+      'bot.env': ['SLACK_APP_TOKEN', 'SLACK_BOT_TOKEN'],
+      'worker.env': ['PVE_ACT_SECRET'],
+    }
+    for (const [file, names] of Object.entries(namesByFile)) {
+      expect(site.read(file)).toMatch(/^(\w+='[^']+'\n)+$/)
+      expect(Object.keys(parseEnv(site.read(file))).sort()).toEqual(names)
+      expect(statSync(join(site.folder, file)).mode & 0o777).toBe(0o600)
+    }
+    for (const secret of [...Object.values(site.variables()), site.sim.root.password]) {
+      expect(output + site.read('quorum.yaml')).not.toContain(secret)
+    }
+  },
+)
 
 test('a new installation gets the short picker in Discord, and --solo answers for a team of one', async () => {
   const site = await openSite()
@@ -287,7 +291,7 @@ describe('running it again', () => {
     expect(site.access.acl.filter(({ roleid }) => roleid === 'Quorum')).toMatchObject([{ path: '/pool/web' }])
   })
 
-  test('lets the tokens of an earlier release read logs, and gives the read token nothing else', async () => {
+  test('lets tokens that lack Sys.Syslog read logs, and gives the read token nothing else', async () => {
     const site = await openSite()
     await site.setupFirst()
     const secrets = site.variables()
@@ -388,8 +392,8 @@ describe('screens', () => {
 })
 
 describe('in a terminal', () => {
-  /** Answers in Spanish, with one wrong password, and presses `lastKey` at the last question. */
-  async function converse(site: Awaited<ReturnType<typeof openSite>>, lastKey: string) {
+  /** Answers in Spanish, with one wrong password and colleague, and presses `lastKey` at the last question. */
+  async function converse(site: Awaited<ReturnType<typeof openSite>>, colleagues: string, lastKey: string) {
     const [input, output] = [new PassThrough(), new PassThrough()]
     let screen = ''
     output.on('data', (chunk) => {
@@ -410,6 +414,8 @@ describe('in a terminal', () => {
       'Token del bot': `${slack.botToken}\r`,
       'Token de la app': `${slack.appToken}\r`,
       '¿Quién es admin': 'ana\r',
+      '¿Hay colegas': 'luis:boss\r',
+      'Rol desconocido': `${colleagues}\r`,
       'Canal para alertas': 'ops\r',
       'tiempo de cancelar': '\x1b[B\r',
       'escribir además de mirar': '\r',
@@ -425,19 +431,23 @@ describe('in a terminal', () => {
 
   test('a wrong answer is asked for again, and no secret is shown', async () => {
     const site = await openSite()
-    const screen = await converse(site, '\r')
+    const screen = await converse(site, 'luis:viewer', '\r')
     expect(screen).toMatch(/^https:\/\/api\.slack\.com\/apps\?\S+%7D$/m)
     expect(screen.split('\n')).toContain(JSON.stringify(manifest({ socketMode: true })))
     for (const secret of [site.sim.root.password, slack.botToken]) expect(screen).not.toContain(secret)
     expect(site.config().channels[0]!.language).toBe('es')
     expect(site.config().approvals.isSoloByName).toBe(true)
+    expect(site.config().roles).toMatchObject([
+      { role: 'admin', who: ['ana'] },
+      { role: 'viewer', who: ['luis'] },
+    ])
     expect(site.access.roles.get('Quorum')).not.toContain('VM.Console')
   })
 
-  test('Ctrl-C at the last question changes nothing', async () => {
+  test('Enter skips the colleagues, and Ctrl-C at the last question changes nothing', async () => {
     const site = await openSite()
     const before = site.state()
-    await expect(converse(site, '\x03')).rejects.toThrow('Cancelado')
+    await expect(converse(site, '', '\x03')).rejects.toThrow('Cancelado')
     expect(site.state()).toEqual(before)
   })
 })

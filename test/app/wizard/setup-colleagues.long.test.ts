@@ -53,7 +53,7 @@ function openSite() {
 describe('colleagues', () => {
   test.each([
     ['Slack', { ...onSlack, colleague: ['@luis', 'eva:viewer', 'luis', 'ana'] }],
-    ['Discord', { ...onDiscord, admin: 'ana, luis, eva:viewer' }],
+    ['Discord', { ...onDiscord, admin: 'ana', colleague: ['luis, eva:viewer'] }],
     ['the web chat', { chat: 'web', admin: 'ana', colleague: ['web:luis,eva:Viewer'] }],
   ] as [string, Partial<SetupFlags>][])('on %s get their roles, and the operators share on-call', async (_, flags) => {
     const site = openSite()
