@@ -20,11 +20,6 @@ import { type DoctorCheck, findOverallVerdict, joinCauses, problemsFirst } from 
 const maxNextSteps = 8
 const maxNamedCommands = 6
 
-/**
- * A table row. If `short` is set, users see it instead of `found`, but scripts that parse the output still get `found`.
- */
-type Row = DoctorCheck & { short?: string }
-
 export default defineCommand({
   aliases: { es: ['diagnóstico'] },
   role: 'admin',
@@ -85,8 +80,7 @@ export default defineCommand({
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
     const allChecks = problemsFirst(await services.doctor.examine({ language: caller.language, ...clusters, signal }))
     const groupLabels = { name: (count: number) => translate('commands', { count }), allowed: translate('allowed') }
-    const checks: Row[] =
-      args.show === 'all' ? allChecks : mergeCommandsWithoutFix(allChecks, groupLabels, caller.language)
+    const checks = args.show === 'all' ? allChecks : mergeCommandsWithoutFix(allChecks, groupLabels, caller.language)
 
     const countVerdicts = (verdict: Verdict) => allChecks.filter((check) => check.verdict === verdict).length
     const worst = findOverallVerdict(allChecks)
@@ -107,10 +101,10 @@ export default defineCommand({
       state: stateByVerdict[worst],
       table: tableOf(
         [translate('check'), labels.status, translate('found')],
-        checks.map(({ cluster, what, verdict, found, short }) => [
+        checks.map(({ cluster, what, verdict, found }) => [
           cluster === undefined ? what : `${cluster}: ${what}`,
           { text: verdicts[verdict], tone: verdictTones[verdict] },
-          short === undefined ? found : { text: found, short },
+          found,
         ]),
       ),
       fields,
@@ -125,7 +119,7 @@ function mergeCommandsWithoutFix(
   checks: readonly DoctorCheck[],
   { name, allowed }: { name(count: number): string; allowed: string },
   language: Language,
-): Row[] {
+): DoctorCheck[] {
   const groups = new Map<string, DoctorCheck[]>()
   for (const check of checks) {
     const isMergeable = check.area === 'command' && check.next.length === 0
@@ -134,16 +128,16 @@ function mergeCommandsWithoutFix(
     groups.set(key, [...(groups.get(key) ?? []), check])
   }
 
-  return [...groups.values()].map((group): Row => {
+  return [...groups.values()].map((group) => {
     const first = group[0]!
     if (group.length === 1) return first
 
     const commands = group.map(({ what }) => what)
-    const short =
+    const found =
       first.verdict === 'pass'
         ? allowed
         : `${joinCauses(group)}: ${joinFirstNames(commands, language, maxNamedCommands)}`
-    return { ...first, what: name(group.length), found: commands.join(', '), short }
+    return { ...first, what: name(group.length), found }
   })
 }
 

@@ -35,7 +35,7 @@ import type { ChatInspectors } from '../../features/doctor/chat-checks.ts'
 import { createDoctor } from '../../features/doctor/doctor.ts'
 import { type Doctor, type DoctorCheck, findOverallVerdict, problemsFirst } from '../../features/doctor/port.ts'
 import type { SecretsOfProcess } from '../../features/doctor/process-checks.ts'
-import { countLines, marks, nameOf, problemLines, summaryLines } from '../../features/doctor/report.ts'
+import { marks, nameOf, summaryLines } from '../../features/doctor/report.ts'
 import { RightsReportStore } from '../../features/doctor/rights-board.ts'
 import { OncallStore } from '../../features/incidents/oncall/oncall-store.ts'
 import { ShutdownStore } from '../../features/power/shutdown-store.ts'
@@ -77,12 +77,8 @@ export function configure(command: Command): void {
 }
 
 function formatReport(checks: readonly DoctorCheck[], { language, all }: Options): string[] {
-  if (all) return tableLines(problemsFirst(checks), language)
-  if (process.stdout.isTTY) return summaryLines(checks, language, process.stdout.columns || fallbackColumns)
-
-  // When piped, also print the whole table in its original order, because scripts look for a particular check's line.
-  const problems = problemLines(checks, language, fallbackColumns)
-  return [...problems, '', ...tableLines(checks, language), '', ...countLines(checks, language)]
+  if (all || !process.stdout.isTTY) return tableLines(problemsFirst(checks), language)
+  return summaryLines(checks, language, process.stdout.columns || fallbackColumns)
 }
 
 /** Creates the checks for `quorum doctor`. They use whatever can be loaded, and report the parts that can't. */

@@ -107,8 +107,7 @@ function findMissingPrivileges(
       const coverage = getPrivilegeCoverage(report.permissions, path, privilege)
       if (coverage === 'everywhere') return []
 
-      // A missing `Sys.Syslog` is only a warning, because tokens from earlier releases don't have it and an upgrade
-      // must not fail them.
+      // A missing `Sys.Syslog` is only a warning, because Quorum needs it only to read the nodes' logs.
       if (privilege === logPrivilege) {
         return result('warn', '', translate('logsMissing', { token }), ...listLogGrantLines(token, report.roles))
       }

@@ -55,11 +55,11 @@ function formatGroupName(commands: readonly DoctorCheck[], translate: DoctorText
  * Lists the problems with their next steps, worst first. Once `maxRows` is reached, ends with "… and 3 more". The first
  * problem is always listed, however long it is.
  */
-export function problemLines(
+function problemLines(
   checks: readonly DoctorCheck[],
   language: Language,
   columnCount: number,
-  maxRows = maxProblemRows,
+  maxRows: number,
 ): string[] {
   const translate = createTranslator(language)
   const problems = problemsFirst([
@@ -81,7 +81,7 @@ export function problemLines(
   return lines
 }
 
-export function countLines(checks: readonly DoctorCheck[], language: Language): string[] {
+function countLines(checks: readonly DoctorCheck[], language: Language): string[] {
   const translate = createTranslator(language)
   const count = (verdict: Verdict): number => checks.filter((check) => check.verdict === verdict).length
   const counts = { fail: count('fail'), warn: count('warn'), unknown: count('unknown'), pass: count('pass') }

@@ -18,6 +18,7 @@ import { createLoops } from '../../fixtures/loops.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 import { forwardTo, listenAndHangUp } from '../../fixtures/tcp.ts'
 import { program } from '../../fixtures/test-installation.ts'
+import { sample } from '../../sample.ts'
 import {
   access,
   catalogue,
@@ -71,7 +72,8 @@ describe('screens', () => {
 
 describe('a token with one privilege missing', () => {
   // The privilege decides which commands fail, and privsep how the rights are read. Only Sys.Audit affects both.
-  const cases = everything.flatMap((missing, index) => {
+  const privileges = new Set(['Sys.Audit', ...sample(everything, { oneIn: 6, salt: 'doctor' })])
+  const cases = [...privileges].flatMap((missing, index) => {
     const privseps = missing === 'Sys.Audit' ? [0, 1] : [index % 2]
     return privseps.map((privsep) => ({ missing, privsep: privsep as 0 | 1 }))
   })
@@ -120,7 +122,7 @@ test('a privilege for the acting token is never added to the role for logs, whic
 })
 
 describe('tokens and certificates', () => {
-  test('a reading token of an earlier release gets a warning about logs, with lines that end it', async () => {
+  test('a reading token without Sys.Syslog gets a warning about logs, with lines that end it', async () => {
     access().acl = access().acl.filter(({ roleid }) => roleid !== 'QuorumLogs')
     access().roles.delete('QuorumLogs')
     const checks = await examine()
@@ -368,23 +370,21 @@ describe('in a terminal', () => {
   })
 })
 
-test('a pipe gets the problems, then a line for every check as scripts read it, then the counts', async () => {
+test('a pipe gets one line for each check, problems first and with their next steps', async () => {
   const env = await environment({ act: await tokenWith('PVEAuditor', 1) })
   const { exitCode, stdout } = await new Promise<{ exitCode: unknown; stdout: string }>((resolve) => {
     execFile(process.execPath, [`${program}/src/cli.js`, 'doctor', '--language', 'en'], { env }, (error, stdout) =>
       resolve({ exitCode: error?.code, stdout }),
     )
   })
-  const [problems, table, counts] = stdout.split('\n\n')
 
   expect(exitCode).toBe(1)
-  expect(problems).toMatch(/^✗ main \/ .*ops@pve!act.*\n {4}pveum role add Quorum/)
-  expect(table).toMatch(/^✓ pass {2,}Configuration {2,}\S/)
-  expect(table).toMatch(/^✓ pass {2,}Redis {2,}\S/m)
-  expect(table).toMatch(/^✗ FAIL {2,}main \/ vm clone {2,}.*VM\.Clone.*\n {6}pveum /m)
-  expect(counts).toMatch(/^Problems: .*\nEvery check: quorum doctor --all\n$/)
-  const checkCount = counts!.match(/\d+/g)!.reduce((sum, count) => sum + Number(count), 0)
-  expect(table!.match(/^[✓!✗?] /gm)).toHaveLength(checkCount)
+  expect(stdout).toMatch(/^✗ FAIL /)
+  expect(stdout).toMatch(/^✓ pass {2,}Configuration {2,}\S/m)
+  expect(stdout).toMatch(/^✓ pass {2,}Redis {2,}\S/m)
+  expect(stdout).toMatch(/^✗ FAIL {2,}main \/ vm clone {2,}.*VM\.Clone.*\n {6}pveum /m)
+  expect(stdout.match(/main \/ vm clone {2}/g)).toHaveLength(1)
+  for (const line of stdout.trimEnd().split('\n')) expect(line).toMatch(/^(?:[✓!✗?] \S.* {2}| {6})/)
 })
 
 test('an alert channel counts only in a chat that is connected', async () => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 
 import { locationChecks } from '../../../src/features/doctor/location-checks.ts'
-import { problemLines, summaryLines } from '../../../src/features/doctor/report.ts'
+import { summaryLines } from '../../../src/features/doctor/report.ts'
 import { createTranslator } from '../../../src/features/doctor/say.ts'
 import {
   catalogue,
@@ -45,12 +45,11 @@ test('with all rights every command passes, and each warning says what to do', a
   expect(findCheck(checks, 'Quorum').found).toBe('quorate, 3 of 3 nodes online')
 })
 
-test('a terminal is told why commands have no result, and a pipe keeps its lines', async () => {
+test('a terminal is told why commands have no result', async () => {
   const checks = await examine()
   expect(summaryLines(checks, 'en', 80)).toContainEqual(
     expect.stringMatching(/^\? access grant and .*optional token `access`/),
   )
-  expect(problemLines(checks, 'en', 120).join('\n')).not.toContain('optional token')
   expect(findCheck(checks, 'access grant').found).toContain('unknown whether the token `access` of a worker has them')
 })
 
