@@ -1,5 +1,4 @@
-# Run either web or bot, which is its earlier name and receives no HTTP on Heroku: heroku local web,worker
+# The bot is called web, because Heroku sends HTTP only to that process. To try it: heroku local web,worker
 web: node dist/src/cli.js bot --require-key
-bot: node dist/src/cli.js bot
 worker: node dist/src/cli.js worker --require-key
 release: node dist/src/cli.js register
