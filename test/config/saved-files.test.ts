@@ -15,13 +15,73 @@ function save(name: string, content: string | Buffer) {
   return join(saved, name)
 }
 
-const savedForms = Object.entries({
+const withCrlf = (text: string) => text.replaceAll('\n', '\r\n')
+const toUtf16 = (text: string) => Buffer.from(text, 'utf16le')
+
+/** The bytes that editors and shells write for a text. */
+const editorForms = Object.entries({
+  'Notepad, UTF-8': withCrlf,
+  'Notepad, UTF-8 with BOM': (text: string) => `\ufeff${withCrlf(text)}`,
+  "Notepad's UTF-16 LE and PowerShell 5's >": (text: string) => toUtf16(`\ufeff${withCrlf(text)}`),
+  'Notepad, UTF-16 BE': (text: string) => toUtf16(`\ufeff${withCrlf(text)}`).swap16(),
+  'iconv, UTF-16 LE without BOM': toUtf16,
+  'iconv, UTF-16 BE without BOM': (text: string) => toUtf16(text).swap16(),
+  'a BOM and LF': (text: string) => `\ufeff${text}`,
   'CR as line end': (text: string) => text.replaceAll('\n', '\r'),
-  'a BOM and CRLF': (text: string) => `\ufeff${text.replaceAll('\n', '\r\n')}`,
-  'UTF-16 LE': (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le'),
-  'UTF-16 BE': (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
-  'a Markdown fence': (text: string) => `\`\`\`yaml\n${text}\`\`\`\n`,
-  'no-break spaces': (text: string) => text.replace(/^ +/gm, (spaces) => '\u00a0'.repeat(spaces.length)),
+  'both LF and CRLF': (text: string) => text.replace('\n', '\r\n'),
+  'no last line end': (text: string) => text.trimEnd(),
+})
+
+/** Windows-1252, which Notepad and PowerShell 5's `Set-Content` call "ANSI". Unlike Latin-1, it has ’ and €. */
+const toAnsi = (text: string) => Buffer.from(withCrlf(text).replaceAll('’', '\x92').replaceAll('€', '\x80'), 'latin1')
+
+const savedForms = [
+  ...editorForms,
+  ...Object.entries({
+    'a Markdown fence': (text: string) => `\`\`\`yaml\n${text}\`\`\`\n`,
+    'no-break spaces': (text: string) => text.replace(/^ +/gm, (spaces) => '\u00a0'.repeat(spaces.length)),
+  }),
+]
+
+/** So short that a detector of encodings would have little to go by. */
+const spanish = 'Peña’s5€'
+
+describe('accents', () => {
+  const files = {
+    'quorum.yaml': {
+      write: (value: string) => `# Configuración\n${clusterWith(`root: { password: "${value}" }`)}`,
+      read: (path: string) => loadConfig({ path, role: 'root-worker', env: {} }).clusters[0]!.root!.password!.reveal(),
+    },
+    'quorum.env': {
+      write: (value: string) => `PASSWORD='${value}'\n# Configuración\n`,
+      read: () => readEnvFiles({ QUORUM_CONFIG: join(saved, 'quorum.yaml') }, ['bot']).variables.PASSWORD,
+    },
+    'accents.yaml': {
+      write: (value: string) => `# Configuración\nstorage:\n- { id: nas, type: nfs, server: a, export: "/${value}" }\n`,
+      async read() {
+        const result = await openBlueprints(saved, openMemoryUrls()).read('accents')
+        return result && 'blueprint' in result ? result.blueprint.storage?.[0]?.export?.slice(1) : result
+      },
+    },
+  }
+
+  describe.each(Object.entries(files))('in %s', (name, { write, read }) => {
+    test.each(editorForms)('survive %s', async (_, change) => {
+      expect(await read(save(name, change(write(spanish))))).toBe(spanish)
+    })
+
+    test('do no harm in a comment that was saved as ANSI', async () => {
+      expect(await read(save(name, toAnsi(write('plain'))))).toBe('plain')
+    })
+  })
+
+  test('in a value that was saved as ANSI are read in quorum.env, and refused with the cause in YAML', async () => {
+    const readAnsi = (name: keyof typeof files) => files[name].read(save(name, toAnsi(files[name].write(spanish))))
+
+    expect(readAnsi('quorum.env')).toBe(spanish)
+    expect(refusal(() => readAnsi('quorum.yaml')).faults).toMatchObject([{ hint: 'Save the file as UTF-8.' }])
+    expect(await readAnsi('accents.yaml')).toHaveProperty('faults.0.code', 'encoding')
+  })
 })
 
 describe('a blueprint', () => {
