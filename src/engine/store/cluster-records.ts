@@ -42,11 +42,6 @@ export class ClusterRecords<T extends object> {
     return this.#openHash(cluster).delete(name)
   }
 
-  /** Removes the TTL from a cluster's hash, in case an earlier release of Quorum set one. */
-  protected async removeExpiry(cluster: string): Promise<void> {
-    await this.#options.redis.persist(this.#hashKey(cluster))
-  }
-
   #openHash(cluster: string): SealedHash<T> {
     const { redis, recordCrypto, kind, purpose } = this.#options
     return new SealedHash({ redis, recordCrypto, key: this.#hashKey(cluster), cluster, kind, purpose })

@@ -7,6 +7,7 @@
 import type { Conversion } from '../migration.ts'
 import { findCards, findChannelMessages } from './cards.ts'
 import { findDownloadJobs } from './download-jobs.ts'
+import { findExpiringDrafts } from './draft-expiry.ts'
 import { findHealthReports } from './health-reports.ts'
 import { findInboxEvents } from './inbox-events.ts'
 import { findIncidentClusters } from './incident-clusters.ts'
@@ -35,4 +36,5 @@ export async function* findFormat4Records(context: Format4Context): AsyncGenerat
   yield* findIncidents(context)
   yield* findHealthReports(context)
   yield* findOutages(context)
+  yield* findExpiringDrafts(context)
 }
