@@ -78,7 +78,7 @@ function startHealthChecks({ runtime, services, clusters, lab, tempo = 1 }: Proc
  * Posts each brief when its BullMQ job scheduler fires. Consuming the queue takes an extra Redis connection, so we poll
  * and only start the queue worker once a brief exists.
  */
-function startBriefs({ runtime, services, clusters }: ProcessContext): { close(): Promise<void> } {
+function startBriefs({ runtime, services, clusters, tempo = 1 }: ProcessContext): { close(): Promise<void> } {
   const onError = (error: Error): void => runtime.log.warn({ error: error.message }, 'health briefs')
 
   // Failed posts, by brief ID. The loop below retries them, so a post that keeps failing is reported in the chat as a
@@ -97,7 +97,8 @@ function startBriefs({ runtime, services, clusters }: ProcessContext): { close()
   }
 
   let worker: Worker | undefined
-  const polling = runtime.loops.start({ name: 'briefs', intervalMs: briefPollIntervalMs }, async ({ signal, fail }) => {
+  const intervalMs = briefPollIntervalMs / tempo
+  const polling = runtime.loops.start({ name: 'briefs', intervalMs }, async ({ signal, fail }) => {
     for (const job of [...failedPosts.values()]) await post(job).catch(fail)
     if (worker || (await services.health.briefs()).length === 0 || signal.aborted) return
 

@@ -13,7 +13,6 @@
  * finding.
  */
 
-import { amendText } from '../../core/cards/amend.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
@@ -148,7 +147,7 @@ function buildCardsByTopic(summary: Summary, announced: Announced, locale: Local
   if (isFirstRound && groups.length > 1) {
     const card = healthCard(summary, locale)
     const hint = interpolate(strings.snoozeHint, { check: summary.active.at(-1)!.check.id })
-    return [['all', amendText(card, (text) => `${text} ${hint}`)]]
+    return [['all', { ...card, text: card.text ? `${card.text} ${hint}` : hint }]]
   }
 
   const markAsNew = (card: Message): Message => ({

@@ -7,7 +7,6 @@
  */
 
 import { readSpareNodes } from '../../cluster/hosts/spare-nodes.ts'
-import { amendText } from '../../core/cards/amend.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
@@ -113,5 +112,6 @@ function buildBriefCard(summary: Summary, counts: ClusterCounts, brief: Brief): 
   const verdicts = [...problems, describeCount(summary, brief)]
   card.title = interpolate(strings.titleOfBrief, { cluster: brief.cluster, count: verdicts.join(', ') })
   if (problems.length > 0) card.state = 'warning'
-  return amendText(card, (text) => `${interpolate(strings.overview, counts)} ${text}`)
+  card.text = `${interpolate(strings.overview, counts)} ${card.text ?? ''}`.trim()
+  return card
 }
