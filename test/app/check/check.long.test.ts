@@ -7,8 +7,9 @@ import { writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { CheckReport } from '../../../src/app/check/result.ts'
+import { type CheckFlags, runCheck } from '../../../src/app/check/run-check.ts'
 import { freezeVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { setPower } from '../../engine/store/releases/history.ts'
 import {
@@ -23,6 +24,7 @@ import { blocksOf } from '../../fixtures/guides.ts'
 import { Caller } from '../../simulator/calls.ts'
 import {
   asRoot,
+  auditorId,
   check,
   checkAsAuditor,
   createAuditor,
@@ -33,8 +35,21 @@ import {
   type WatchedSim,
 } from './run-quorum-check.ts'
 
-async function readJson(sim: WatchedSim, node = 0): Promise<CheckReport & { code: unknown }> {
-  const { code, stdout } = await check([...trusting(sim, node), '--json'], asRoot(sim))
+/** Runs the check in this process, which saves the start of another. It logs in as root, unless given a token. */
+async function checkHere(sim: WatchedSim, flags: Partial<CheckFlags> = {}): Promise<{ code: number; stdout: string }> {
+  const print = vi.spyOn(console, 'log').mockImplementation(() => {})
+  try {
+    const login = flags.tokenId ? {} : { password: sim.root.password }
+    const trust = { fingerprint: [sim.fingerprints[0]!], yes: true }
+    const code = await runCheck(sim.endpoints[0], { language: 'en', ...trust, ...login, ...flags })
+    return { code, stdout: print.mock.calls.join('\n') }
+  } finally {
+    print.mockRestore()
+  }
+}
+
+async function readJson(sim: WatchedSim): Promise<CheckReport & { code: number }> {
+  const { code, stdout } = await checkHere(sim, { json: true })
   return { code, ...JSON.parse(stdout) }
 }
 
@@ -72,15 +87,16 @@ test('an auditor is told of a failed backup only until a later one has succeeded
     await sim.cluster.clock.advance(120)
   }
 
+  const token = { tokenId: auditorId, tokenSecret: await createAuditor(sim) }
   const guest = addSoundVm(sim.cluster, 101)
   guest.lock = 'snapshot'
   await backUp()
   delete guest.lock
   await hideBackups(sim)
-  expect((await checkAsAuditor(sim)).stdout).toContain('The last backup of VM 101')
+  expect((await checkHere(sim, token)).stdout).toContain('The last backup of VM 101')
 
   await backUp()
-  const { stdout } = await checkAsAuditor(sim)
+  const { stdout } = await checkHere(sim, token)
   expect(stdout).not.toContain('The last backup')
   expect(stdout).toMatch(/^Not checked\n.*Backups \(100, 101\)/m)
 })
@@ -95,7 +111,7 @@ test('every guest is read, and its configuration once; the text counts what only
   expect(findings.map(({ subject }) => subject).sort()).toEqual(vmids.map((vmid) => `${vmid}/unused0`))
   expect(sim.requests.filter((request) => /qemu\/1\d{3}\/config$/.test(request))).toHaveLength(vmids.length)
 
-  const { stdout } = await check(trusting(sim), asRoot(sim))
+  const { stdout } = await checkHere(sim)
   expect(stdout.match(/unused disk Storage/g)).toHaveLength(10)
   expect(stdout).toContain('310 more of this kind')
 })
@@ -108,7 +124,7 @@ test('the node whose failure costs most comes first, with the guests that stay d
   const { impact } = await readJson(sim)
   expect(impact.map(({ node, state }) => `${node} ${state}`)).toEqual(['pve2 failed', 'pve1 ok', 'pve3 ok'])
   expect(impact[0]).toMatchObject({
-    text: expect.stringContaining('Without service: app101'),
+    text: 'app101 would stay down',
     guests: [{ sid: 'vm:101', outcome: 'down' }],
   })
 })
@@ -150,7 +166,7 @@ test('Spanish has the commands in Spanish, and a text of the cluster cannot stee
   addSoundContainer(sim.cluster, 102)
   sim.cluster.nodes[1]!.hardware.disks[0]!.health = 'FAILED!\u001b[2J\u009b1A'
 
-  const { stdout } = await check([...trusting(sim), '--language', 'es'], asRoot(sim))
+  const { stdout } = await checkHere(sim, { language: 'es' })
   expect(stdout).toMatch(/VM 101 \(app101\) no tiene .* `\/pve respaldo /)
   expect(stdout).toContain('FAILED!')
   expect(stdout.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u)

@@ -56,7 +56,7 @@ export async function runQuorumCheck(executable: string, args: string[], variabl
 export const check = (args: string[], variables?: Record<string, string>) =>
   runQuorumCheck(resolve(program, 'src/cli.js'), args, variables)
 
-const auditorId = 'check@pve!look'
+export const auditorId = 'check@pve!look'
 
 /** Runs the guide's lines that create the auditor, and returns the secret of its token. */
 export async function createAuditor(sim: WatchedSim): Promise<string> {

@@ -1,5 +1,6 @@
 import { describe, type TestContext, test } from 'vitest'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { inWholeRun } from '../../sample.ts'
 import { until } from '../../until.ts'
 import { type Chat, openDiscord, openSlack, type Shown } from './chats.ts'
 import { GuidedInstallation, waitFor } from './guided-installation.ts'
@@ -18,31 +19,31 @@ const aboutPve3 = (messages: Shown[]): Shown[] =>
   messages.filter(({ text }) => text.includes('pve3') && /offline|resolved/i.test(text))
 
 describe.concurrent('quorum start', () => {
-  test.for([
-    { platform: 'Slack', open: openSlack },
-    { platform: 'Discord', open: openDiscord },
-  ])('tells $platform once of a dead node and its return, after the clock was set back', async ({ open }, context) => {
-    const chat = await open()
-    const { installation, cluster, pve3, setClockBack, readReadiness } = await startQuorum(chat, context)
-    const readers = [() => aboutPve3(chat.channel('ops')), () => aboutPve3(chat.direct('ana'))]
-    await installation.ask('ana', 'whoami', /You are/)
-    await chat.type('ana', 'vm start 103', 'ops')
-    await waitFor(() => chat.channel('ops'), /✅.*old1/)
+  test.for([{ platform: 'Slack', open: openSlack }, ...inWholeRun({ platform: 'Discord', open: openDiscord })])(
+    'tells $platform once of a dead node and its return, after the clock was set back',
+    async ({ open }, context) => {
+      const chat = await open()
+      const { installation, cluster, pve3, setClockBack, readReadiness } = await startQuorum(chat, context)
+      const readers = [() => aboutPve3(chat.channel('ops')), () => aboutPve3(chat.direct('ana'))]
+      await installation.ask('ana', 'whoami', /You are/)
+      await chat.type('ana', 'vm start 103', 'ops')
+      await waitFor(() => chat.channel('ops'), /✅.*old1/)
 
-    await setClockBack()
-    cutPower(cluster, pve3)
-    for (const read of readers) await waitFor(read, /Node pve3 offline/)
+      await setClockBack()
+      cutPower(cluster, pve3)
+      for (const read of readers) await waitFor(read, /Node pve3 offline/)
 
-    await setClockBack()
-    powerOn(cluster, pve3)
-    for (const read of readers) await waitFor(read, /resolved/i)
+      await setClockBack()
+      powerOn(cluster, pve3)
+      for (const read of readers) await waitFor(read, /resolved/i)
 
-    // The channel's card is edited. The person on call also gets a new message about the end.
-    const countMessages = () => readers.map((read) => read().length)
-    await context.expect.poll(countMessages, { timeout: 40_000 }).toEqual([1, 2])
-    context.expect(await readReadiness()).toMatchObject({ ok: true })
-    context.expect(chat.violations).toEqual([])
-  })
+      // The channel's card is edited. The person on call also gets a new message about the end.
+      const countMessages = () => readers.map((read) => read().length)
+      await context.expect.poll(countMessages, { timeout: 40_000 }).toEqual([1, 2])
+      context.expect(await readReadiness()).toMatchObject({ ok: true })
+      context.expect(chat.violations).toEqual([])
+    },
+  )
 
   test('shows an alert that stays undelivered in /readyz', async (context) => {
     const chat = await openSlack()

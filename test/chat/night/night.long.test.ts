@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { isWholeRun } from '../../sample.ts'
 import { type Chat, openDiscord, openSlack } from './chats.ts'
 import { GuidedInstallation, waitFor } from './guided-installation.ts'
 
@@ -36,7 +37,10 @@ async function expectNothingFor(stranger: string, installation: GuidedInstallati
 }
 
 describe.for(platforms)('$platform', ({ platform, open }) => {
-  test('after quorum setup, one person handles a failed node from the direct message', async () => {
+  /** Plays a story on one platform, and on the other only in a whole run. Stories about rights always use both. */
+  const testMainlyOn = (mainPlatform: string) => test.runIf(isWholeRun || platform === mainPlatform)
+
+  testMainlyOn('Slack')('after quorum setup, one person handles a failed node from the direct message', async () => {
     const installation = await openInstallation(open, ['main'])
     const { chat } = installation
     const alert = (fits: RegExp) => waitFor(() => chat.direct('ana').slice(0, 1), fits)
@@ -154,7 +158,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     expect(chat.violations).toEqual([])
   })
 
-  test('a sentence is offered as its plan, which runs after one click or yes', async () => {
+  testMainlyOn('Discord')('a sentence is offered as its plan, which runs after one click or yes', async () => {
     const installation = await openInstallation(open, ['main'])
     const { chat } = installation
     await installation.start()

@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest'
 import { surveyCluster } from '../../../src/app/check/read-cluster.ts'
 import { judgeCluster } from '../../../src/app/check/result.ts'
-import { forPeople } from '../../../src/core/message.ts'
 import { showCauses } from '../../../src/features/health/cause-lines.ts'
 import { kindsById } from '../../../src/features/health/checks.ts'
 import type { ListedFinding } from '../../../src/features/health/report.ts'
-import { addBareVm, addSoundVm, linesOf } from './healthy-cluster.ts'
+import { addBareVm, addSoundVm, linesOf, uncheckedOf } from './healthy-cluster.ts'
 import { open } from './open-health.ts'
 
 const context = { language: 'en', tz: 'UTC', checkedAtMs: 1 } as const
@@ -24,22 +23,19 @@ function findingOf(kindId: string, name: string, more: object = {}): ListedFindi
   return { id: name, kind, check, finding, readAtMs: 1 }
 }
 
-test('two causes are two findings with a button each, and programs still get all five', async () => {
+test('two causes are two findings with a button each', async () => {
   const card = await (await openWithTwoCauses()).health()
-  const shown = forPeople(card)
 
-  expect([shown.title, shown.text]).toEqual(['Health of main: 2 findings', undefined])
-  expect(linesOf(shown)).toEqual([
+  expect([card.title, card.text]).toEqual(['Health of main: 2 findings', undefined])
+  expect(linesOf(card)).toEqual([
     'app100 and app101 have no backup.',
     'Updates fail on pve1, pve2, and pve3: enterprise repository without a subscription.',
-    'File systems of guests: 2 without a guest agent.',
   ])
-  expect(shown.actions).toMatchObject([
+  expect(uncheckedOf(card)).toBe('File systems of guests: 2 without a guest agent.')
+  expect(card.actions).toMatchObject([
     { line: 'backup run vmids:100,101' },
     { line: 'node set pve1,pve2,pve3 repository:no-subscription' },
   ])
-  expect(card.fields).toHaveLength(5)
-  expect(card.actions).toEqual(expect.arrayContaining(shown.actions!))
 })
 
 test('quorum check merges them only for a terminal', async () => {
@@ -47,20 +43,20 @@ test('quorum check merges them only for a terminal', async () => {
   await health()
   const reading = await surveyCluster(harness.proxmox, () => {})
   const terminal = judgeCluster(reading, '9', context, 'by-cause')
-  const program = judgeCluster(reading, '9', context, 'none')
+  const piped = judgeCluster(reading, '9', context, 'none')
 
-  expect([terminal.findings.length, program.findings.length]).toEqual([2, 5])
+  expect([terminal.findings.length, piped.findings.length]).toEqual([2, 5])
   expect(terminal.findings[0]!.text).toBe('app100 and app101 have no backup. `/pve backup run vmids:100,101`')
   expect(terminal.impact[0]!.text).toBe('app100 and app101 would stay down')
-  expect(program.impact[0]!.text).toBe('2 guests stay down\nWithout service: app100 and app101')
+  expect(piped.impact).toEqual(terminal.impact)
 })
 
 test('a healthy cluster gets a green title and no more', async () => {
   const { sim, health } = await open()
   addSoundVm(sim, 100)
-  const shown = forPeople(await health())
-  expect(shown).toMatchObject({ state: 'ok', fields: [], actions: [] })
-  expect(shown.text).toBeUndefined()
+  const card = await health()
+  expect(card).toMatchObject({ state: 'ok', fields: [], actions: [] })
+  expect(card.text).toBeUndefined()
 })
 
 test.each([...kindsById.keys()])('%s of two subjects is one line with at most one button', (id) => {

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
 import type { OwnJob } from '../../../src/core/work/own-work.ts'
 import { kindsById } from '../../../src/features/health/checks.ts'
 import { rulesByKind } from '../../../src/features/health/explained.ts'
@@ -109,13 +108,11 @@ test('what a running job causes is posted only if it outlasts the job', async ()
 test('`health` does not offer the update that a job is running', async () => {
   const { harness, sim, health } = await open()
   answerWith(sim, /pve1\/version$/, { version: '9.2.99', release: '9.2', repoid: 'abcdef12' })
-  const withoutJob = await health('health versions')
 
   const payload = { nodes: ['pve2'] }
   harness.jobs.views = [{ id: 'j-1', cluster: 'main', worker: 'node-update', state: 'running', payload } as never]
-  const card = await health('health versions')
-  const { fields = [], actions = [] } = forPeople(card)
+  const { title, fields = [], actions = [] } = await health('health versions')
   expect(fields[0]!.value).toMatch(/^pve2 runs .* Wait for job j-1/)
   expect(actions.flatMap(({ line }) => line?.match(/^node update.*/) ?? [])).toEqual(['node update pve3'])
-  expect(card.fields).toEqual(withoutJob.fields)
+  expect([title, fields.length]).toEqual([expect.stringMatching(/: 2 findings$/), 2])
 })

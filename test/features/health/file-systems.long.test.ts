@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { SlashSyntax } from '../../../src/chat/discord/syntax.ts'
-import { checkCard, readHealthLine, summarize } from '../../../src/features/health/cards.ts'
+import { checkCard, summarize } from '../../../src/features/health/cards.ts'
 import { fileSystems } from '../../../src/features/health/checks/file-systems.ts'
 import { untilAborted } from '../../../src/features/health/gate.ts'
 import { runChecks } from '../../../src/features/health/run-checks.ts'
@@ -9,7 +9,15 @@ import { fillFileSystem } from '../../../src/simulator/model/file-systems.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { spellMessage } from '../../../src/syntax/spell-message.ts'
 import { done } from '../../commands/fixtures/ha-harness.ts'
-import { addSoundContainer, addSoundVm, addVmWithAgent, answerWith, configOf, linesOf } from './healthy-cluster.ts'
+import {
+  addSoundContainer,
+  addSoundVm,
+  addVmWithAgent,
+  answerWith,
+  configOf,
+  linesOf,
+  uncheckedOf,
+} from './healthy-cluster.ts'
 import { open } from './open-health.ts'
 
 const GiB = 1024 ** 3
@@ -120,7 +128,7 @@ describe('coverage', () => {
     addVmWithAgent(sim, 100)
     addSoundContainer(sim, 101)
     addSoundVm(sim, 102)
-    expect(await health()).toMatchObject({
+    expect(await health('health filesystems')).toMatchObject({
       state: 'ok',
       text: 'File systems were checked in 2 of 2 running guests. In containers, only the root file system is checked.',
     })
@@ -128,11 +136,9 @@ describe('coverage', () => {
     addSoundVm(sim, 103, { state: 'running' })
     addVmWithAgent(sim, 104)
     delete sim.nodes[0]!.processes.get(104)!.shutdownSeconds
-    expect(await health()).toMatchObject({
-      title: 'Health of main: no findings',
-      state: 'ok',
-      text: expect.stringContaining('2 of 4 running guests. Unknown: 1 without a guest agent, 1 whose agent does not'),
-    })
+    const card = await health()
+    expect(card).toMatchObject({ title: 'Health of main: no findings', state: 'ok' })
+    expect(uncheckedOf(card)).toContain('1 without a guest agent, 1 whose agent does not')
     expect((await harness.say('status')).state).toBe('ok')
 
     const asked = watchAgents(sim)
@@ -155,7 +161,7 @@ describe('coverage', () => {
     answerWith(sim, /pve2\/version/, { version: '8.4.1' })
     const asked = watchAgents(sim)
 
-    expect((await health()).text).toContain('1 of 2 running guests. Unknown: 1 on Proxmox VE before 9.')
+    expect(uncheckedOf(await health())).toContain('1 on Proxmox VE before 9.')
     expect(asked).toEqual([100])
   })
 

@@ -24,6 +24,7 @@ import {
   linesOf,
   nasOf,
   nowOf,
+  uncheckedOf,
 } from './healthy-cluster.ts'
 import { open } from './open-health.ts'
 
@@ -70,8 +71,9 @@ describe('findings', () => {
   test.each(['7.2', '8.4'] as const)('a healthy cluster of version %s has only the end of its support', async (pve) => {
     const { sim, health } = await open({ pve })
     addSoundVm(sim, 100, { state: 'ha' })
-    const text = expect.stringContaining('Unknown: 1 on Proxmox VE before 9.')
-    expect(await health()).toMatchObject({ fields: [{ value: expect.stringMatching(/^Support for/) }], text })
+    const card = await health()
+    expect(linesOf(card)).toEqual([expect.stringMatching(/^Support for/)])
+    expect(uncheckedOf(card)).toContain('1 on Proxmox VE before 9.')
   })
 
   test('the worst comes first, guests without a backup share a button, and status has the count', async () => {
@@ -341,11 +343,10 @@ describe('what cannot be read', () => {
     const { sim, health, kinds } = await open()
     for (let vmid = 100; vmid < 219; vmid++) addSoundVm(sim, vmid)
     addSoundVm(sim, 219, { keys: { unused0: 'Storage:vm-219-disk-1' } })
-    expect(await health()).toMatchObject({
-      state: 'info',
-      text: expect.stringContaining('100 of 120 guests. Not checked yet: 20.'),
-    })
-    expect((await health()).text).toContain('100 of 120 guests. Checked earlier: 20, the oldest on')
+    const card = await health()
+    expect(card.state).toBe('info')
+    expect(uncheckedOf(card)).toContain('100 of 120 guests. Not checked yet: 20.')
+    expect(uncheckedOf(await health())).toContain('100 of 120 guests. Checked earlier: 20, the oldest on')
     expect(await kinds()).toEqual(['disk-unused'])
   })
 })

@@ -2,7 +2,7 @@
  * Helpers for setting up a simulated cluster in which the health check finds nothing, so that a test can add exactly
  * the faults it wants. A "sound" guest is one that has a recent backup and causes no finding.
  */
-import type { Message } from '../../../src/core/message.ts'
+import type { Field, Message } from '../../../src/core/message.ts'
 import { Reply } from '../../../src/simulator/base/reply.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
@@ -14,7 +14,14 @@ export const day = 86_400
 export const nowOf = (sim: SimCluster) => Math.floor(sim.clock.now())
 export const configOf = (sim: SimCluster) => sim.nodes[0]!.config
 export const nasOf = (sim: SimCluster) => sim.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
-export const linesOf = ({ fields = [] }: Message) => fields.map(({ value }) => value)
+const isGapNote = ({ name }: Field) => name === '❔ Not checked'
+
+/** Returns a health card's lines about findings, unknowns and snoozes. */
+export const linesOf = ({ fields = [] }: Message) =>
+  fields.filter((field) => !isGapNote(field)).map(({ value }) => value)
+
+/** Returns what the card for all checks says it has left out, such as the VMs without a guest agent. */
+export const uncheckedOf = ({ fields = [] }: Message) => fields.find(isGapNote)?.value
 
 /** Adds a backup of the guest to the NAS, and returns its volume. */
 export function addBackup(sim: SimCluster, vmid: number, ageSeconds = 3600) {

@@ -11,6 +11,7 @@ import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { createScenarioSetup } from '../../../src/simulator/scenarios.ts'
 import { sixNodes } from '../../cluster/hosts/six-nodes.ts'
+import { inWholeRun } from '../../sample.ts'
 import { addVmWithLocalBackup, addVmWithoutJob, oldEfiDisk, plantCommonFaults } from './common-faults.ts'
 import { addBackup, addBareVm, addSoundVm, answerWith, configOf, day, linesOf, nowOf } from './healthy-cluster.ts'
 import { open } from './open-health.ts'
@@ -36,25 +37,28 @@ function addPool(sim: SimCluster, poolid: string, vmid: number): void {
   configOf(sim).access.pools.set(poolid, { poolid, vmids: new Set([vmid]), storages: new Set() })
 }
 
-test.each(['7.2', '8.4', '9.2'] as const)('an auditor finds the common faults of version %s', async (pve) => {
-  const { harness, services, sim } = await open({ pve })
-  const expected = plantCommonFaults(sim)
-  const { endpoints, readToken, ca } = harness.sim
-  const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token: readToken }, tls: { ca } })
-  onTestFinished(() => proxmox.close())
-  await sim.clock.advance(40)
+test.each([...inWholeRun('7.2'), ...inWholeRun('8.4'), '9.2'] as const)(
+  'an auditor finds the common faults of version %s',
+  async (pve) => {
+    const { harness, services, sim } = await open({ pve })
+    const expected = plantCommonFaults(sim)
+    const { endpoints, readToken, ca } = harness.sim
+    const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token: readToken }, tls: { ca } })
+    onTestFinished(() => proxmox.close())
+    await sim.clock.advance(40)
 
-  const { signal } = new AbortController()
-  const report = await runChecks(
-    { proxmox, services: { ...services, volumes: () => proxmox }, cluster: 'main' },
-    { maxGuests: 10, agents: { maxCount: 0, signal }, gate: (request) => request(), signal },
-  )
-  const kinds = listFindings(report).map(({ kind }) => kind.id)
-  expect(kinds.sort()).toEqual(expected.map(({ kind }) => kind).sort())
+    const { signal } = new AbortController()
+    const report = await runChecks(
+      { proxmox, services: { ...services, volumes: () => proxmox }, cluster: 'main' },
+      { maxGuests: 10, agents: { maxCount: 0, signal }, gate: (request) => request(), signal },
+    )
+    const kinds = listFindings(report).map(({ kind }) => kind.id)
+    expect(kinds.sort()).toEqual(expected.map(({ kind }) => kind).sort())
 
-  const lines = linesOf(await harness.say('health'))
-  for (const { says } of expected) expect(lines).toContainEqual(expect.stringMatching(says))
-})
+    const lines = linesOf(await harness.say('health'))
+    for (const { says } of expected) expect(lines).toContainEqual(expect.stringMatching(says))
+  },
+)
 
 describe('disks left out of backups', () => {
   test('only a disk that a setting could include is reported', async () => {

@@ -1,11 +1,10 @@
 /** A healthy cluster gets calm answers, and a read that has failed still shows. */
 import { describe, expect, test } from 'vitest'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
-import { arrangeTable } from '../../../src/core/table.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
 import { faults } from './faults.ts'
-import { addSoundVm, addVmWithAgent, answerWith } from './healthy-cluster.ts'
+import { addSoundVm, addVmWithAgent, answerWith, uncheckedOf } from './healthy-cluster.ts'
 import { open } from './open-health.ts'
 
 const green = { state: 'ok', title: 'Health of main: no findings' }
@@ -18,7 +17,9 @@ describe('health', () => {
     addVmWithAgent(sim, 101)
     delete sim.nodes[0]!.processes.get(101)!.shutdownSeconds
 
-    expect(await health()).toMatchObject({ ...green, text: expect.stringContaining('0 of 2 running guests') })
+    const card = await health()
+    expect(card).toMatchObject({ title: green.title, state: 'ok' })
+    expect(uncheckedOf(card)).toContain('1 without a guest agent, 1 whose agent does not')
     expect(fieldOf(await harness.say('status'), 'Health')).toMatch(/^no findings, as of/)
     expect((await health('health filesystems')).state).toBe('info')
   })
@@ -81,15 +82,15 @@ describe('with running guests', () => {
     expect(fieldOf(await ask('why 101'), 'What to do')).toBe('Nothing to do.')
   })
 
-  test('ha status shows an idle node as idle, and programs keep the stored state', async () => {
+  test('ha status shows an idle node as idle', async () => {
     expect((await ask('ha status')).fields?.find(({ name }) => name === 'Nodes')).toMatchObject({
-      short: expect.stringContaining('pve2: online (idle)'),
-      value: expect.stringContaining('pve2: online (wait_for_agent_lock)'),
+      value: expect.stringContaining('pve2: online (idle)'),
     })
   })
 
-  test('doctor names the commands that pass to programs only', async () => {
-    const cells = arrangeTable((await ask('doctor')).table!).rows.flat()
-    expect(cells.find(({ text }) => text.includes('vm start, '))?.short).toBe('the tokens have their privileges')
+  test('doctor does not list the commands that pass', async () => {
+    const cells = (await ask('doctor')).table!.rows.flat()
+    expect(cells).toContain('the tokens have their privileges')
+    expect(cells.join()).not.toContain('vm start, ')
   })
 })

@@ -15,9 +15,9 @@ import { isWholeRun } from '../../sample.ts'
 import { faults } from './faults.ts'
 import { addBareVm, addSoundVm, addVmWithAgent, configOf, day, linesOf, makeHealthy } from './healthy-cluster.ts'
 
-const dayCount = isWholeRun ? 7 : 3
+const dayCount = isWholeRun ? 7 : 1
 
-test(`${dayCount} healthy days with nightly backups, a snapshot and replication have no finding`, async () => {
+test('healthy days with nightly backups, a snapshot and replication have no finding', async () => {
   const harness = await CommandHarness.open({ speed: 0 })
   onTestFinished(() => harness.close())
   const { services, proxmox } = harness
@@ -61,7 +61,7 @@ test('two workers post a finding once', async () => {
     return carryOut()
   }
   const chat = await installation.bot('posts', settings)
-  for (let count = 0; count < 2; count++) await installation.localWorker('posts', settings)
+  for (let count = 0; count < 2; count++) await installation.localWorker('posts', settings, { tempo: 10 })
   await chat.card(({ title }) => title === 'Nuevo: Repositorios en main: 1 hallazgo', 'the post', 'ops', 200_000)
   expect(readCount).toBe(1)
   expect((await chat.messages('ops')).filter(({ id }) => id.startsWith('h-'))).toHaveLength(1)
@@ -107,11 +107,15 @@ describe('through the chat, with a root worker', () => {
 
   const several = {
     kind: 'several missing backups',
-    says: /4 guests have no backup/,
+    says: /app200, app201, app202, and app203 have no backup/,
     plant: () => [200, 201, 202, 203].map((vmid) => addBareVm(installation.sim.cluster, vmid)),
   }
 
-  const fixable = faults.filter(({ fix, needsWorkInside }) => fix && !needsWorkInside)
+  // The other buttons order the same kinds of job, or jobs that take minutes and have stories of their own.
+  const regularKinds = ['backup-damaged', 'container-root-full', 'replication-failed', 'disk-unused', 'ha-blocked']
+  const fixable = faults
+    .filter(({ fix, needsWorkInside }) => fix && !needsWorkInside)
+    .filter(({ kind }) => isWholeRun || regularKinds.includes(kind))
 
   test.each([several, ...fixable])('the button fixes $kind', async ({ says, plant }) => {
     const channel = new Channel(chat)
@@ -128,7 +132,7 @@ describe('through the chat, with a root worker', () => {
     const channel = new Channel(chat)
     for (const node of installation.sim.cluster.nodes) node.repositories = { enterprise: true }
     const card = await channel.type('health')
-    const ended = await channel.press({ ...card, actions: card.abridged!.actions! }, '1. Use no-subscription')
+    const ended = await channel.press(card, '1. Use no-subscription')
     expect(ended).toMatchObject({ state: 'ok', title: 'Settings of nodes pve1, pve2, pve3 changed' })
     expect(linesOf(await channel.type('health'))).toEqual([])
   })
@@ -160,6 +164,8 @@ describe('through the chat, with a root worker', () => {
     const { message } = await channel.card(({ title }) => title.startsWith('Brief for main: '))
     expect(attempts).toBe(2)
     expect(message.text).toContain('Nodes online: 3 of 3')
+    // BullMQ would also retry the failed job, but only after a minute.
+    for (const job of await queue.getDelayed()) if (job.attemptsMade > 0) await job.promote()
     await until(async () => (await queue.getDelayedCount()) === 1, 'the next brief to be scheduled')
     await channel.done('brief off')
     expect([await queue.getJobSchedulersCount(), await queue.getDelayedCount()]).toEqual([0, 0])

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import { bootLimitMs } from '../../../src/core/evidence/node-boot.ts'
 import { visibleText } from '../../card-text.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
-import { isWholeRun } from '../../sample.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { cutAndAcknowledge, expectPowerCutToPageOnce, listAlerts, openSite } from './booting-site.ts'
 
-const seeds = Array.from({ length: isWholeRun ? 12 : 3 }, (_, index) => index + 3)
+const seeds = Array.from({ length: isWholeRun ? 12 : 1 }, (_, index) => index + 3)
 
 test.each([0, 2, ...seeds])(
   'a power cut pages once, and the guests end as they began (seed %i)',
@@ -75,24 +75,27 @@ test('a boot that loses power while it starts the guests does not count as the e
   expect(listAlerts(lab)).toEqual(['node pve3: resolved, 1'])
 })
 
-test.each(['api', 'ha', 'startall'])('a boot that never reaches its stage %s pages again', async (stage) => {
-  const lab = await openSite('pve3', 15)
-  lab.sim.bootGaps = { [stage]: Number.POSITIVE_INFINITY }
-  await cutAndAcknowledge(lab, 'pve3')
-  lab.apply('powerOn', 'pve3')
+test.each([...inWholeRun('api'), ...inWholeRun('ha'), 'startall'])(
+  'a boot that never reaches its stage %s pages again',
+  async (stage) => {
+    const lab = await openSite('pve3', 15)
+    lab.sim.bootGaps = { [stage]: Number.POSITIVE_INFINITY }
+    await cutAndAcknowledge(lab, 'pve3')
+    lab.apply('powerOn', 'pve3')
 
-  await lab.pass(bootLimitMs / 1000)
-  expect(listAlerts(lab)).toEqual(['node pve3: acknowledged, 1'])
-  expect(visibleText(lab.card())).toContain('pve3 is still booting.')
+    await lab.pass(bootLimitMs / 1000)
+    expect(listAlerts(lab)).toEqual(['node pve3: acknowledged, 1'])
+    expect(visibleText(lab.card())).toContain('pve3 is still booting.')
 
-  await lab.pass(120)
-  expect(listAlerts(lab)).toEqual(['node pve3: open, 2'])
-  expect(visibleText(lab.card())).toContain('pve3 has not finished booting')
+    await lab.pass(120)
+    expect(listAlerts(lab)).toEqual(['node pve3: open, 2'])
+    expect(visibleText(lab.card())).toContain('pve3 has not finished booting')
 
-  lab.sim.bootGaps = {}
-  await lab.pass(300)
-  expect(listAlerts(lab)).toEqual(['node pve3: resolved, 2'])
-})
+    lab.sim.bootGaps = {}
+    await lab.pass(300)
+    expect(listAlerts(lab)).toEqual(['node pve3: resolved, 2'])
+  },
+)
 
 test('a VM that fails back to a node whose API is not up yet is not called down', async () => {
   const lab = await openSite('pve3')

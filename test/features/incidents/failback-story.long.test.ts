@@ -6,6 +6,7 @@ import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-p
 import { visibleText } from '../../card-text.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
+import { inWholeRun } from '../../sample.ts'
 import { Caller } from '../../simulator/calls.ts'
 
 const ostemplate = 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst'
@@ -41,7 +42,7 @@ async function startWithGuestsOnPve3(pve: '8.4' | '9.2') {
   return { chat, cluster: sim.cluster }
 }
 
-test.each(['8.4', '9.2'] as const)(
+test.each([...inWholeRun('8.4'), '9.2'] as const)(
   'on Proxmox VE %s, the button of the resolved incident moves the guests back',
   async (pve) => {
     const { chat, cluster } = await startWithGuestsOnPve3(pve)

@@ -17,6 +17,7 @@ import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { simInstallation } from '../../fixtures/sim-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
+import { inWholeRun } from '../../sample.ts'
 
 const listButtons = ({ actions = [] }: Message) => actions.map(({ id }) => id)
 
@@ -93,7 +94,7 @@ describe('guests that die or freeze on a watched cluster', () => {
     const { incident, en, es } = await awaitIncident()
     expect(en.title).toBe('VM 100 (db1) stopped: pve2 ran out of memory')
     expect(es.title).toBe('VM 100 (db1) se detuvo: pve2 se quedó sin memoria')
-    expect(en.log?.join()).toContain('Out of memory: Killed process')
+    expect((await harness.say(`incident show ${incident.id}`)).log?.join()).toContain('Out of memory: Killed process')
     expect(listButtons(en)).toContain(runAction('vm start 100'))
     expect([incident.severity, escalationSeverity(incident)]).toEqual(['warning', 'critical'])
 
@@ -126,7 +127,7 @@ describe('guests that die or freeze on a watched cluster', () => {
     const { incident, en, es } = await awaitIncident()
     expect(en).toMatchObject({ title: 'VM 101 (lab1) stopped, cause unknown', state: 'warning' })
     expect(es.title).toBe('VM 101 (lab1) se detuvo, causa desconocida')
-    expect(en.log).toBeUndefined()
+    expect((await harness.say(`incident show ${incident.id}`)).log).toBeUndefined()
 
     await cluster.incidents.act(incident.id, { kind: 'resolve', by: 'web:ana' }, {})
     await cluster.pass(120, 6)
@@ -165,20 +166,23 @@ describe('guests that die or freeze on a watched cluster', () => {
     expect((await awaitResolved()).title).toBe('Resolved: VM 103 (web1) was frozen by an I/O error')
   })
 
-  test.each(['ignore', 'freeze'])('a VM that crashes while HA is disarmed with %s is urgent', async (mode) => {
-    await cluster.call('POST', '/cluster/ha/status/disarm-ha', { 'resource-mode': mode })
-    await cluster.pass(60)
-    crashGuest(sim, 103)
-    await cluster.pass(80)
-    const incident = (await listOpen()).find(({ problems }) => problems.some(({ key }) => key === 'died vm:103'))
-    expect(escalationSeverity(incident!)).toBe('critical')
-    const card = (await cluster.cards()).find(({ title }) => title === 'VM 103 (web1) stopped: QEMU crashed')
-    expect(listButtons(card!)).toContain(runAction('why 103'))
-    expect(visibleText(await harness.say('why web1'))).toMatch(/disarmed/)
+  test.each(['ignore', ...inWholeRun('freeze')])(
+    'a VM that crashes while HA is disarmed with %s is urgent',
+    async (mode) => {
+      await cluster.call('POST', '/cluster/ha/status/disarm-ha', { 'resource-mode': mode })
+      await cluster.pass(60)
+      crashGuest(sim, 103)
+      await cluster.pass(80)
+      const incident = (await listOpen()).find(({ problems }) => problems.some(({ key }) => key === 'died vm:103'))
+      expect(escalationSeverity(incident!)).toBe('critical')
+      const card = (await cluster.cards()).find(({ title }) => title === 'VM 103 (web1) stopped: QEMU crashed')
+      expect(listButtons(card!)).toContain(runAction('why 103'))
+      expect(visibleText(await harness.say('why web1'))).toMatch(/disarmed/)
 
-    await cluster.call('POST', '/cluster/ha/status/arm-ha')
-    await awaitResolved()
-  })
+      await cluster.call('POST', '/cluster/ha/status/arm-ha')
+      await awaitResolved()
+    },
+  )
 
   test('a freeze that no storage explains has an unknown cause, and ends when the VM is stopped', async () => {
     freezeVm(sim, 101)

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
 import type { LogLine } from '../../../src/cluster/nodes/logs/parse-log.ts'
 import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
-import { forPeople } from '../../../src/core/message.ts'
 import { applyAction } from '../../../src/features/incidents/actions.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
@@ -93,7 +92,7 @@ describe('incidents of guests that die or freeze', () => {
     const cluster = new Cluster().report('guest.died', ...vmids)
     const card = incidentCard(cluster.all[0]!, reader)
     expect(card.title).toBe('300 guests stopped')
-    expect(JSON.stringify(forPeople(card)).length).toBeLessThan(1500)
+    expect(JSON.stringify(card).length).toBeLessThan(1500)
 
     expect(listStates(cluster.report('guest.back', ...vmids.slice(1)))).toEqual(['guest.died open'])
     expect(listStates(cluster.report('guest.deleted', 100))).toEqual(['guest.died resolved'])

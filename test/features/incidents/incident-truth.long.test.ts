@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
+import { listDetail, sentencesOf } from './card-parts.ts'
 
 let testRedis: TestRedis
 beforeAll(async () => {
@@ -22,7 +23,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   await cluster.until('the card', async () => (await cluster.cards()).length > 0)
   const failed = await card()
   expect(failed.title).toBe('Node pve1 offline: 2 VMs affected')
-  expect(failed.text).toMatch(/^web1 and db1 are down or unreachable since \d+ \w+, \d\d:\d\d UTC\.$/)
+  expect(sentencesOf(failed)).toMatch(/^web1 and db1 are down or unreachable since \d+ \w+, \d\d:\d\d UTC\.$/)
   expect(field(failed, 'What happens next')).toBe(
     'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA, so no other node takes it over.',
   )
@@ -35,12 +36,10 @@ test('the incident of a failed node stays open until every guest runs again, als
   expect(field(spanish, 'Qué pasará')).toMatch(/^HA reinicia web1 en otro nodo en 2 a 4 minutos\. db1 no tiene HA/)
 
   await cluster.until('the recovery', async () => /recovered/.test((await card()).title))
-  expect(await card()).toMatchObject({
-    title: 'Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere',
-    text: expect.stringMatching(
-      /^db1 is down or unreachable since .*\. web1 has started on pve[23] \(downtime \d min( \d+ s)?\)\.$/,
-    ),
-  })
+  expect((await card()).title).toBe('Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere')
+  expect(sentencesOf(await card())).toMatch(
+    /^db1 is down or unreachable since .*\. web1 has started on pve[23] \(downtime \d min( \d+ s)?\)\.$/,
+  )
 
   cluster.powerOn('pve1')
   await cluster.until('that db1 is seen to be stopped', async () => /stopped/.test((await card()).title))
@@ -63,7 +62,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   cluster.cutPower('pve1')
   await cluster.until('the second card', async () => (await cluster.cards()).length > 1)
   const [again, before] = await cluster.cards()
-  expect(field(again!, 'Earlier incident')).toContain(first.id)
+  expect(listDetail(again!, 'Earlier incident')[0]).toContain(first.id)
   expect(again!.state).toBe('failed')
   expect(before!.state).toBe('ok')
 })

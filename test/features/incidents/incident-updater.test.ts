@@ -1,4 +1,5 @@
 /** How events in Redis become incidents and cards, also with several workers, crashes and users who act at once. */
+
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { strings } from '../../../src/app/runtime.ts'
 import type { Card } from '../../../src/core/cards/outbox.ts'
@@ -18,6 +19,7 @@ import type { KnownGuest } from '../../../src/features/watch/state.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
+import { sentencesOf } from './card-parts.ts'
 import { Installation, killedRedis } from './installation.ts'
 
 let testRedis: TestRedis
@@ -156,7 +158,7 @@ test('an incident has a card in every channel of its cluster, in its language, w
   })
 })
 
-test('the line for a recovered guest has no `event`, since the contract has no such kind', async () => {
+test('the line for a recovered guest has its downtime and its event', async () => {
   const installation = new WatchedInstallation()
   const win12: ObservedGuest = { ...win11, guest: 'vm:101', name: 'Win12' }
   installation.guests = [win11, win12]
@@ -175,12 +177,12 @@ test('the line for a recovered guest has no `event`, since the contract has no s
   await updater.processEvents()
   const [alone] = await lines()
   expect(alone).toMatchObject({ title: 'VM 100 (Win11) started on pve2; downtime 2 min 4 s (± 2 s)', state: 'ok' })
-  expect(alone).not.toHaveProperty('event')
+  expect(alone!.event).toMatchObject({ kind: 'guest.running', guest: 'vm:100', node: 'pve2' })
   await installation.report(running(win12))
   await updater.processEvents()
   const both = await lines()
   expect(both).toHaveLength(2)
-  for (const line of both) expect(line).not.toHaveProperty('event')
+  for (const line of both) expect(line.event?.kind).toBe('guest.running')
 })
 
 test('several workers read the same events: each event has one entry', async () => {
@@ -462,7 +464,7 @@ describe('the events of a running job', () => {
     expect(listShown()).toEqual(['reboot node.lost pve1'])
     const [late] = await incidents.list({ limit: 1 })
     expect(late).toMatchObject({ learntAt: '2026-01-01T00:12:00.000Z', openedAt: '2026-01-01T00:00:00.000Z' })
-    expect((await installation.cards.get(keysOf(late!.id)[0]!))!.message.text).toBe(
+    expect(sentencesOf((await installation.cards.get(keysOf(late!.id)[0]!))!.message)).toBe(
       'Job reboot caused this on purpose. It lasts longer than predicted.',
     )
   })

@@ -10,7 +10,7 @@ import { Access, noGroups } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
-import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
+import { incidentCard, wholeIncidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident, Incidents } from '../../../src/features/incidents/incidents.ts'
 import { Heartbeat } from '../../../src/features/incidents/oncall/heartbeat.ts'
@@ -146,8 +146,8 @@ describe('notifying people', () => {
     await installation.deliver(/web.luis$/)
     await one.notify()
     const field = (card: ReturnType<typeof incidentCard>) => card.fields?.find(({ name }) => name === 'On call')?.value
-    expect(field(incidentCard((await incidents.get(id))!, renderContext))).toBe(
-      'Notified: ana (slack) (direct message)\nNotified: luis (web) (direct message)',
+    expect(field(wholeIncidentCard((await incidents.get(id))!, renderContext))).toBe(
+      'Notified ana in Slack\nNotified luis in the web chat',
     )
     await incidents.act(id, { kind: 'ack', by: 'web:luis' }, {})
     installation.now += 1_200_000
@@ -336,7 +336,7 @@ describe('the pager', () => {
     await hasRecorded('')
     expect(pager.requests).toBe(1)
     const card = incidentCard((await incidents.get(id))!, renderContext)
-    expect(visibleText(card)).toContain('NOT notified: pager (pager): trigger: HTTP 400')
+    expect(visibleText(card)).toContain('Could NOT notify the pager (trigger: HTTP 400')
   })
 
   test('its webhook is accepted only with a valid signature, also for an incident that has no key', async () => {

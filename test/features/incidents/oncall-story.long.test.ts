@@ -116,7 +116,7 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
   const ackOf = async (person: string) => (await directMessages(person, id))[0]?.message.actions?.[0]?.label
   expect([await ackOf('ana'), await ackOf('luis')]).toEqual([en.actions.ack, es.actions.ack])
   expect(actions(id)).toEqual(['trigger'])
-  expect(pagerRequests[0]!.payload!.summary).toBe(`main: Node pve3 offline [quorum-${id}]`)
+  expect(pagerRequests[0]!.payload!.summary).toBe(`main: Node pve3 cut off from the cluster [quorum-${id}]`)
 
   const [called] = await directMessages('luis', id)
   expect(await bot.click('luis', called!.id, 'ack')).toBe(202)

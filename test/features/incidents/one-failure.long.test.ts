@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { pushTitleOf } from '../../../src/core/cards/push.ts'
 import { fillPool } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
+import { inWholeRun } from '../../sample.ts'
 import { OutageLab } from './outage-lab.ts'
 
 async function startLab(node: string): Promise<OutageLab> {
@@ -12,7 +13,7 @@ async function startLab(node: string): Promise<OutageLab> {
   return OutageLab.start({ nodeCount: 3, guests, pollSeconds: 10 })
 }
 
-test.each(['pve1', 'pve2'])('the loss and return of %s with Ceph is one card', async (node) => {
+test.each(['pve1', ...inWholeRun('pve2')])('the loss and return of %s with Ceph is one card', async (node) => {
   const lab = await startLab(node)
   lab.sim.clock.pause = async () => {}
   addCeph(lab.sim)

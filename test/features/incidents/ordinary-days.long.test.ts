@@ -1,7 +1,7 @@
 /** A week in which guests stop and start for every ordinary reason. The watcher polls around each piece of work. */
 import { expect, test } from 'vitest'
 import { crashGuest, hangGuest } from '../../../src/simulator/faults/guest-faults.ts'
-import { inWholeRun, isWholeRun } from '../../sample.ts'
+import { inWholeRun, isWholeRun, sample } from '../../sample.ts'
 import { OrdinarySite, vmids } from './ordinary-site.ts'
 import { nightlyBackup, ordinaryWork, type Work } from './ordinary-work.ts'
 
@@ -18,15 +18,18 @@ interface Day {
   work: [name: string, work: Work][]
 }
 
-/** Deals all kinds of work out to these days. Each also has the nightly backup. */
+const chosenNames = sample(Object.keys(ordinaryWork), { oneIn: 3, salt: 'ordinary days' })
+const chosenWork = Object.entries(ordinaryWork).filter(([name]) => chosenNames.includes(name))
+
+/** Deals the kinds of work out to these days. Each also has the nightly backup. */
 function planDays(dayCount: number, stallSeconds: number): Day[] {
   return Array.from({ length: dayCount }, (_, day) => {
-    const share = Object.entries(ordinaryWork).filter((_, index) => index % dayCount === day)
+    const share = chosenWork.filter((_, index) => index % dayCount === day)
     return { stallSeconds, work: [['nightly backup', nightlyBackup], ...share] }
   })
 }
 
-const week = [...inWholeRun(...planDays(4, 0)), ...planDays(3, 45)]
+const week = [...inWholeRun(...planDays(4, 0)), ...planDays(isWholeRun ? 3 : 1, 45)]
 
 const listRunning = (site: OrdinarySite): number[] =>
   site.sim.nodes.flatMap(({ processes }) => [...processes.keys()]).sort((a, b) => a - b)

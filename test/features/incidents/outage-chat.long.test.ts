@@ -6,6 +6,7 @@ import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-p
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import { visibleText } from '../../card-text.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { isWholeRun } from '../../sample.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
 
@@ -57,7 +58,8 @@ test('after a loss of quorum the card in the chat offers the way out, and its St
   expect([...cluster.nodes[0]!.processes.keys()].sort()).toEqual([100, 101])
 })
 
-test('the commands name a dead NAS that Proxmox still lists as available', async () => {
+// This waits a real minute. ../watch/dead-storage.long.test.ts has the same loss on a simulated clock.
+test.runIf(isWholeRun)('the commands name a dead NAS that Proxmox still lists as available', async () => {
   const installation = await TestInstallation.start({ seed: 5, speed: 0 })
   onTestFinished(() => installation.close())
   const { cluster, endpoints, readToken, token } = installation.sim

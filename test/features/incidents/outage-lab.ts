@@ -16,7 +16,7 @@ import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Language } from '../../../src/core/language.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { applyAction } from '../../../src/features/incidents/actions.ts'
-import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
+import { incidentCard, wholeIncidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
 import type { CommittedEvents, IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
 import type { Incident, PersonAction } from '../../../src/features/incidents/incidents.ts'
@@ -257,6 +257,11 @@ export class OutageLab {
   card(incident = this.incidents[0]!, language: Language = 'en'): Message {
     const message = incidentCard(incident, { strings: { en, es }[language], language, tz: 'UTC', nameOf: String })
     return withPlainTimes({ message }).message
+  }
+
+  /** Returns the log that `incident show` has for the oldest incident. */
+  readLog(): string[] | undefined {
+    return wholeIncidentCard(this.incidents[0]!, { strings: en, language: 'en', tz: 'UTC', nameOf: String }).log
   }
 
   /** Builds the real poller, incident updater and monitor on top of in-memory stores. */

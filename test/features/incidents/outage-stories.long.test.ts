@@ -1,4 +1,5 @@
 /** Longer stories of outages, failed starts and backups, and ordinary work that must open no incident. */
+
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
@@ -7,6 +8,7 @@ import { hasFailedOnBusyGuest } from '../../../src/features/watch/busy-guests.ts
 import { newState } from '../../../src/features/watch/state.ts'
 import type { Task } from '../../../src/proxmox/port.ts'
 import { TaskLogReply, TasksReply } from '../../../src/proxmox/replies/task.ts'
+import { inWholeRun } from '../../sample.ts'
 import { buttons, field, guests, mail, startLab } from './cards/outage-site.ts'
 import type { OutageLab } from './outage-lab.ts'
 
@@ -88,7 +90,7 @@ describe('a start that fails', () => {
     lab.configOf(100).keys.memory = '4000000'
     await lab.call('POST', '/nodes/pve1/qemu/100/status/reboot')
     await lab.pass(60)
-    expect(lab.card().log?.[0]).toContain('Cannot allocate memory')
+    expect(lab.readLog()?.[0]).toContain('Cannot allocate memory')
   })
 
   test('at the boot of a failed node belongs to the incident of that node', async () => {
@@ -99,7 +101,7 @@ describe('a start that fails', () => {
     lab.apply('powerOn', 'pve2')
     await lab.pass(240)
     expect(lab.incidents).toHaveLength(1)
-    expect(lab.card().log?.[0]).toContain('Cannot allocate memory')
+    expect(lab.readLog()?.[0]).toContain('Cannot allocate memory')
   })
 })
 
@@ -156,9 +158,14 @@ describe('no incident is opened', () => {
 
   test.each([
     ['a rollback', '/nodes/pve1/qemu/100/snapshot/before/rollback', { start: 1 }, true],
-    ['a backup in suspend mode', '/nodes/pve1/vzdump', { vmid: 100, mode: 'suspend', storage: 'local' }, false],
-    ['a reboot', '/nodes/pve1/qemu/100/status/reboot', {}, false],
-  ])('by %s of a VM under HA, at any moment of HA’s round', async (_, path, params, collidesWithHa) => {
+    ...inWholeRun([
+      'a backup in suspend mode',
+      '/nodes/pve1/vzdump',
+      { vmid: 100, mode: 'suspend', storage: 'local' },
+      false,
+    ]),
+    ...inWholeRun(['a reboot', '/nodes/pve1/qemu/100/status/reboot', {}, false]),
+  ] as const)('by %s of a VM under HA, at any moment of HA’s round', async (_, path, params, collidesWithHa) => {
     const lab = await startLab()
     await lab.call('POST', '/nodes/pve1/qemu/100/snapshot', { snapname: 'before' })
     await lab.pass(160)

@@ -2,12 +2,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
-import { cutNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { visibleText } from '../../card-text.ts'
 import { NtfyServer } from '../../fixtures/ntfy-server.ts'
 import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
 import { PushoverStandIn } from '../../stand-ins/pushover/stand-in.ts'
+import { listDetail } from './card-parts.ts'
 
 const topics = { ana: 'topic-of-ana', carlos: 'topic-of-carlos', rosa: 'topic-of-rosa' }
 const wrongToken = `tk_${'w'.repeat(29)}`
@@ -84,7 +85,7 @@ test('a node fails while the chat is down: both contacts ring, and a receipt ack
   const { cluster } = installation.sim
   await until(async () => (await redis.keys('push:*:beat')).length > 0, 'the first poll')
 
-  cutNetwork(cluster, cluster.nodes[2]!)
+  cutPower(cluster, cluster.nodes[2]!)
   await until(async () => {
     await cluster.clock.advance(3)
     return pushover.messages.length === 2
@@ -92,10 +93,10 @@ test('a node fails while the chat is down: both contacts ring, and a receipt ack
   await until(async () => (await ntfy.read(topics.ana)).length > 0, "ana's notification")
 
   bot = await installation.bot('push', settings)
-  const hasAllResults = (message: Message) => readField(message, 'On call')?.match(/Notified|accepted/g)?.length === 5
+  const hasAllResults = (message: Message) => listDetail(message, 'On call').length === 5
   incidentCard = await bot.card(hasAllResults, 'five results', 'ops')
-  expect(readField(incidentCard.message, 'On call')?.split('\n').sort()).toEqual([
-    'Notified: ana (web) (direct message)',
+  expect(listDetail(incidentCard.message, 'On call').sort()).toEqual([
+    'Notified ana in the web chat',
     'Sent to ana (Pushover): accepted by the server',
     'Sent to ana (ntfy): accepted by the server',
     'Sent to carlos (Pushover): accepted by the server',
@@ -116,7 +117,7 @@ test('a node fails while the chat is down: both contacts ring, and a receipt ack
   expect(pushover.messages).toHaveLength(2)
 
   await bot.say('luis', 'audit list', 'audit')
-  await waitForCard(/ana.*incident ack i-/, 'audit')
+  await waitForCard(/incident ack i-.*ana/, 'audit')
 })
 
 test("a page in the incident's thread says who asks, why and about what, and the button stops the ringing", async () => {

@@ -1,4 +1,6 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { findIncidents } from '../../../src/engine/store/format-4/incidents.ts'
+import { applyConversions } from '../../../src/engine/store/migration.ts'
 import type { VerdictPoster } from '../../../src/features/incidents/verdicts/verdict-poster.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -191,9 +193,12 @@ test('each node of an outage gets a verdict', async () => {
   ])
 })
 
-test('a node that was back before the upgrade gets none, even if its incident changes afterwards', async () => {
+test('a node that was back before verdicts began gets none, even if its incident changes afterwards', async () => {
+  const newKeyspace = vi.spyOn(testRedis, 'newKeyspace')
   const cluster = await WatchedCluster.start(testRedis)
   await cutPowerAndReturn(cluster)
+  const context = { ...newKeyspace.mock.results[0]!.value, tz: 'UTC', onUnreadable: () => expect.unreachable() }
+  await applyConversions(findIncidents(context), context)
 
   const poster = cluster.createVerdictPoster()
   await poster.postDue()

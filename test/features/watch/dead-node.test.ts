@@ -79,7 +79,7 @@ test('the steps name each guest with its kind of disk, and call none local while
   expect(await say('node recover pve1')).toMatch(/archive, db1[^:]*: the kind of disk could not be read/)
 })
 
-test('its incident says who has acknowledged it, and a pager keeps the released title', async () => {
+test('its incident says who has acknowledged it, and a pager gets the title without that', async () => {
   const title = 'Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere'
   const [open] = await watched.cards()
   expect([open?.title, open?.actions?.[0]]).toMatchObject([title, { id: 'ack', style: 'primary' }])

@@ -10,6 +10,7 @@ import { setReader } from '../../commands/fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
+import { sentencesOf } from '../incidents/card-parts.ts'
 import { addArray } from './array.ts'
 
 let testRedis: TestRedis
@@ -75,12 +76,11 @@ test('a lost array is one incident with its nodes and guests, which commands kno
   expect(await say('health'), 'before the watcher knows').toContain('Storage array is unavailable on pve1')
 
   await cluster.pass(100, pollSeconds)
-  expect(await cluster.cards()).toMatchObject([
-    {
-      title: 'Storages array, grp, and Storage are unavailable on pve1 and pve2',
-      text: 'web1 has a disk there and may hang. Assumed to be on the array: grp and Storage.',
-    },
-  ])
+  const cards = await cluster.cards()
+  expect(cards).toMatchObject([{ title: 'Storages array, grp, and Storage are unavailable on pve1 and pve2' }])
+  expect(sentencesOf(cards[0]!)).toBe(
+    'web1 has a disk there and may hang. Assumed to be on the array: grp and Storage.',
+  )
 
   const expectedByLine = {
     'why web1': 'cannot reach its disk',

@@ -9,6 +9,7 @@ import { parseReply } from '../../../src/proxmox/replies/parse.ts'
 import { GuestRows } from '../../../src/proxmox/replies/resources.ts'
 import { type Frame, loadScenarios, type Scenario } from '../../cluster/ha/scenarios.ts'
 import { compare, lineOf, nameOf, type Told } from '../../cluster/ha/story.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 
 const scenarios = loadScenarios()
 const start = 1_767_225_600
@@ -102,7 +103,7 @@ describe('the 71 recorded scenarios', () => {
     expect(rows.flatMap(({ scenario, told }) => faults(scenario, told, true))).toEqual([])
   })
 
-  for (const seconds of [2, 10]) {
+  for (const seconds of [...inWholeRun(2), 10]) {
     test(`polled every ${seconds} s`, () => {
       expect(scenarios.flatMap((scenario) => faults(scenario, play(everySeconds(scenario.frames, seconds))))).toEqual(
         [],
@@ -145,7 +146,7 @@ describe('the 71 recorded scenarios', () => {
         const strange = compare(scenario, told).invented.filter((one) => !isShort(one, scenario))
         expect(strange.map((one) => `${scenario.name} ${lineOf(one)}`)).toEqual([])
       }),
-      { numRuns: 400 },
+      { numRuns: isWholeRun ? 400 : 50 },
     )
   })
 })

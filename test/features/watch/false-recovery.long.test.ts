@@ -1,8 +1,11 @@
 /** Failures in which Proxmox's lists say that all is well, and moves that look like failures. */
+
 import { describe, expect, test } from 'vitest'
 import { setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph, addCephGuests } from '../../../src/simulator/ceph-scenario.ts'
 import { crashGuest, haltVm } from '../../../src/simulator/faults/guest-faults.ts'
+import { inWholeRun } from '../../sample.ts'
+import { sentencesOf } from '../incidents/card-parts.ts'
 import { type LabGuest, OutageLab } from '../incidents/outage-lab.ts'
 
 const files: LabGuest = { vmid: 102, name: 'files', node: 'pve3', start: 'ha' }
@@ -39,32 +42,35 @@ describe('a VM that HA starts on a Ceph without monitors', () => {
     return lab
   }
 
-  test.each([20, 400])('is down until Ceph is back, with a monitor lost %i s before the node', async (leadSeconds) => {
-    const lab = await loseMonitors(leadSeconds)
-    await lab.pass(20)
-    lab.afterPoll = () => expect(nodeIncident(lab).affected).toMatchObject([{ name: 'files', state: 'down' }])
-    await lab.pass(600)
+  test.each([20, ...inWholeRun(400)])(
+    'is down until Ceph is back, with a monitor lost %i s before the node',
+    async (leadSeconds) => {
+      const lab = await loseMonitors(leadSeconds)
+      await lab.pass(20)
+      lab.afterPoll = () => expect(nodeIncident(lab).affected).toMatchObject([{ name: 'files', state: 'down' }])
+      await lab.pass(600)
 
-    const card = lab.card(nodeIncident(lab))
-    expect(card.title).toBe('Node pve3 offline: Ceph is unavailable, 1 VM affected')
-    expect(card.text).toMatch(/^Data on Ceph is unavailable.* files has not booted/)
-    expect(readAction(lab)).toMatch(/^The monitors of Ceph have no quorum: start/)
-    expect(listKinds(lab)).not.toContain('guest.running')
-    expect(listKinds(lab)).not.toContain('task.done')
-    expect(listKinds(lab)).not.toContain('storage.lost')
-    expect(lab.events.filter(({ kind }) => kind === 'task.failed')).toMatchObject([
-      { cause: 'ceph-unavailable', raw: "start failed: command '/usr/bin/kvm …' failed: got timeout" },
-    ])
+      const card = lab.card(nodeIncident(lab))
+      expect(card.title).toBe('Node pve3 offline: Ceph is unavailable, 1 VM affected')
+      expect(card.text).toMatch(/^Data on Ceph is unavailable.* files has not booted/)
+      expect(readAction(lab)).toMatch(/^The monitors of Ceph have no quorum: start/)
+      expect(listKinds(lab)).not.toContain('guest.running')
+      expect(listKinds(lab)).not.toContain('task.done')
+      expect(listKinds(lab)).not.toContain('storage.lost')
+      expect(lab.events.filter(({ kind }) => kind === 'task.failed')).toMatchObject([
+        { cause: 'ceph-unavailable', raw: "start failed: command '/usr/bin/kvm …' failed: got timeout" },
+      ])
 
-    lab.afterPoll = () => {}
-    setMonitorBlocked(lab.sim, lab.sim.nodes[0]!, false)
-    await lab.pass(90)
-    expect(lab.card(nodeIncident(lab)).title).toBe('Node pve3 offline: 1 VM recovered elsewhere')
-    expect(lab.card(nodeIncident(lab)).text).toContain('downtime 10 min')
+      lab.afterPoll = () => {}
+      setMonitorBlocked(lab.sim, lab.sim.nodes[0]!, false)
+      await lab.pass(90)
+      expect(lab.card(nodeIncident(lab)).title).toBe('Node pve3 offline: 1 VM recovered elsewhere')
+      expect(lab.card(nodeIncident(lab)).text).toContain('downtime 10 min')
 
-    lab.apply('powerOn', 'pve3')
-    await passUntil(lab, () => lab.incidents.every(({ state }) => state === 'resolved'))
-  })
+      lab.apply('powerOn', 'pve3')
+      await passUntil(lab, () => lab.incidents.every(({ state }) => state === 'resolved'))
+    },
+  )
 
   test('has not recovered either if the tasks cannot be read', async () => {
     const lab = await loseMonitors(20)
@@ -82,7 +88,7 @@ test('a VM that halts on its new node no longer counts as recovered, and alerts'
   await lab.pass(30)
 
   expect(lab.card().title).toBe('Node pve3 offline: 1 VM affected')
-  expect(lab.card().text).toBe('files is not running normally: its state is "internal-error".')
+  expect(sentencesOf(lab.card())).toBe('files is not running normally: its state is "internal-error".')
   expect(lab.card(lab.incidents[1])).toMatchObject({
     title: 'VM 102 (files) is not running normally: halted by QEMU (internal-error)',
     state: 'failed',
@@ -119,18 +125,21 @@ test('a live failback adds no downtime, although its target is slow to list the 
   expect(findFiles().node).toBe('pve3')
 })
 
-test.each([60, 300])('the crash of an HA guest %i s after its migration is reported', async (seconds) => {
-  const lab = await startLab(files)
-  await lab.call('POST', '/cluster/ha/resources/vm:102/migrate', { node: 'pve1' })
-  await passUntil(lab, () => listKinds(lab).includes('guest.moved'))
-  await lab.pass(seconds)
-  crashGuest(lab.sim, files.vmid)
-  await lab.pass(120)
+test.each([60, ...inWholeRun(300)])(
+  'the crash of an HA guest %i s after its migration is reported',
+  async (seconds) => {
+    const lab = await startLab(files)
+    await lab.call('POST', '/cluster/ha/resources/vm:102/migrate', { node: 'pve1' })
+    await passUntil(lab, () => listKinds(lab).includes('guest.moved'))
+    await lab.pass(seconds)
+    crashGuest(lab.sim, files.vmid)
+    await lab.pass(120)
 
-  expect(listKinds(lab)).toEqual(['guest.moved', 'guest.restarted'])
-})
+    expect(listKinds(lab)).toEqual(['guest.moved', 'guest.restarted'])
+  },
+)
 
-test.each([0, 20, 70])(
+test.each([0, ...inWholeRun(20), 70])(
   'a guest that crashes %i s after the incident of its node gets an incident of its own',
   async (seconds) => {
     const lab = await startLab(wiki)

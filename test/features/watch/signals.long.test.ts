@@ -115,7 +115,7 @@ test('a VM hangs: both channels are alerted, no answer is green, and a reset end
 
 test.each([
   { off: 'agents', covered: 'By probe: 1', uncovered: 'By guest agent', isAgentAsked: false },
-  { off: 'probes', covered: 'By guest agent: 1', uncovered: 'By probe', isAgentAsked: true },
+  ...inWholeRun({ off: 'probes', covered: 'By guest agent: 1', uncovered: 'By probe', isAgentAsked: true }),
 ])('`watch.$off: off` leaves only the other signal', async ({ off, covered, uncovered, isAgentAsked }) => {
   const installation = await TestInstallation.start({ speed: 30 })
   onTestFinished(() => installation.close())

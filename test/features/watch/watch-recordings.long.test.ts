@@ -6,6 +6,7 @@ import { createProxmox } from '../../../src/proxmox/client.ts'
 import { type Frame, loadScenarios } from '../../cluster/ha/scenarios.ts'
 import { compare, lineOf, type Told } from '../../cluster/ha/story.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
+import { sample } from '../../sample.ts'
 import { ReplayCluster } from '../../simulator/replay-cluster.ts'
 import { traceFrames } from './real-traces.ts'
 
@@ -102,9 +103,16 @@ async function replay({ name, frames }: { name: string; frames: Frame[] }): Prom
 }
 
 describe('the recordings through the real watcher over HTTPS', () => {
-  test('all 71: every event once, none invented', async () => {
+  // events.long.test.ts plays all of them, without the client and Redis.
+  test('every event once, none invented', async () => {
+    const scenarios = loadScenarios()
+    const names = sample(
+      scenarios.map(({ name }) => name),
+      { oneIn: 8, salt: 'watcher' },
+    )
+
     const faults: string[] = []
-    for (const scenario of loadScenarios()) {
+    for (const scenario of scenarios.filter(({ name }) => names.includes(name))) {
       const told = await replay({ ...scenario, frames: changing(scenario.frames) })
       const { missed, invented } = compare(scenario, told)
       for (const { t, kind, subject } of missed) faults.push(`${scenario.name}: missed ${t} ${kind} ${subject}`)

@@ -164,7 +164,7 @@ test.each([
   'pásaselo a ana',
 ])('"%s" offers the handover', async (line) => {
   const card = await harness.say(line)
-  expect(card.actions?.[0]?.line ?? visibleText(card)).toMatch(/^page (?:person:)?(?:admin|ana) .*handover:true/)
+  expect(card.actions?.[0]?.line).toMatch(/^page (?:person:)?(?:admin|ana) .*handover:true/)
 })
 
 test('a command that needs one of several incidents lists their titles', async () => {

@@ -1,13 +1,16 @@
-/** What people and programs read on the card of an incident. */
+/** What people read on the card of an incident. */
 import { describe, expect, test } from 'vitest'
 import { withPlainTimes } from '../../../../src/chat/web/plain-times.ts'
 import type { ClusterEvent } from '../../../../src/core/cluster-events.ts'
-import { forPeople } from '../../../../src/core/message.ts'
 import { Access, noGroups } from '../../../../src/core/roles.ts'
 import { recordNotification } from '../../../../src/features/incidents/actions.ts'
 import type { ObservedGuest } from '../../../../src/features/incidents/affected.ts'
 import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
-import { incidentCard, measureResponseTimes } from '../../../../src/features/incidents/cards/incident-card.ts'
+import {
+  incidentCard,
+  measureResponseTimes,
+  wholeIncidentCard,
+} from '../../../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, entryText } from '../../../../src/features/incidents/cards/incident-lines.ts'
 import { followGuests } from '../../../../src/features/incidents/follow-guests.ts'
 import type { AffectedGuest, Incident, Notification } from '../../../../src/features/incidents/incidents.ts'
@@ -30,20 +33,17 @@ function apply(before: Incident[], seconds: number, event: Partial<ClusterEvent>
 
 const loseNode = (guest = web): Incident => apply([], 0, { kind: 'node.lost', node: 'pve1' }, guest)
 
-test('people see "What to do" last and a button for the log, while programs read the released values', () => {
+test('"What to do" comes last, and the log is behind a button that shows the whole incident', () => {
   const failure = { kind: 'guest.died', cause: 'failed-start', guest: 'vm:100', raw: 'no memory' } as const
   const delivery = { how: 'person', to: 'web:operator (web)', result: 'delivered', once: '1' } as const
-  const card = incidentCard(recordNotification(apply([loseNode()], 130, failure, web), delivery, 0), context)
+  const incident = recordNotification(apply([loseNode()], 130, failure, web), delivery, 0)
 
-  const shown = forPeople(card)
-  expect(shown.fields?.at(-1)?.name).toBe('What to do')
-  expect(shown.text).toContain('On call: Notified operator in the web chat')
-  expect([shown.log, shown.actions?.at(-1)?.label]).toEqual([undefined, 'Show log'])
-
-  expect(card.log).toEqual(['no memory'])
-  expect(card.fields?.find(({ name }) => name === 'On call')?.value).toBe(
-    'Notified: web:operator (web) (direct message)',
-  )
+  const card = incidentCard(incident, context)
+  expect(card.fields?.at(-1)?.name).toBe('What to do')
+  expect(card.text).toContain('On call: Notified operator in the web chat')
+  expect(card.log).toBeUndefined()
+  expect(card.actions?.at(-1)).toMatchObject({ label: 'Show log', line: `incident show ${incident.id}` })
+  expect(wholeIncidentCard(incident, context).log).toEqual(['no memory'])
 })
 
 test.each([
@@ -72,7 +72,7 @@ test.each([
   expect(visibleText(incidentCard(back, context)).includes('HA may move guests back to pve1')).toBe(isAnnounced)
 })
 
-const render = (incident: Incident) => withPlainTimes({ message: incidentCard(incident, context) }).message
+const render = (incident: Incident) => withPlainTimes({ message: wholeIncidentCard(incident, context) }).message
 const readField = (incident: Incident, label: string) => render(incident).fields?.find(({ name }) => name === label)
 const listButtons = (incident: Incident) => render(incident).actions?.map(({ label }) => label)
 const report = (...events: Reported[]) => Object.assign(new Cluster(), { guests: [] }).events(0, ...events)
@@ -155,7 +155,8 @@ describe('an open card', () => {
 
   test('ends with what happens next and what to do, and has its details in the text', () => {
     const announced = { id: 'w1', until: at(3600), why: 'New disks' }
-    const shown = forPeople(render({ ...open(['ha.disarmed', {}]), announced, previous: 'i-before' }))
+    const incident = { ...open(['ha.disarmed', {}]), announced, previous: 'i-before' }
+    const shown = withPlainTimes({ message: incidentCard(incident, context) }).message
     expect(shown.text).toBe(
       'Status: open, not acknowledged · Earlier incident: `incident show i-before` · Cluster: main',
     )
@@ -199,15 +200,15 @@ describe('an open card', () => {
   test('lists the last six recipients, each with the latest result', () => {
     const notify = (incident: Incident, [to, result]: readonly [string, Notification['result']], i: number) =>
       recordNotification(incident, { how: 'person', to, result, once: String(i) }, 0)
-    const others = ['b', 'c', 'd', 'e', 'f', 'g'].map((name) => [name, 'delivered'] as const)
+    const others = ['b', 'c', 'd', 'e', 'f', 'g'].map((name) => [`${name} (slack)`, 'delivered'] as const)
     const list = (...sent: Parameters<typeof notify>[1][]) =>
       readField(sent.reduce(notify, open(lost())), 'On call')?.value.split('\n')
 
     const failure = ['ana', 'failed'] as const
     const delivery = ['ana (slack)', 'delivered'] as const
-    expect(list(failure, delivery)).toEqual(['Notified: ana (slack) (direct message)'])
+    expect(list(failure, delivery)).toEqual(['Notified ana in Slack'])
     expect(list(failure, ...others, delivery)).toEqual(
-      ['c', 'd', 'e', 'f', 'g', 'ana (slack)'].map((to) => `Notified: ${to} (direct message)`),
+      ['c', 'd', 'e', 'f', 'g', 'ana'].map((to) => `Notified ${to} in Slack`),
     )
   })
 

@@ -61,7 +61,8 @@ describe('a lost node', () => {
     }
     lab.apply('cutNetwork', 'pve1')
     await lab.pass(20)
-    expect(lab.card().text).toBe('pve1 is on, but cut off from the cluster. web and db are still running.')
+    expect(lab.card().title).toMatch(/^Node pve1 cut off from the cluster/)
+    expect(lab.card().text).toMatch(/^pve1 is on, but cut off from the cluster\. web and db are still running\.$/m)
     expect(field(lab.card(), 'What happens next')).toMatch(/^pve1 resets itself/)
     expect(visibleText(lab.card())).not.toMatch(/power/i)
 
