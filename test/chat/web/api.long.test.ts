@@ -92,7 +92,7 @@ describe.concurrent('messages', () => {
     await bot.card(({ state }) => state === 'queued', 'the order', 'times')
     await bot.say('admin', 'audit list', 'times')
     const { message, times } = await bot.card(({ table }) => table !== undefined, 'the audit trail', 'times')
-    const when = message.table!.rows[0]![1]!
+    const when = message.table!.rows[0]![message.table!.columns.indexOf('When')]!
     expect(when).toMatch(/^\d+ \w+, \d\d:\d\d:\d\d (UTC|GMT)/)
     const time = times!.find(({ text }) => text === when)
     expect(time).toEqual({ text: when, at: expect.stringMatching(/^\d{4}-.*Z$/), style: 'second' })

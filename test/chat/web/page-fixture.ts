@@ -369,6 +369,7 @@ export const samples = {
     text: 'Quedan 2 de 3 votos. Una pérdida más y el clúster será de solo lectura.\nSiguiente paso: `/pve why vm:100`',
     event: { kind: 'node.lost', cluster: 'main', severity: 'critical', node: 'pve1', at: '2025-11-22T14:03:22Z' },
     incident: '7',
+    incidentState: 'open',
     actions: [
       { id: 'ack', label: 'Me encargo', style: 'primary' },
       { id: 'note', label: 'Nota' },

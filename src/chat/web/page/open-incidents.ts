@@ -21,11 +21,7 @@ const tickMs = 250
  * `i-`, because a reply to `incident show` isn't kept up to date.
  */
 function isOpen({ card: { id, message } }: Thread): boolean {
-  if (!id.startsWith('i-')) return false
-
-  // Cards from earlier releases have no `incidentState`, so check for the `note` button instead.
-  if (message.incidentState === undefined) return message.actions?.some((action) => action.id === 'note') ?? false
-  return message.incidentState !== 'resolved'
+  return id.startsWith('i-') && (message.incidentState === 'open' || message.incidentState === 'acknowledged')
 }
 
 /** Ranks an incident with a countdown highest, followed by any other power cut. */

@@ -43,9 +43,9 @@ export async function pressEverything(
 ): Promise<{ pressCount: number; grade: number; repairCount: number }> {
   for (const line of openingCommands) await student.say(line)
 
-  // Find the rows of the VM table whose state is "stopped" or "frozen", and capture their VMIDs.
-  const idleGuests = (await student.say('vm listar')).matchAll(/^(\d+)\t.+\t(?:detenida|congelada)/gm)
-  for (const [, vmid] of idleGuests) await student.say(`porqué ${vmid}`)
+  // Find the rows of the VM table whose state is "stopped" or "frozen", and capture their names.
+  const idleGuests = (await student.say('vm listar')).matchAll(/^(\S+)\t(?:detenida|congelada)/gm)
+  for (const [, name] of idleGuests) await student.say(`porqué ${name}`)
   await student.say('aprender reconectar')
 
   const pressed = new Set<string>()

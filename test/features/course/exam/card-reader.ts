@@ -141,7 +141,7 @@ async function checkHa(chat: ExamChat, { criticalNames }: Expectations): Promise
     await waitFor(chat, `vm ver ${name}`, (card) => /Estado\W+en ejecución/.test(card))
   }
 
-  const [, rule, vmid] = /^(\S+)\W+solo en \w+\W+vm:(\d+)/m.exec(await chat.say('ha reglas')) ?? []
+  const [, rule, vmid] = /^(\S+)\W+solo en .*\(vm:(\d+)\)/m.exec(await chat.say('ha reglas')) ?? []
   if (rule) await reportAndRepair(chat, `regla ${vmid}`, `ha grupo ajustar ${rule} restringido:no`)
 }
 
