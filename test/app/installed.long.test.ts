@@ -91,7 +91,7 @@ test.each(['slack', ...inWholeRun('discord')] as const)(
     }
     await expect(run(`QUORUM_KEY=${'ab'.repeat(32)} quorum doctor`)).rejects.toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/^✗ Key and stored data: .*another key/),
+      stdout: expect.stringMatching(/^✗ FAIL +Key and stored data +.*another key/m),
     })
 
     await chat.type('vm create', { name: 'first', node: 'pve2', disk: '8G' })

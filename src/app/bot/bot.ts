@@ -17,7 +17,7 @@ import { answerMembership } from '../../cluster/nodes/membership/membership-fact
 import { openRootChecks } from '../../cluster/nodes/root-access.ts'
 import { openVolumeLists } from '../../cluster/storage/volume-lists.ts'
 import type { Config, Environment } from '../../config.ts'
-import { forPeople, type Message } from '../../core/message.ts'
+import type { Message } from '../../core/message.ts'
 import type { Membership } from '../../core/roles.ts'
 import { warmUpResolver } from '../../dialog/conversation/warm-up.ts'
 import { Forms } from '../../dialog/forms.ts'
@@ -303,10 +303,8 @@ function presentCard({ message, language, target }: StoredCard, platform: string
   // Give a readable label to each button that only shows its command line.
   const labeled = withWordedButtons(message, readersLanguage, services.catalogue)
 
-  const shown = forPeople(labeled)
-
   // Don't translate commands for Discord, which shows them in its own English slash command syntax.
-  if (platform === 'discord') return shown
+  if (platform === 'discord') return labeled
 
-  return spellMessage(shown, readersLanguage, services.catalogue)
+  return spellMessage(labeled, readersLanguage, services.catalogue)
 }
