@@ -107,11 +107,6 @@ export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends E
     this.others = options.others ?? []
   }
 
-  /** Returns a copy with the same text but a different code, for cases where API clients already rely on that code. */
-  withCode(code: string): UserError {
-    return UserError.unchecked(code, { textCode: this.code, ...this.values }, { raw: this.raw, cause: this.cause })
-  }
-
   /**
    * Marks that the command only failed because the cluster is already in the requested state, as with `vm start` for a
    * running VM. In a pasted block of commands, that command then counts as done (see syntax/met-goal.ts).

@@ -1,10 +1,6 @@
 /**
  * Defines `Message`, the platform-neutral format of everything that Quorum shows. Slack, Discord and the web chat each
  * render it in their own way. A message that we edit as its state changes is called a card.
- *
- * A message has two audiences, which the names in this file call "programs" and "people". Programs are API clients that
- * read the message as JSON through the web chat, so its keys and values must stay stable. People read it in a chat and
- * may see less: `abridged` and each `Mark` change what is displayed, but never the values themselves.
  */
 import type { Role } from './roles.ts'
 import type { TimestampStyle } from './time.ts'
@@ -71,7 +67,7 @@ export interface Message {
   isPartlyUnknown?: true
 }
 
-export type Abridged = Pick<Message, 'text' | 'fields' | 'table' | 'actions'>
+type Abridged = Pick<Message, 'text' | 'fields' | 'table' | 'actions'>
 
 /** Returns the message as the chat shows it, with `abridged` applied and the API-only parts removed. */
 export function forPeople(message: Message): Message {
@@ -85,29 +81,14 @@ export function forPeople(message: Message): Message {
   return shown
 }
 
-/** Hides a field or error in the chat, but keeps it for API clients because an earlier release returned it. */
-export const forPrograms = <Part extends Field | MessageError>(part: Part): Part => ({ ...part, isForPrograms: true })
+type Parts = Pick<Message, 'text' | 'fields' | 'table'>
 
-/**
- * Copies the title to `text` for API clients only, unless the card has a text. Use this for a card that had a `text` in
- * an earlier release, but whose title now says it all.
- */
-export function withTextForPrograms(card: Message): Message {
-  if (card.text !== undefined) return card
-
-  // Don't copy the buttons to `abridged`, or the chat wouldn't show any that are added to the card later.
-  const { actions: _actions, ...parts } = card
-  // Rewriting the texts to themselves just picks the card's fields and table, so the chat shows those without `text`.
-  return { ...card, text: card.title, abridged: rewriteParts(parts, (text) => text) }
-}
-
-/** Applies `rewrite` to the text, each field's value and each table cell. The buttons are left unchanged. */
-export function rewriteParts({ text, fields, table, actions }: Abridged, rewrite: (text: string) => string): Abridged {
-  const parts: Abridged = {}
+/** Applies `rewrite` to the text, each field's value and each table cell. */
+export function rewriteParts({ text, fields, table }: Parts, rewrite: (text: string) => string): Parts {
+  const parts: Parts = {}
   if (text !== undefined) parts.text = rewrite(text)
   if (fields) parts.fields = fields.map((field) => ({ ...field, value: rewrite(field.value) }))
   if (table) parts.table = { ...table, rows: table.rows.map((row) => row.map((cell) => rewrite(cell))) }
-  if (actions) parts.actions = actions
   return parts
 }
 
@@ -174,13 +155,13 @@ const icons: Record<Appearance, string> = { ...stateIcons, offer: '💬', acknow
 
 export const iconOf = (message: AppearanceFields): string => icons[appearanceOf(message)]
 
-/** Hints for how to display a value in the chat. They never change the value that API clients read. */
+/** Hints for how to display a value in the chat. */
 export interface Mark {
   /** Shows a coloured dot before the value. */
   tone?: Tone
   /** Shows a usage bar before the value, filled from 0 to 100. */
   percent?: number
-  /** Text to show instead of the value, such as the first characters of an ID. */
+  /** An abbreviation to show instead of an ID, a time or a size, such as the first characters of the ID. */
   short?: string
 }
 
@@ -203,8 +184,6 @@ export const toneIcons: Record<Tone, string> = {
 export interface Table {
   columns: string[]
   rows: string[][]
-  /** The indexes of the columns to show first. The others follow in their original order. */
-  leadingColumns?: number[]
   /** The display hints for each cell, indexed like `rows`. */
   marks?: Mark[][]
 }
@@ -447,33 +426,6 @@ export interface StoredMessage extends ListedMessage {
 /** A new or edited message, before the web chat's log has given it a number and a time. */
 export type MessageEntry = Omit<StoredMessage, 'seq' | 'channel' | 'times' | 'revision' | 'at'>
 
-/** Adds a field to a card, and also to its `abridged` form if it has one. */
 export function withField<Card extends Partial<Message>>(card: Card, field: Field): Card {
-  const result = { ...card, fields: [...(card.fields ?? []), field] }
-  if (card.abridged) result.abridged = { ...card.abridged, fields: [...(card.abridged.fields ?? []), field] }
-  return result
-}
-
-/** Returns the IDs of all buttons on a card, including those in its `abridged` form. */
-export function listActionIds({ actions = [], abridged }: Message): ActionId[] {
-  return [...actions, ...(abridged?.actions ?? [])].map(({ id }) => id)
-}
-
-/** Hides buttons in the chat. API clients still find them in `actions`, as they did in earlier releases. */
-export function withHiddenActions(message: Message, ids: readonly ActionId[]): Message {
-  const { text, fields, table, actions = message.actions ?? [] } = message.abridged ?? message
-
-  const abridged: Abridged = { actions: actions.filter(({ id }) => !ids.includes(id)) }
-  if (text !== undefined) abridged.text = text
-  if (fields) abridged.fields = fields
-  if (table) abridged.table = table
-  return { ...message, abridged }
-}
-
-/** Applies `change` to a card's fields, and also to the fields of its `abridged` form. */
-export function rewriteFields(message: Message, change: (fields: Field[]) => Field[]): Message {
-  const { fields = [], abridged } = message
-  const changed: Message = { ...message, fields: change(fields) }
-  if (abridged) changed.abridged = { ...abridged, fields: change(abridged.fields ?? []) }
-  return changed
+  return { ...card, fields: [...(card.fields ?? []), field] }
 }

@@ -154,7 +154,7 @@ export interface PendingOrder extends Approved {
   kind: 'form' | 'confirm' | 'approve' | 'wait'
   order: Order
 
-  /** When each approver clicked, in milliseconds since the epoch. Missing in orders from earlier releases. */
+  /** When each approver clicked, in milliseconds since the epoch. Without a time, `order.askedAt` counts. */
   approvedAtMs?: Record<Identity, number>
 
   /** The card keys of the orders that this order is waiting for. */

@@ -27,8 +27,6 @@ export interface TypedLine {
   target: Target
   /** The key of the card in whose thread the message was typed. */
   thread?: string
-  /** Marks a Discord direct message. Only set by earlier releases, whose `target` didn't identify one. */
-  isDirect?: boolean
   text: string
   /** If the user pasted several commands at once, the event IDs of the lines before this one. */
   follows?: readonly string[] | undefined
@@ -58,8 +56,7 @@ export interface Click {
 export type Timer = {
   event: string
   card: string
-} & /** The work for which the order was waiting has finished. See waiting/wait.ts. */
-(
+} /** The work for which the order was waiting has finished. See waiting/wait.ts. */ & (
   | { ends: 'wait' }
   /** A requester who has no possible approver may confirm a second time from `soloFrom`. See solo-wait.ts. */
   | { ends: 'solo-wait'; soloFrom: number }

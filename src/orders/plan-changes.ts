@@ -45,7 +45,7 @@ const texts = defineTexts({
 
 /** What is stored of an agreement, in a pending order, a job or an offer. */
 export interface AgreedPlan {
-  /** The plan's hash. It is all that we can compare if `shown` is missing, as in the records of earlier releases. */
+  /** The plan's hash. It is all that we can compare if `shown` is missing. */
   plan?: string | undefined
   shown?: ShownPlan | undefined
 }

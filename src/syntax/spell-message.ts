@@ -6,7 +6,7 @@
  * them. It must leave lookalikes alone: shell commands, YAML, volume IDs, and records of what a user typed.
  */
 import type { Language } from '../core/language.ts'
-import type { Abridged, Action, Field, Message, MessageError } from '../core/message.ts'
+import type { Action, Field, Message, MessageError } from '../core/message.ts'
 import { isShellLine } from '../core/shell.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { Catalogue } from './catalogue.ts'
@@ -64,15 +64,8 @@ class Speller {
     if (text) spelled.text = this.#spellText(text)
     if (fields) spelled.fields = fields.map((field) => this.#spellField(field))
     if (table) spelled.table = { ...table, rows: table.rows.map((row) => this.#spellRow(row)) }
-    if (message.abridged) spelled.abridged = this.#spellAbridged(message)
     if (error) spelled.error = this.#spellError(error)
     if (actions) spelled.actions = actions.map((action) => this.#spellAction(action))
-    return spelled
-  }
-
-  /** Translates the short version of a message. `title` and `state` are only added to form a valid `Message`. */
-  #spellAbridged({ title, state, abridged }: Message): Abridged {
-    const { title: _title, state: _state, ...spelled } = this.spellMessage({ title, state, ...abridged })
     return spelled
   }
 

@@ -209,7 +209,6 @@ export const en = {
     asker: 'Requested by',
     job: 'Job',
     position: 'position {position} in the queue',
-    waitingForVersion: 'waiting for a worker of the newer version of Quorum that the bot has',
     waitingForRoot: "waiting for a worker that has root's password: quorum worker --root",
     waitingFor: 'waiting for job {owner}, which holds {lock}',
     retrying: 'retry {attempt} of {attempts}: {reason}',

@@ -199,7 +199,6 @@ export const es = defineTranslation(en, {
     asker: 'Solicitado por',
     job: 'Trabajo',
     position: 'puesto {position} en la cola',
-    waitingForVersion: 'esperando a un worker de la versión más nueva de Quorum, la que tiene el bot',
     waitingForRoot: 'esperando a un worker que tenga la contraseña de root: quorum worker --root',
     waitingFor: 'esperando al trabajo {owner}, que tiene {lock}',
     retrying: 'reintento {attempt} de {attempts}: {reason}',

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { z } from 'zod'
 import type { Language } from '../../src/core/language.ts'
-import { type Action, isProposal, type Message, opensForm } from '../../src/core/message.ts'
+import { type Action, commandButton, isProposal, type Message, opensForm } from '../../src/core/message.ts'
 import type { Order } from '../../src/core/order.ts'
 import { describeArg } from '../../src/core/values/args.ts'
 import { readLine } from '../../src/orders/read-order.ts'
@@ -188,7 +188,7 @@ test.each([
   ['es', 'Sin día: Revertir 120, snapshot: clean, iniciar', 'start:sí'],
 ] as const)('the label names an argument that the correction removes (%s)', async (language, label, start) => {
   const { actions } = await say('vm rollback app1 day:2020-12-24 start:true', language)
-  expect(actions).toEqual([{ id: 'run.vm.rollback.120.clean', label, line: `vm rollback 120 clean ${start}` }])
+  expect(actions).toEqual([commandButton(`vm rollback 120 clean ${start}`, label)])
 })
 
 test.each(['ha prefer grupoHA pve9', 'ha prefer grupoHA pve1:high', 'vm create d2 template:web1 vlan:20'])(

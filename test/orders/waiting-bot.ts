@@ -45,7 +45,7 @@ export async function paste(lines: string[], user = 'operator') {
 }
 
 export async function withWorker(work: () => Promise<unknown>) {
-  const worker = await installation.localWorker(prefix, {}, { tempo: 10 })
+  const worker = await installation.localWorker(prefix, {}, { tempo: 20 })
   await work().finally(() => worker.close())
 }
 
@@ -79,7 +79,7 @@ export async function restartBot(settings: object): Promise<void> {
  */
 export function useWaitingBot(): void {
   beforeAll(async () => {
-    installation = await TestInstallation.start({ speed: 100 })
+    installation = await TestInstallation.start({ speed: 300 })
     bot = await installation.bot(prefix)
     const cards = [
       await type(`${create('web1')} vmid:100 start:true tags:web`),
@@ -89,8 +89,9 @@ export function useWaitingBot(): void {
   })
 
   afterEach(async () => {
+    // An offer holds nothing up, and only its requester could cancel it.
     const listOpen = async () =>
-      (await listAnswers()).filter(({ message }) => ['queued', 'waiting'].includes(message.state))
+      (await listAnswers()).filter(({ message }) => ['queued', 'waiting'].includes(message.state) && !message.kind)
     for (const { id, message } of (await listOpen()).reverse()) {
       await bot.click('admin', id, message.form ? 'form.cancel' : 'cancel')
     }

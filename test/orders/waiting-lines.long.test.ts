@@ -38,7 +38,7 @@ describe('a line waits', () => {
   test('for the form of the line that creates its guest', async () => {
     expect((await type('vm clone name:copy')).form).toBeDefined()
     expect((await type('vm start copy')).title).toBe('Waiting: vm start copy')
-    expect((await type('vm start other')).state).toBe('refused')
+    expect((await type('vm start nowhere')).state).toBe('refused')
   })
 
   test('only until the line before it asks a question', async () => {

@@ -106,9 +106,9 @@ function isSingleStep(message: Message, action: ActionId, order: Order, { catalo
 const cardLifetimeSeconds = 14 * 86_400
 
 /**
- * Estimates when a card without `seenAtSeconds` was shown, such as one from an earlier release. We use the end of its
- * job's last task if possible. Otherwise we assume that the card predates the deletions of its VMIDs, so that its
- * buttons can't act on a guest that has reused one.
+ * Estimates when a card without `seenAtSeconds` was shown. We use the end of its job's last task if possible. Otherwise
+ * we assume that the card predates the deletions of its VMIDs, so that its buttons can't act on a guest that has reused
+ * one.
  */
 async function estimateSeenAt(card: string, order: Order, services: DispatchServices): Promise<number> {
   const vmids = await readNamedVmids(order, services)

@@ -61,7 +61,7 @@ export async function decide(
   language: Language,
   services: DispatchServices,
 ): Promise<void> {
-  // Fill in `requesterName`, which is missing for forms that opened as a dialog and for orders from earlier releases.
+  // Fill in `requesterName`, which is missing for forms that opened as a dialog.
   const order = { requesterName: services.access.nameOf(stored.order.requester), ...stored.order }
   const pending = { ...stored, order }
 

@@ -21,11 +21,7 @@ export function withWordedButtons(message: Message, language: Language, catalogu
   const relabel = (action: Action): Action =>
     action.label === action.line ? { ...action, label: labelLine(action.line, language, catalogue) } : action
 
-  const { actions, abridged } = message
-  const relabeled = { ...message }
-  if (actions) relabeled.actions = actions.map(relabel)
-  if (abridged?.actions) relabeled.abridged = { ...abridged, actions: abridged.actions.map(relabel) }
-  return relabeled
+  return message.actions ? { ...message, actions: message.actions.map(relabel) } : message
 }
 
 /** Returns the button label for a command line. Text that isn't a command is returned unchanged. */
