@@ -131,14 +131,8 @@ export default defineCommand({
         stateCell.short = `${stateCell.text}, ${shortJobId(lockOwner)}`
         stateCell.text += `, ${lockOwner}`
       }
-      return [
-        { text: id, short: shortJobId(id) },
-        title,
-        stateCell,
-        services.access.nameOf(job.requester),
-        times[index]!,
-        jobCluster,
-      ]
+      const idCell = { text: id, short: shortJobId(id) }
+      return [title, stateCell, times[index]!, idCell, services.access.nameOf(job.requester), jobCluster]
     })
 
     // Summarize the list in the title, such as "5 jobs: 1 scheduled, 2 failed".
@@ -152,9 +146,8 @@ export default defineCommand({
     const card: Answer = {
       title: `${translate('title', { count: scheduled.length + regularJobs.length })}: ${summaryParts.join(', ') || translate('noneFailed')}`,
       table: tableOf(
-        [common.job, translate('what'), labels.status, translate('who'), translate('when'), labels.cluster],
+        [translate('what'), labels.status, translate('when'), common.job, translate('who'), labels.cluster],
         rows,
-        [translate('what'), labels.status, translate('when')],
       ),
     }
     if (nextScheduled.length < scheduled.length) {

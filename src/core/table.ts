@@ -22,7 +22,8 @@ export function tableOf(columns: string[], rows: (string | Cell)[][]): Table {
 }
 
 /** Returns the ID of the job or incident that a table's row is about, such as `j-4f2a9c`, if it has one. */
-export const findRecordId = (row: readonly string[]): string | undefined => row.find((cell) => /^[ij]-\w+$/.test(cell))
+export const findRecordId = (row: readonly string[]): string | undefined =>
+  row.find((cell) => /^[ij]-[\w-]+$/.test(cell))
 
 /** Returns a table with each cell combined with its mark. A row that is too short gets empty cells. */
 export function arrangeTable({ columns, rows, marks = [] }: Table): { columns: string[]; rows: Cell[][] } {

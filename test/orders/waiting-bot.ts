@@ -45,7 +45,7 @@ export async function paste(lines: string[], user = 'operator') {
 }
 
 export async function withWorker(work: () => Promise<unknown>) {
-  const worker = await installation.localWorker(prefix, {}, { tempo: 20 })
+  const worker = await installation.localWorker(prefix, {}, { tempo: 10 })
   await work().finally(() => worker.close())
 }
 
@@ -79,7 +79,7 @@ export async function restartBot(settings: object): Promise<void> {
  */
 export function useWaitingBot(): void {
   beforeAll(async () => {
-    installation = await TestInstallation.start({ speed: 300 })
+    installation = await TestInstallation.start({ speed: 100 })
     bot = await installation.bot(prefix)
     const cards = [
       await type(`${create('web1')} vmid:100 start:true tags:web`),
