@@ -5,7 +5,6 @@
 import { defineTranslation } from '../../core/language.ts'
 
 export const guestsEn = {
-  formerNode: { label: 'Removed node', title: '{guest} is on no node of the cluster' },
   removedNode: {
     label: 'Removed node',
     title: '{guest} is on no node of the cluster',
@@ -110,7 +109,6 @@ export const guestsEn = {
 } as const
 
 export const guestsEs = defineTranslation(guestsEn, {
-  formerNode: { label: 'Nodo quitado', title: '{guest} no está en ningún nodo del clúster' },
   removedNode: {
     label: 'Nodo quitado',
     title: '{guest} no está en ningún nodo del clúster',
