@@ -160,8 +160,7 @@ export class RunCard {
     if (message.state === 'waiting' && !isReminder) replyCard.mentions = [requester]
 
     // In Slack and Discord, replies with the same `topic` share a message.
-    const routed = routeReply(replyCard)
-    if (routed) await this.#ports.outbox.put(routed)
+    await this.#ports.outbox.put(routeReply(replyCard))
   }
 
   /** Stops all updates, including a pending one that could show the job as running when it is waiting again. */

@@ -51,7 +51,7 @@ test.each(fixtures)('%s opens whole and has one form of each card', async (fixtu
   const after = await readSnapshot(redis, prefix)
 
   expect(after.filter(({ rows }) => secondForm.test(rows.join())).map(({ key }) => key)).toEqual([])
-  expect(await Array.fromAsync(findFormat4Records(store))).toEqual([])
+  expect((await findFormat4Records(store).next()).value).toBeUndefined()
   const readAudit = (keys: StoredKey[]) => keys.find(({ key }) => key === `${prefix}:audit`)?.rows
   expect(readAudit(after)).toEqual(readAudit(before))
 

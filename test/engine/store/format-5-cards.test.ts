@@ -134,7 +134,7 @@ test("a job's fields, newer plan, results and error are converted, and its hash 
   const shownField = { name: 'Node', value: 'pve1' }
   const shows = [shownField, { name: 'VMID', value: '7', isForPrograms: true }]
   const table = { columns: ['A', 'B'], rows: [['a', 'b']], leadingColumns: [1] }
-  const error = { code: 'vague', values: { textCode: 'decide-again', line: 'vm stop tag:lab limit:2' } }
+  const error = { code: 'decide-again', values: { line: 'vm stop tag:lab limit:2' } }
   await redis.hset(`${prefix}:run:${old.id}`, {
     record: recordCrypto.wrap('record', old.id, { ...old, shows }),
     plan: recordCrypto.wrap('run plan', old.id, { value: { title: old.title, shows } }),

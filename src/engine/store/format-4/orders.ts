@@ -48,14 +48,11 @@ function convertJob(old: Pick<OrderedJob, 'shows'> & Partial<OrderedJob>): unkno
   return job.line === undefined ? job : convertOrder(job as OrderedJob)
 }
 
-/** Converts the error of a failed job. If its text had a code of its own, that was stored among the text's values. */
+/** Converts the line that the error of a failed job suggests typing again. */
 function convertView(view: Pick<JobView, 'error'>): unknown {
-  if (!view.error) return view
-
-  const { textCode, ...oldValues } = view.error.values
-  const { line } = oldValues
-  const values = typeof line === 'string' ? { ...oldValues, line: renameLimitInLine(line) } : oldValues
-  return { ...view, error: { ...view.error, code: textCode ?? view.error.code, values } }
+  const { error } = view
+  if (typeof error?.values.line !== 'string') return view
+  return { ...view, error: { ...error, values: { ...error.values, line: renameLimitInLine(error.values.line) } } }
 }
 
 function convertOrder<T extends Order>(old: T): T {
