@@ -188,9 +188,7 @@ test.for([...inWholeRun('7.2', '8.4'), '9.2'] as const)(
     }
     expect((await say('why web')).fields).toEqual([{ name: 'What to do', value: 'Nothing to do.' }])
 
-    const down = await say('down')
-    expect(down.text).toBe('No node or guest is known to have failed.')
-    expect(down.text).toBeUndefined()
+    expect((await say('down')).text).toBeUndefined()
   },
 )
 

@@ -109,7 +109,10 @@ test('the list shows what somebody has changed, in the place where it stands', a
   second.entry = Buffer.from(Buffer.from(second.entry).toString().replace('db1', 'db2'))
   const card = await harness.say('audit list', 'admin')
   expect(card.state).toBe('failed')
-  expect(card.table?.rows.map(([seq, , , kind]) => [seq, kind])[1]).toEqual([expect.any(String), 'MODIFIED'])
+  expect(card.table?.rows.map(([kind, , , , seq]) => [seq, kind])[1]).toEqual([
+    expect.stringMatching(/^\d+$/),
+    'MODIFIED',
+  ])
   const json = await harness.say('audit export json', 'admin')
   expect(JSON.parse(json.log![1]!)).toMatchObject({ changed: true })
   const markdown = await harness.say('audit export', 'admin')

@@ -327,7 +327,7 @@ describe('a decision holds only for what it was made on', () => {
 
 describe('what is shown', () => {
   test('vm list by node and by state', async () => {
-    const names = async (line: string) => (await harness.say(line, 'viewer')).table?.rows.map(([, name]) => name)
+    const names = async (line: string) => (await harness.say(line, 'viewer')).table?.rows.map(([name]) => name)
     expect(await names('vm list running:true')).toEqual(['web1'])
     expect(await names('vm list running:no node:pve1')).toContain('db1')
     expect((await harness.say('vm list node:pve2', 'viewer')).text).toContain('vm list')
@@ -378,7 +378,7 @@ describe('language', () => {
 
 test('the VMs of a node that has failed are in the list, but not among those that are running', async () => {
   await harness.machine(170, 'far', { node: 'pve3', running: true })
-  const rows = async (line: string) => (await harness.say(line, 'viewer')).table?.rows.map(([, name]) => name)
+  const rows = async (line: string) => (await harness.say(line, 'viewer')).table?.rows.map(([name]) => name)
   expect(await rows('vm list running:true')).toContain('far')
   cutPower(harness.sim.cluster, harness.sim.cluster.nodes[2]!)
   await harness.sim.cluster.clock.advance(30)

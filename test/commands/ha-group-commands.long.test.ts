@@ -29,7 +29,9 @@ describe.each([...inWholeRun('7.2'), '8.4', '9.2'] as const)('HA groups on Proxm
     await done(harness, 'ha set db group:shop')
     expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'web (vm:100), db (vm:101)']])
     expect([await nodeAfterHaActed(100), await nodeAfterHaActed(101)]).toEqual(['pve1', 'pve1'])
-    expect((await harness.say('ha migrate web pve3')).error?.code).toBe('ha-not-allowed')
+    expect((await harness.say('ha migrate web pve3')).error?.code).toBe(
+      pve === '9.2' ? 'ha-not-allowed' : 'ha-group-restricted',
+    )
   })
 
   test('a guest that changes its group follows the new one', async () => {

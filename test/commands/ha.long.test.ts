@@ -43,7 +43,7 @@ describe('a session', () => {
 
     const card = await harness.say('ha status')
     expect(card.state).toBe('ok')
-    expect(card.table?.rows).toEqual([['web (vm:100)', 'pve1', 'running', 'started', 'grupoHA']])
+    expect(card.table?.rows).toEqual([['web (vm:100)', 'running', 'pve1', 'started', 'grupoHA']])
     expect(fieldOf(card, 'Fencing')).toContain('armed')
   })
 

@@ -207,7 +207,7 @@ test('node network alerts nobody about a node that is offline while its network 
 })
 
 test('node shutdown warns if the node cannot be powered on again', async () => {
-  const told = async () => warningsOf(await harness.say('node shutdown pve3', 'admin')).join()
+  const told = async () => (await harness.say('node shutdown pve3', 'admin')).text
   expect(await told()).toContain('no Wake-on-LAN address')
   const { powerControl } = harness.powerDevices
   harness.powerDevices.powerControl = () => ({
@@ -223,10 +223,11 @@ test('node shutdown warns if the node cannot be powered on again', async () => {
 test('node shutdown shows its effect on quorum, and node wake powers the node on again', async () => {
   const card = await harness.say('node shutdown pve3', 'admin')
   expect(card).toMatchObject({ state: 'waiting', title: 'Shut down node pve3' })
-  expect(fieldOf(card, 'Votes')).toBe('3 → 2 of 3, 2 needed')
+  const explained = await harness.say('node shutdown pve3 --explain', 'admin')
+  expect(fieldOf(explained, 'Votes')).toContain('2 of 3 votes')
   expect(fieldOf(card, 'Shutdown policy')).toMatch(/^conditional: /)
-  expect(warningsOf(card)).toContain('One more failure then loses quorum.')
-  expect(warningsOf(card).join()).toContain('no Wake-on-LAN address')
+  expect(card.text).toContain('One more failure then loses quorum.')
+  expect(card.text).toContain('no Wake-on-LAN address')
   const down = await done(harness, 'node shutdown pve3', 'admin')
   expect(down.outcome?.values).toMatchObject({ node: 'pve3', now: 'left' })
   expect(host('pve3').power).toBe('off')
@@ -260,9 +261,7 @@ test('node reboot lists the guests that will stop, and ends when the node is bac
   const before = host('pve1').bootedAt
   await harness.ended(await harness.proxmox.guestPower({ node: 'pve1', kind: 'qemu', vmid: 103 }, 'start'))
   const card = await harness.say('node reboot pve1', 'admin')
-  expect(warningsOf(card).join('\n')).toMatch(
-    /Not managed by HA, will stop: db \(vm:101\), mail \(vm:102\), own \(vm:103\)/,
-  )
+  expect(card.text).toContain('Not managed by HA, will stop: db, mail, own')
   const back = await done(harness, 'node reboot pve1', 'admin')
   expect(back.outcome?.values).toMatchObject({ now: 'back {"votes":3,"expected":3}' })
   const { bootedAt } = host('pve1')

@@ -46,8 +46,8 @@ test('the short ID that the list shows names that job, and not its retry', async
   harness.jobs.views = [view({ id: `${id}-r1` }), view({ id, state: 'failed', endedAt: Date.UTC(2025, 0, 2, 3, 5) })]
   const { title, table } = await harness.say('job list', 'viewer')
   expect(title).toBe('2 jobs: 1 not finished, 1 failed')
-  expect(table!.rows.map(([full]) => full)).toEqual([`${id}-r1`, id])
-  expect(table!.marks!.map(([mark]) => mark!.short)).toEqual(['j-Zk3x9Q-r1', 'j-Zk3x9Q'])
+  expect(table!.rows.map((row) => row[3])).toEqual([`${id}-r1`, id])
+  expect(table!.marks!.map((row) => row[3]!.short)).toEqual(['j-Zk3x9Q-r1', 'j-Zk3x9Q'])
 
   expect((await harness.say('job show j-Zk3x9Q', 'viewer')).fields![0]!.value).toBe(id)
   await harness.say('job cancel j-Zk3x9Q-r1')
@@ -60,15 +60,15 @@ test('the list shows where each stands, in the zone of the reader', async () => 
     view({ id: 'j-3', state: 'failed', endedAt: Date.UTC(2025, 0, 2, 3, 5) }),
   )
   const { table } = await harness.say('job list', 'viewer')
-  expect(table?.rows.map(([, , state]) => state)).toEqual([
+  expect(table?.rows.map(([, state]) => state)).toEqual([
     'running, step 3 of 4, 62 %',
     'waiting for another job, j-abc123',
     'failed',
   ])
-  expect(table?.rows[0]?.slice(3, 5)).toEqual(['ana', expect.stringContaining('2 Jan, 03:04 UTC')])
+  expect(table?.rows[0]?.slice(2, 5)).toEqual([expect.stringContaining('2 Jan, 03:04 UTC'), 'j-abc123', 'ana'])
   const es = await harness.say('job list live:true', 'ana')
-  expect(es.table?.rows.map(([id]) => id)).toEqual(['j-abc123', 'j-2'])
-  expect(es.table?.rows[0]?.[4]).toContain('22:04 GMT-5')
+  expect(es.table?.rows.map((row) => row[3])).toEqual(['j-abc123', 'j-2'])
+  expect(es.table?.rows[0]?.[2]).toContain('22:04 GMT-5')
 })
 
 test('a failed job is shown with the reason, in the words of its worker, and the line of Proxmox', async () => {

@@ -10,10 +10,13 @@ beforeAll(async () => {
 })
 afterAll(() => harness.close())
 
-const impactOn = async (name: string, kind = 'power') =>
-  (await harness.say(`impact pve1 kind:${kind}`))
-    .table!.rows.find(([guest]) => guest!.startsWith(`${name} (`))!
-    .join(' | ')
+/** Returns the guest's predicted outcome, followed by the reason of the field that names it, if there is one. */
+async function impactOn(name: string): Promise<string> {
+  const { table, fields = [] } = await harness.say('impact pve1 kind:power')
+  const [, outcome] = table!.rows.find(([guest]) => guest!.startsWith(`${name} (`))!
+  const reason = fields.find((field) => field.name.split(/,? /).includes(name))
+  return `${outcome} | ${reason?.value ?? ''}`
+}
 
 test.each([
   ['replicated', /restarts on pve[23].*lose what was written since the last sync/],
@@ -39,7 +42,7 @@ test('nothing is promised for a mapping that cannot be read', async () => {
   const { config } = harness.sim.cluster.nodes[0]!
   const hidden = config.mappings!.splice(0)
   onTestFinished(() => void config.mappings!.push(...hidden))
-  expect(await impactOn('mapped-usb')).toMatch(/\| unknown \|/)
+  expect(await impactOn('mapped-usb')).toMatch(/^unknown \|.*cannot be read/)
 })
 
 test.each([
@@ -55,7 +58,7 @@ test.each([
   ['vm disk detach physical-disk scsi3', /unused disk/],
   ['vm disk move spice-usb scsi0 vmfiles', /raw → qcow2/],
   ['vm show physical-disk', /0001-0:0, 3.64 TiB/],
-  ['vm show spice-usb', /#v1:0:=qemu%2F307.*"Guest agent","value":"enabled"/],
+  ['vm show spice-usb', /"Guest agent","value":"enabled".*#v1:0:=qemu%2F307/],
   ['vm console spice-usb', /#v1:0:=qemu%2F307/],
   [
     'vm console spice-usb',

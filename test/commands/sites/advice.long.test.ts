@@ -38,14 +38,15 @@ test('a lone host is told what its guests do, and nothing of quorum or HA', asyn
 
   const impact = await harness.say('impact pve1')
   expect(JSON.stringify(impact)).not.toMatch(/quorum|\bha\b|drill/i)
-  expect(impact.table?.rows.slice(0, 2)).toEqual([
-    ['dns (ct:201)', 'stays down', 'It does not start at boot. To change that: vm set 201 onboot:true'],
-    ['proxy (ct:202)', 'down until pve1 is back', 'It would start at boot of pve1.'],
+  expect(impact.title).toContain('dns would stay down')
+  expect(impact.fields).toMatchObject([
+    { name: 'dns', value: 'It does not start at boot. To change that: vm set 201 onboot:true' },
+    { name: expect.stringMatching(/^proxy, .* down until pve1 is back$/), value: 'It would start at boot of pve1.' },
   ])
   expect((await harness.say('vm set 201 onboot:true')).state).toBe('queued')
 
   const says = 'This needs a second node, and there is only one.'
-  expect((await harness.say('drill run pve1', 'admin')).error).toMatchObject({ code: 'checks-failed', says })
+  expect((await harness.say('drill run pve1', 'admin')).error).toMatchObject({ code: 'only-node', says })
   expect((await harness.say('node drain pve1', 'admin')).error).toMatchObject({ code: 'nothing-moves', says })
   expect((await harness.say('help', 'admin')).actions?.[0]?.line).toBe('ct create')
 })
@@ -90,14 +91,14 @@ test('the last node of two is offered no drill, and a guest without a backup no 
   expect((await harness.say('drill overdue', 'admin')).text).toMatch(/^The cluster cannot do without pve1 now/)
 })
 
-test('a lone host is not offered Ceph, nor told that nodes are updated one at a time', async () => {
+test('a lone host is not offered Ceph, and an update says that no node takes over', async () => {
   const harness = await openSite({ scenario: 'single' })
 
   expect((await harness.say('ceph status')).actions ?? []).toEqual([])
 
   const update = await harness.say('node update shutdown:true', 'admin')
   expect(update.state).toBe('waiting')
-  expect(visibleText(update)).not.toContain('One node at a time')
+  expect(visibleText(update)).toContain('There is only one node')
 })
 
 test('a cluster of one node gets no fields or rows on quorum', async () => {

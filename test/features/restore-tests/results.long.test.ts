@@ -27,7 +27,7 @@ describe('a restore test', () => {
     backUp(100)
     expect((await showTest())?.value).toBe('not tested')
     const list = await harness.say('backup list web')
-    expect(list.table?.rows.map((row) => row.at(-1))).toEqual(['not tested', expect.stringMatching(/^booted/)])
+    expect(list.table?.rows.map((row) => row[2])).toEqual(['not tested', expect.stringMatching(/^booted/)])
     expect(fieldOf(list, 'Last proved')).toContain('backup of')
   })
 
