@@ -145,7 +145,7 @@ export async function prepareDrill(context: DrillContext, guard: NodeGuard): Pro
  * Plans the drill again from fresh data and throws if a check fails. Returns everything that the first phase stores.
  */
 async function readBaseline(context: DrillContext) {
-  const { payload, proxmox, powerDevices, strings, signal } = context
+  const { payload, proxmox, powerDevices, signal } = context
   const { node } = payload
 
   const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, signal)
