@@ -7,6 +7,8 @@ let harness: CommandHarness
 
 beforeEach(async () => {
   harness = await openHaHarness()
+  // A move only takes seconds, so real time must not count towards it.
+  harness.sim.cluster.clock.setSpeed(0)
   await harness.proxmox.createHaResource({ sid: 'vm:100' })
   await harness.sim.cluster.clock.advance(60)
 })

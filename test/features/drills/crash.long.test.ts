@@ -18,16 +18,17 @@ describe.concurrent('a crash in the middle of a drill', () => {
       installation.worker('drills', more),
     ])
     killed.chat = bot
-    installation.sim.cluster.clock.setSpeed(1)
     const moments = killed.trackGuest()
     const card = await killed.orderDrill('drill run pve1 kind:power')
     const pve1 = killed.node('pve1')
     await until(() => pve1.power === 'off', 'the power loss')
-    installation.sim.cluster.clock.setSpeed(50)
     await Promise.all([worker.kill9(), bot.kill9()])
+    // The clock only runs once the next worker does, so that a slow start does not use up the drill's time limits.
+    await installation.sim.cluster.clock.advance(60)
     await installation.expireLocks('drills')
     const [next] = await Promise.all([installation.bot('drills', more), installation.localWorker('drills', more)])
     killed.chat = next
+    installation.sim.cluster.clock.setSpeed(50)
     const end = await killed.endOf(card)
     expect(end.message, JSON.stringify(end.message)).toMatchObject({ state: 'ok' })
     expect(pve1.power).toBe('on')
@@ -51,12 +52,14 @@ describe.concurrent('a crash in the middle of a drill', () => {
       installation.worker('drills', more),
     ])
     silent.chat = bot
-    installation.sim.cluster.clock.setSpeed(50)
     const card = await silent.orderDrill('drill run pve1 kind:power')
     const pve1 = silent.node('pve1')
     await until(() => pve1.power === 'off', 'the power loss')
+    await silent.waitUntilFaultIsStored('drills', card)
     await installation.redis.kill9()
-    await until(() => pve1.power === 'on', 'the dead-man switch', 30_000)
+    // The clock has stood still until now, so that the drill could not restore the node while Redis was still there.
+    installation.sim.cluster.clock.setSpeed(50)
+    await until(() => pve1.power === 'on', 'the dead-man switch')
     await installation.redis.restart()
     const end = await silent.endOf(card)
     expect(end.message, JSON.stringify(end.message)).toMatchObject({

@@ -167,6 +167,13 @@ export class DrillWorld {
     clock.setSpeed(speed)
   }
 
+  /** Waits until the job on a card has stored that it has caused its fault. `prefix` is that of the worker's keys. */
+  async waitUntilFaultIsStored(prefix: string, card: string): Promise<void> {
+    const { redis } = this.installation.openKeyspace(prefix)
+    const key = `${prefix}:run:${card.replace(/^c-/, 'j-')}`
+    await until(async () => (await redis.hexists(key, 'step:inject')) === 1, 'the fault to be stored')
+  }
+
   /** Creates and starts a VM on pve1 that has a local disk and isn't managed by HA. */
   async startGuestWithoutHa(vmid: number, name: string): Promise<void> {
     const { config, processes } = this.node('pve1')

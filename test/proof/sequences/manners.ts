@@ -17,7 +17,7 @@ export interface Played {
 }
 
 /** How long a card may lag behind the work that it was waiting for. This is enough even on a busy machine. */
-const catchUpMs = 10_000
+const catchUpMs = 60_000
 /** How long a user takes to read a question, on the simulated clock. */
 const readingSeconds = 2
 

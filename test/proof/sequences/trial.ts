@@ -57,7 +57,8 @@ const pollTimeSlackMs = 500
  * polls before and after that.
  */
 const restSeconds = 60
-const endTimeoutMs = 45_000
+/** Only ends a trial that hangs, so it must be enough on a busy machine. */
+const endTimeoutMs = 120_000
 /** The shortest delay that `at:` accepts is a minute. A message of this age makes it due in half a second. */
 const scheduledMessageAgeMs = 59_500
 
