@@ -5,10 +5,12 @@ import { PveFault } from '../../../src/simulator/base/fault.ts'
 import type { BootGaps } from '../../../src/simulator/model/boot.ts'
 import { visibleText } from '../../card-text.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
-import { inWholeRun } from '../../sample.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { until } from '../../until.ts'
 import { DrillWorld, hasAction } from './world.ts'
+
+const wholeRunTest = test.runIf(isWholeRun)
 
 let world: DrillWorld
 
@@ -40,10 +42,13 @@ async function runDrill(kind: string, gaps: Partial<BootGaps>): Promise<{ end: M
 }
 
 test.each<[string, BootGaps]>([
-  ...inWholeRun<[string, BootGaps]>(['shutdown', allGaps(0)], ['network', drawBootGaps(2)]),
-  ['shutdown', allGaps(180)],
   ['power', drawBootGaps(1)],
-  ['reboot expect:nothing', drawBootGaps(3)],
+  ...inWholeRun<[string, BootGaps]>(
+    ['shutdown', allGaps(0)],
+    ['shutdown', allGaps(180)],
+    ['network', drawBootGaps(2)],
+    ['reboot expect:nothing', drawBootGaps(3)],
+  ),
 ])('%s with the gaps %o: the drill passes, the guests end as they began, and nobody is paged', async (kind, gaps) => {
   const { end, thread } = await runDrill(kind, gaps)
 
@@ -95,7 +100,7 @@ test('a failed drill keeps its report, and the guest that it left off is down un
   expect((await ask('down')).state).toBe('ok')
 })
 
-test('a boot that never gets its API fails the drill with that cause', async () => {
+wholeRunTest('a boot that never gets its API fails the drill with that cause', async () => {
   const { end } = await runDrill('power', { api: Number.POSITIVE_INFINITY })
 
   expect(end.error).toMatchObject({ code: 'boot-stalled', says: expect.stringContaining('its API does not answer') })

@@ -231,7 +231,7 @@ test.each<[string, string, Change, string[]]>([
     }),
     ['the boot of pve2 starts old (vm:105). The drill'],
   ],
-  ['a VM without ACPI', line, ({ site }) => site.setKeys({ acpi: '0', agent: '0' }), ['web (vm:100) may ignore']],
+  ['a VM without ACPI', line, ({ site }) => site.setKeys({ acpi: '0', agent: '0' }), ['web may ignore']],
   ['a power cut and no ACPI', `${line} kind:power`, ({ site }) => site.setKeys({ acpi: '0', agent: '0' }), []],
   ['a VM too large for its target', line, ({ site }) => site.setKeys({ memory: '1000000' }), ['enough memory for web']],
   ['a storage that only this node has', storageLine, cutStorage('pve1', 'pve3'), ['No other node can reach']],
@@ -239,8 +239,8 @@ test.each<[string, string, Change, string[]]>([
   const { card } = await type(typed, change)
 
   expect(card.error).toBeUndefined()
-  const listValues = (wanted: string) => card.fields!.filter(({ name }) => name === wanted).map(({ value }) => value)
-  const notes = [...listValues('Warning'), ...listValues('onboot')]
+  const warnings = card.text!.split('\n').filter((text) => text.startsWith('⚠️'))
+  const notes = [...warnings, ...card.fields!.filter(({ name }) => name === 'onboot').map(({ value }) => value)]
   expect(notes).toEqual([margin, ...expected].map((text) => expect.stringContaining(text)))
 })
 

@@ -8,7 +8,10 @@ import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-p
 import { visibleText } from '../../card-text.ts'
 import { until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
+import { isWholeRun } from '../../sample.ts'
 import { DrillWorld, hasAction } from './world.ts'
+
+const wholeRunTest = test.runIf(isWholeRun)
 
 let world: DrillWorld
 let worker: WorkerProcess
@@ -113,19 +116,22 @@ test('drill done ends the waiting for a node, and the report says who ended it',
   await world.waitUntilHealthy()
 })
 
-test('a power device that obeys but returns an error: the node gets its power back, and the card says what to start', async () => {
-  await world.startGuestWithoutHa(107, 'db')
-  world.device.isBroken = true
-  const card = await world.orderDrill('drill run pve1 kind:power accept:db')
-  const { message } = await world.endOf(card)
-  expect(message).toMatchObject({ state: 'failed', error: { code: 'device-failed' } })
-  expect(visibleText(message)).toContain('vm start 107')
-  expect(world.device.told.slice(-2)).toEqual(['pve1 {"power":"off"}', 'pve1 {"power":"on"}'])
-  await until(() => world.node('pve1').power === 'on', 'pve1')
-  world.device.isBroken = false
-  await world.waitUntilHealthy()
-  await world.removeGuest(107)
-})
+wholeRunTest(
+  'a power device that obeys but returns an error: the node gets its power back, and the card says what to start',
+  async () => {
+    await world.startGuestWithoutHa(107, 'db')
+    world.device.isBroken = true
+    const card = await world.orderDrill('drill run pve1 kind:power accept:db')
+    const { message } = await world.endOf(card)
+    expect(message).toMatchObject({ state: 'failed', error: { code: 'device-failed' } })
+    expect(visibleText(message)).toContain('vm start 107')
+    expect(world.device.told.slice(-2)).toEqual(['pve1 {"power":"off"}', 'pve1 {"power":"on"}'])
+    await until(() => world.node('pve1').power === 'on', 'pve1')
+    world.device.isBroken = false
+    await world.waitUntilHealthy()
+    await world.removeGuest(107)
+  },
+)
 
 test.each([
   ['the fault', /^(?:step|intent):(?:inject|measure)/, { state: 'ok' }],
@@ -164,7 +170,7 @@ test.each([
   },
 )
 
-test('an incident that closes between the question and Confirm does not make a new plan', async () => {
+wholeRunTest('an incident that closes between the question and Confirm does not make a new plan', async () => {
   const { installation, more, chat } = world
   const { cluster } = installation.sim
   const before = (await chat.messages('ops')).at(-1)?.seq ?? 0

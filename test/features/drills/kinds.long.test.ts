@@ -6,8 +6,11 @@ import { RELEASES } from '../../../src/simulator/model/model.ts'
 import { visibleText } from '../../card-text.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { actualDowntime, DrillWorld, errorBeyondUncertainty, hasAction, secondsOf } from './world.ts'
+
+const wholeRunTest = test.runIf(isWholeRun)
 
 let world: DrillWorld
 let pager: Server
@@ -54,56 +57,61 @@ const setPower = (node: string, power: 'on' | 'off') =>
   })
 const calls = () => new Caller(world.installation.sim)
 
-test('a node that is shut down: its guest restarts on the predicted node, fails back, and its downtime is right', async () => {
-  await world.startGuestWithoutHa(106, 'db')
-  const refused = await world.answerTo('drill run pve1 kind:shutdown', ({ state }) => state === 'refused')
-  expect(refused.error?.says).toContain('db (vm:106)')
-  const moments = world.trackGuest()
-  // The outage is measured on a slower clock, so that a busy machine's delays are not taken for downtime.
-  const { clock } = world.installation.sim.cluster
-  clock.setSpeed(8)
-  const card = await world.orderDrill('drill run pve1 kind:shutdown accept:db')
-  await until(() => world.node('pve1').power === 'stopping', 'the shutdown')
-  const second = await world.answerTo(
-    'drill run pve2 expect:nothing --explain',
-    ({ state }) => state === 'refused',
-    'operator',
-    'es',
-  )
-  expect(second.error?.says).toContain('Otro trabajo de Quorum está en ejecución')
-  await until(() => moments.length >= 3 && clock.now() > moments[2]!.at + 30, 'half a minute on pve2', 100_000)
-  clock.setSpeed(50)
-  const { message } = await world.endOf(card)
-  expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
-  const report = await world.answerTo(
-    'drill report',
-    ({ title }) => /^Drill passed: node pve1 shut down, Win11 started in /.test(title),
-    'viewer',
-  )
-  const row = (name: string) => report.table!.rows.find(([guest]) => guest?.startsWith(name))!
-  expect(row('Win11')).toEqual([
-    'Win11 (vm:100)',
-    'restarts on pve2',
-    'pve2 ✅',
-    expect.stringMatching(/± \d+ s\); no answer for /),
-  ])
-  // On the simulated clock, half a second of a busy machine is 4 s.
-  expect(errorBeyondUncertainty(row('Win11')[3]!.split(';')[0]!, moments), row('Win11')[3]).toBeLessThanOrEqual(5)
-  // The probe is asked every 2 s of the simulated clock, and services in the VM need 3 s to start.
-  const users = secondsOf(row('Win11')[3]!.split(';')[1]!)
-  expect(Math.abs(users - actualDowntime(moments))).toBeLessThanOrEqual(25)
-  expect(moments.map(({ node }) => node)).toEqual(['pve1', undefined, 'pve2', 'pve1'])
-  // The VM without HA was started again. Its probe never answered, so it measured nothing.
-  expect(world.node('pve1').processes.has(106)).toBe(true)
-  expect(row('db')[3]).toContain('its probe did not answer before the drill either')
-  for (const kind of ['drill.started', 'drill.ended']) {
-    await world.chat.card(({ event }) => event?.kind === kind, kind, 'ops')
-  }
-  expect(message.title).toMatch(/^Drill passed/)
-  expect((await world.thread(card)).filter(({ title }) => title.startsWith('Drill passed'))).toEqual([])
-  const attached = (await world.thread(card)).flatMap(({ files = [] }) => files.map(({ name }) => name))
-  expect(attached).toEqual([expect.stringMatching(/^j-.*\.md$/), expect.stringMatching(/^j-.*\.json$/)])
-})
+wholeRunTest(
+  'a node that is shut down: its guest restarts on the predicted node, fails back, and its downtime is right',
+  async () => {
+    await world.startGuestWithoutHa(106, 'db')
+    const refused = await world.answerTo('drill run pve1 kind:shutdown', ({ state }) => state === 'refused')
+    expect(refused.error?.says).toContain('db (vm:106)')
+    const moments = world.trackGuest()
+    // The outage is measured on a slower clock, so that a busy machine's delays are not taken for downtime.
+    const { clock } = world.installation.sim.cluster
+    clock.setSpeed(8)
+    const card = await world.orderDrill('drill run pve1 kind:shutdown accept:db')
+    await until(() => world.node('pve1').power === 'stopping', 'the shutdown')
+    const second = await world.answerTo(
+      'drill run pve2 expect:nothing --explain',
+      ({ state }) => state === 'refused',
+      'operator',
+      'es',
+    )
+    expect(second.error?.says).toContain('Otro trabajo de Quorum está en ejecución')
+    await until(() => moments.length >= 3 && clock.now() > moments[2]!.at + 30, 'half a minute on pve2', 100_000)
+    clock.setSpeed(50)
+    const { message } = await world.endOf(card)
+    expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
+    const report = await world.answerTo(
+      'drill report',
+      ({ title }) => /^Drill passed: node pve1 shut down, Win11 started in /.test(title),
+      'viewer',
+    )
+    const row = (name: string) => report.table!.rows.find(([guest]) => guest?.startsWith(name))!
+    expect(row('Win11')).toEqual([
+      'Win11 (vm:100)',
+      'restarts on pve2',
+      'pve2 ✅',
+      expect.stringMatching(/± \d+ s\); no answer for /),
+    ])
+    // On the simulated clock, half a second of a busy machine is 4 s.
+    expect(errorBeyondUncertainty(row('Win11')[3]!.split(';')[0]!, moments), row('Win11')[3]).toBeLessThanOrEqual(5)
+    // The probe is asked every 2 s of the simulated clock, and services in the VM need 3 s to start.
+    const users = secondsOf(row('Win11')[3]!.split(';')[1]!)
+    expect(Math.abs(users - actualDowntime(moments))).toBeLessThanOrEqual(25)
+    expect(moments.map(({ node }) => node)).toEqual(['pve1', undefined, 'pve2', 'pve1'])
+    // The VM without HA was started again. Its probe never answered, so it measured nothing.
+    expect(world.node('pve1').processes.has(106)).toBe(true)
+    expect(row('db')[3]).toContain('its probe did not answer before the drill either')
+    for (const kind of ['drill.started', 'drill.ended']) {
+      await world.chat.card(({ event }) => event?.kind === kind, kind, 'ops')
+    }
+    expect(message.title).toMatch(/^Drill passed/)
+    expect((await world.thread(card)).filter(({ title }) => title.startsWith('Drill passed'))).toEqual([])
+    expect(report.files?.map(({ name }) => name)).toEqual([
+      expect.stringMatching(/^j-.*\.md$/),
+      expect.stringMatching(/^j-.*\.json$/),
+    ])
+  },
+)
 
 test('Cancel on the card aborts a drill: the node is restored, and the card says what could not be undone', async () => {
   const card = await world.orderDrill('drill run pve1 kind:shutdown')
@@ -115,16 +123,16 @@ test('Cancel on the card aborts a drill: the node is restored, and the card says
   expect(visibleText(message)).toContain('aborted by operator')
   expect(visibleText(message)).toContain('This could not be undone: pve1 went down, and with it Win11 (vm:100)')
   expect(pve1.power).toBe('on')
-  const history = await world.answerTo('drill history', ({ title }) => title.startsWith('2 drills, the newest '))
-  expect(history.table!.rows.map(([, , node, kind, result]) => [node, kind, result])).toEqual([
-    ['pve1', 'graceful shutdown', 'stopped'],
-    ['pve1', 'graceful shutdown', 'passed'],
+  const history = await world.answerTo('drill history', ({ title }) => title.endsWith(', the newest stopped'))
+  expect(history.table!.rows.map(([node, result, , , , kind]) => [node, result, kind])).toEqual([
+    ['pve1', 'stopped', 'graceful shutdown'],
+    ...inWholeRun(['pve1', 'passed', 'graceful shutdown']),
   ])
   const nothing = await world.answerTo('drill abort', ({ state }) => state === 'refused')
   expect(nothing.error?.says).toBe('No drill is running in main.')
 })
 
-test('a reboot under the policy "conditional" moves nothing, so it needs expect:nothing', async () => {
+wholeRunTest('a reboot under the policy "conditional" moves nothing, so it needs expect:nothing', async () => {
   const refused = await world.answerTo(
     'drill run pve1 kind:reboot',
     ({ state }) => state === 'refused',
@@ -147,21 +155,24 @@ test('a reboot under the policy "conditional" moves nothing, so it needs expect:
   expect(errorBeyondUncertainty(down, moments), down).toBe(0)
 })
 
-test('under the policy "migrate" guests leave live and come back; another node wakes the node by Wake-on-LAN', async () => {
-  const options = await calls().call('PUT', '/cluster/options', { ha: 'shutdown_policy=migrate' })
-  expect(options.status).toBe(200)
-  const moments = world.trackGuest()
-  const card = await world.orderDrill('drill run pve1 kind:migrate')
-  const { message } = await world.endOf(card)
-  expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
-  expect(moments.some(({ node }) => node === undefined)).toBe(false)
-  expect(moments.map(({ node }) => node)).toEqual(['pve1', 'pve2', 'pve1'])
-  await calls().call('PUT', '/cluster/options', { delete: 'ha' })
-  const woken = await world.orderDrill('drill run pve2 expect:nothing')
-  const end = await world.endOf(woken)
-  expect(end.message, JSON.stringify(end.message)).toMatchObject({ state: 'ok' })
-  expect(world.node('pve2').power).toBe('on')
-})
+wholeRunTest(
+  'under the policy "migrate" guests leave live and come back; another node wakes the node by Wake-on-LAN',
+  async () => {
+    const options = await calls().call('PUT', '/cluster/options', { ha: 'shutdown_policy=migrate' })
+    expect(options.status).toBe(200)
+    const moments = world.trackGuest()
+    const card = await world.orderDrill('drill run pve1 kind:migrate')
+    const { message } = await world.endOf(card)
+    expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
+    expect(moments.some(({ node }) => node === undefined)).toBe(false)
+    expect(moments.map(({ node }) => node)).toEqual(['pve1', 'pve2', 'pve1'])
+    await calls().call('PUT', '/cluster/options', { delete: 'ha' })
+    const woken = await world.orderDrill('drill run pve2 expect:nothing')
+    const end = await world.endOf(woken)
+    expect(end.message, JSON.stringify(end.message)).toMatchObject({ state: 'ok' })
+    expect(world.node('pve2').power).toBe('on')
+  },
+)
 
 test('a network cut: the node resets itself, its guest starts elsewhere, and nobody is paged', async () => {
   const card = await world.orderDrill('drill run pve1 kind:network')
@@ -224,7 +235,7 @@ test('a real power loss right after a drill pages, and the drill changes no earl
   expect(await ofEarlier()).toEqual(before)
   const news = (await incidentMessages()).filter(({ incident }) => incident !== earlier.incident)
   expect(news[0]).toMatchObject({ event: { kind: 'node.lost', node: 'pve1', severity: 'critical' } })
-  const report = (await world.thread(card)).find(({ table }) => table !== undefined)!
+  const report = await world.answerTo(`drill report ${message.job}`, ({ table }) => table !== undefined)
   expect(report.fields).toContainEqual({ name: 'Incidents that were not predicted', value: 'none', weight: 'detail' })
   // While it is open, other problems of pve1 would belong to it.
   await until(() => called('resolve') === 2, 'the end of the second incident')
@@ -274,7 +285,7 @@ test('a storage cut: guests with a disk there hang but stay started, HA moves no
   expect(report.log?.join('\n')).toMatch(/Storage @ pve1 inactive(.|\n)*Storage @ pve1 active/)
 })
 
-test('an aborted storage cut connects the storage at once, and says what could not be undone', async () => {
+wholeRunTest('an aborted storage cut connects the storage at once, and says what could not be undone', async () => {
   const card = await world.orderDrill('drill run pve1 kind:storage storage:Storage', 'es')
   const storage = world.installation.sim.cluster.shared.get('lvm:vg_array')!
   await until(() => storage.lostBy?.has('pve1') === true, 'the cut')
@@ -327,7 +338,7 @@ test('when another node fails the drill stops and restores, and that node pages 
   await until(() => pve3.power === 'on', 'pve3')
 })
 
-test('a drill follows the HA groups in the middle of the upgrade from 8 to 9', async () => {
+wholeRunTest('a drill follows the HA groups in the middle of the upgrade from 8 to 9', async () => {
   const pve2 = world.node('pve2')
   const { ha } = pve2.config
   pve2.olderRelease = RELEASES['8.4']
@@ -346,30 +357,33 @@ test('a drill follows the HA groups in the middle of the upgrade from 8 to 9', a
   await world.advanceUntil(() => ha.groups.size === 0, 'the end of the upgrade')
 })
 
-test('a node that never comes back: a person is asked again and again, and the report says what to do', async () => {
-  const { clock } = world.installation.sim.cluster
-  world.device.isDeaf = true
-  const card = await world.orderDrill('drill run pve1 kind:power', 'es')
-  const isAsked = (says: RegExp) =>
-    world.chat.card(({ title }, { threadId }) => threadId === card && says.test(title), String(says), 'ops')
-  await isAsked(/^Por favor enciende pve1$/)
-  await clock.advance(700)
-  await isAsked(/^pve1 lleva 10 minutos apagado: por favor enciéndelo$/)
-  await clock.advance(7200)
-  const { message } = await world.endOf(card)
-  expect(message).toMatchObject({
-    state: 'failed',
-    error: { code: 'never-back', hint: expect.stringContaining('nodo encender pve1') },
-  })
-  const report = (await world.thread(card)).find((one) => one.table !== undefined)!
-  expect(report.title).toMatch(/^Simulacro fallido: nodo pve1 sin energía, sigue fuera de línea$/)
-  expect(visibleText(report)).toContain('pve1 no ha vuelto. Usa su botón de encendido')
-  expect(report.table!.rows[0]![2]).toBe('pve2 ✅')
-  expect(hasAction(message, 'log')).toBe(true)
-  // It is down for longer than predicted, which opens an incident, and the report names that.
-  await until(() => paged.some(({ payload }) => payload?.summary.includes('pve1')), 'the pager')
-  const isLate = (message: Message) => visibleText(message).includes('It lasts longer than predicted.')
-  const incident = (await incidentMessages()).findLast(isLate)
-  expect(visibleText(report)).toContain(`${incident?.incident}: sin reconocer`)
-  world.device.isDeaf = false
-})
+wholeRunTest(
+  'a node that never comes back: a person is asked again and again, and the report says what to do',
+  async () => {
+    const { clock } = world.installation.sim.cluster
+    world.device.isDeaf = true
+    const card = await world.orderDrill('drill run pve1 kind:power', 'es')
+    const isAsked = (says: RegExp) =>
+      world.chat.card(({ title }, { threadId }) => threadId === card && says.test(title), String(says), 'ops')
+    await isAsked(/^Por favor enciende pve1$/)
+    await clock.advance(700)
+    await isAsked(/^pve1 lleva 10 minutos apagado: por favor enciéndelo$/)
+    await clock.advance(7200)
+    const { message } = await world.endOf(card)
+    expect(message).toMatchObject({
+      state: 'failed',
+      error: { code: 'never-back', hint: expect.stringContaining('nodo encender pve1') },
+    })
+    const report = (await world.thread(card)).find((one) => one.table !== undefined)!
+    expect(report.title).toMatch(/^Simulacro fallido: nodo pve1 sin energía, sigue fuera de línea$/)
+    expect(visibleText(report)).toContain('pve1 no ha vuelto. Usa su botón de encendido')
+    expect(report.table!.rows[0]![2]).toBe('pve2 ✅')
+    expect(hasAction(message, 'log')).toBe(true)
+    // It is down for longer than predicted, which opens an incident, and the report names that.
+    await until(() => paged.some(({ payload }) => payload?.summary.includes('pve1')), 'the pager')
+    const isLate = (message: Message) => visibleText(message).includes('It lasts longer than predicted.')
+    const incident = (await incidentMessages()).findLast(isLate)
+    expect(visibleText(report)).toContain(`${incident?.incident}: sin reconocer`)
+    world.device.isDeaf = false
+  },
+)

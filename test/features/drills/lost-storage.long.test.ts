@@ -10,6 +10,7 @@ import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { setReader } from '../../commands/fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
+import { isWholeRun } from '../../sample.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
 import { addArray } from '../watch/array.ts'
 
@@ -21,8 +22,11 @@ afterAll(() => testRedis.close())
 
 const nodeNames = ['pve1', 'pve2', 'pve3']
 const ways = ['array with base', 'array without base', 'volume group', 'NAS', 'NAS with its ISO'] as const
-const cases = ways.flatMap((way) =>
-  nodeNames.flatMap((node) => {
+/** Only a whole run lets every node fail in every way. */
+const listFailingNodes = (wayIndex: number): string[] =>
+  isWholeRun ? nodeNames : [nodeNames[wayIndex % nodeNames.length]!]
+const cases = ways.flatMap((way, index) =>
+  listFailingNodes(index).flatMap((node) => {
     const others = nodeNames.filter((name) => name !== node)
     return [others, others.slice(0, 1), [node]].map((lostBy) => ({ way, node, lostBy }))
   }),

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { forPeople, type Message, opensForm } from '../../../src/core/message.ts'
+import { type Message, opensForm } from '../../../src/core/message.ts'
 import type { Order } from '../../../src/core/order.ts'
 import { nextSteps } from '../../../src/features/drills/next-step/offer-step.ts'
 import type { DrillReport } from '../../../src/features/drills/report/report.ts'
@@ -10,7 +10,7 @@ import { done } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { wrapClient } from '../../commands/fixtures/read-each-once.ts'
 
-const mainButtonOf = (card: Message) => forPeople(card).actions?.find(({ style }) => style === 'primary')
+const mainButtonOf = (card: Message) => card.actions?.find(({ style }) => style === 'primary')
 
 async function openSite(scenario: Scenario) {
   const harness = await CommandHarness.open({ scenario, transport: 'pipes', speed: 0 })

@@ -89,7 +89,7 @@ async function postIn(target: string, card: string, language: Language): Promise
     const key = `${card}.${own.id}.${name}`
     return runtime.outbox.put({ key, target, thread: card, language, order: ++count, message: threaded })
   }
-  const context = { postInThread, strings: strings[language], job: { language }, drills }
+  const context = { postInThread, strings: strings[language], job: { language, cluster: 'main' }, drills }
   await postReport(context as unknown as Parameters<typeof postReport>[0], own)
 }
 

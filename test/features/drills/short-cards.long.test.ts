@@ -1,7 +1,7 @@
 /** What people see of a drill and of a failover, in a cluster with one VM under HA (Win11) and one without (db). */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { foldReplies } from '../../../src/core/cards/replies.ts'
-import { forPeople, type Message } from '../../../src/core/message.ts'
+import type { Message } from '../../../src/core/message.ts'
 import { until } from '../../until.ts'
 import { DrillWorld } from './world.ts'
 
@@ -47,18 +47,16 @@ test.each([
   ['en', /^Shut down pve1 as a drill\?$/, /^Win11 will be down .* db has no HA.*A colleague must approve/s],
   ['es', /^¿Apagar pve1 como simulacro\?$/, /^Win11 no funcionará .* db no tiene HA.*Otra persona debe aprobarlo/s],
 ])('the question says who will be down and who must approve: %s', async (language, title, text) => {
-  const question = await ask('drill run pve1 accept:db', title, language)
-  const shown = forPeople(question)
+  const shown = await ask('drill run pve1 accept:db', title, language)
 
   expect(shown.text).toMatch(text)
   expect(shown.text).not.toContain('(')
   expect(shown.fields).toHaveLength(1)
-  expect(shown.text?.match(/⚠/g)).toHaveLength(question.fields!.filter(({ tone }) => tone === 'warning').length)
-  expect(listFieldNames(question)).toContain('Win11 (vm:100)')
+  expect(shown.text).toMatch(/⚠.*qu[oó]rum/)
 })
 
 test('node shutdown begins with the guests', async () => {
-  const shown = forPeople(await ask('node shutdown pve1', /^Shut down node/))
+  const shown = await ask('node shutdown pve1', /^Shut down node/)
   expect(shown.text).toMatch(/^Win11 will be down until HA starts it on pve2.*loses quorum.*will stop: db/s)
   expect(listFieldNames(shown)).toEqual(['Shutdown policy'])
 })
@@ -74,7 +72,7 @@ test('the result is one card, and its thread has one reply for each thing', asyn
   }, 'the end of the drill')
   expect(statesWhileRestoring[0]).toBe('started @ pve2')
 
-  const shown = forPeople((await world.endOf(card)).message)
+  const shown = (await world.endOf(card)).message
 
   expect(shown.text).toContain('pve1 is back. After a power loss')
   expect(shown.image).toBeDefined()
@@ -102,15 +100,13 @@ test('status during a failure names the guests, and its button acknowledges', as
   await fetch(`${sim.control}/api/lab/nodes/pve1`, { method: 'POST', headers, body: '{"power":"off"}' })
   await world.chat.card(({ title }) => title === 'Node pve1 offline: 2 VMs affected', 'the incident', 'ops')
 
-  const status = await ask('status', /^Cluster main: pve1 offline, Win11 and db are affected$/)
-  const shown = forPeople(status)
+  const shown = await ask('status', /^Cluster main: pve1 offline, Win11 and db are affected$/)
 
   expect(listLabels(shown)).toEqual(['Acknowledge', 'Details'])
   expect(listFieldNames(shown).slice(0, 3)).toEqual(['What happens next', 'What to do', 'Quorum'])
   expect(listFieldNames(shown)).not.toContain('Jobs')
-  expect(listFieldNames(status)).toContain('Jobs')
 
-  const { id } = await world.chat.card(({ title }) => title === status.title, 'the status', 'ops')
+  const { id } = await world.chat.card(({ title }) => title === shown.title, 'the status', 'ops')
   await world.chat.click('admin', id, shown.actions![0]!.id)
   await world.chat.card(({ incidentState }) => incidentState === 'acknowledged', 'the acknowledgement', 'ops')
 })

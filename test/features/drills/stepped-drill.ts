@@ -360,7 +360,8 @@ export class SteppedDrill {
     const state = JSON.stringify([
       cluster.nodes.map(({ member }) => member),
       [...config.ha.lrm.values()].map(({ mode, state }) => [mode, state]),
-      config.ha.manager.service_status,
+      // Leave out `uid`, which HA renews in every round.
+      Object.entries(config.ha.manager.service_status ?? {}).map(([sid, { uid: _, ...service }]) => [sid, service]),
     ])
     if (state !== this.#watched?.state) this.#watched = { state, snapshot: readSurvivors(harness.reader, 'pve2') }
     return { ...(await this.#watched.snapshot), ...this.misreading }

@@ -21,13 +21,12 @@ test('a plan whose warnings a chat might cut off is shown whole', () => {
 })
 
 test.each([
-  ['slack:C1', 'fencing', undefined],
-  ['discord:1', 'fencing', undefined],
-  ['web:ops', 'own', 'own'],
-])('in %s a step has the key %s, and a reply for programs %s', (target, stepKey, hiddenKey) => {
-  const findKey = (marks: Partial<Reply>): string | undefined =>
-    routeReply({ key: 'own', target, message: { title: 'Fenced', state: 'info', ...marks } })?.key
-  expect([findKey({ topic: 'fencing' }), findKey({ isForPrograms: true })]).toEqual([stepKey, hiddenKey])
+  ['slack:C1', 'fencing'],
+  ['discord:1', 'fencing'],
+  ['web:ops', 'own'],
+])('in %s a step has the key %s', (target, key) => {
+  const message: Reply = { title: 'Fenced', state: 'info', topic: 'fencing' }
+  expect(routeReply({ key: 'own', target, message })).toMatchObject({ key })
 })
 
 test.each([

@@ -10,7 +10,10 @@ import { RealNut } from '../../fixtures/real-nut.ts'
 import { RealUpsmon } from '../../fixtures/real-upsmon.ts'
 import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { PowerCut } from './power-cut.ts'
+
+const wholeRunTest = test.runIf(isWholeRun)
 
 type Version = NonNullable<SimOptions['pve']>
 type Variables = Record<string, string>
@@ -67,15 +70,6 @@ const lowBattery = { 'battery.charge': '24', 'ups.status': 'OB' }
 
 const stories: Story[] = [
   {
-    cause: 'the runtime reaches the rule',
-    pve: '8.4',
-    language: 'es',
-    fullBattery: withRuntime,
-    firstToAct: 'quorum',
-    reason: 'su UPS funcionaba con',
-    begin: ({ nut }) => nut.set({ 'battery.charge': '49', 'battery.runtime': '880', 'ups.status': 'OB' }),
-  },
-  {
     cause: 'a UPS without a runtime reports a low battery',
     pve: '9.2',
     language: 'en',
@@ -84,21 +78,32 @@ const stories: Story[] = [
     reason: 'its UPS was on battery',
     begin: ({ nut }) => nut.set(lowBattery),
   },
-  {
-    cause: 'somebody runs upsmon -c fsd',
-    pve: '9.2',
-    language: 'en',
-    fullBattery: withRuntime,
-    firstToAct: 'upsmon',
-    reason: 'NUT had ordered it',
-    async begin({ nut, upsmon }, cut) {
-      // An FSD in the worker's first reading is no order. A stored warning shows that it has read the UPS before.
-      await nut.set({ 'ups.status': 'OL RB' })
-      await until(async () => (await cut.readUpsState()).alerts, 'a reading of the worker')
-      await nut.set({ 'ups.status': 'OL' })
-      await upsmon.forceShutdown()
+  ...inWholeRun<Story>(
+    {
+      cause: 'the runtime reaches the rule',
+      pve: '8.4',
+      language: 'es',
+      fullBattery: withRuntime,
+      firstToAct: 'quorum',
+      reason: 'su UPS funcionaba con',
+      begin: ({ nut }) => nut.set({ 'battery.charge': '49', 'battery.runtime': '880', 'ups.status': 'OB' }),
     },
-  },
+    {
+      cause: 'somebody runs upsmon -c fsd',
+      pve: '9.2',
+      language: 'en',
+      fullBattery: withRuntime,
+      firstToAct: 'upsmon',
+      reason: 'NUT had ordered it',
+      async begin({ nut, upsmon }, cut) {
+        // An FSD in the worker's first reading is no order. A stored warning shows that it has read the UPS before.
+        await nut.set({ 'ups.status': 'OL RB' })
+        await until(async () => (await cut.readUpsState()).alerts, 'a reading of the worker')
+        await nut.set({ 'ups.status': 'OL' })
+        await upsmon.forceShutdown()
+      },
+    },
+  ),
 ]
 
 const answers = {
@@ -143,19 +148,22 @@ test.concurrent.for(stories)(
   },
 )
 
-test.concurrent('the mains return while the guests stop: no node goes off, and all is put back', async (context) => {
-  const { expect } = context
-  const { installation, cut, cluster, awaitLastCard } = await openSite('9.2', context)
-  const settings = cut.buildSettings({ poll: '500ms' })
-  const bot = await installation.bot(prefix, settings)
-  await installation.localWorker(prefix, settings)
-  cluster.clock.setSpeed(speed)
-  cluster.listeners.add((event) => {
-    if (event.kind === 'guest' && event.change === 'shut-down') cut.restoreMains()
-  })
+wholeRunTest.concurrent(
+  'the mains return while the guests stop: no node goes off, and all is put back',
+  async (context) => {
+    const { expect } = context
+    const { installation, cut, cluster, awaitLastCard } = await openSite('9.2', context)
+    const settings = cut.buildSettings({ poll: '500ms' })
+    const bot = await installation.bot(prefix, settings)
+    await installation.localWorker(prefix, settings)
+    cluster.clock.setSpeed(speed)
+    cluster.listeners.add((event) => {
+      if (event.kind === 'guest' && event.change === 'shut-down') cut.restoreMains()
+    })
 
-  cut.cutMains()
-  expect(await cut.listFaults(bot, await awaitLastCard(bot))).toEqual([])
-  expect(cut.site.listNames('shut-down')).not.toEqual([])
-  expect(cut.stoppedNodes).toEqual([])
-})
+    cut.cutMains()
+    expect(await cut.listFaults(bot, await awaitLastCard(bot))).toEqual([])
+    expect(cut.site.listNames('shut-down')).not.toEqual([])
+    expect(cut.stoppedNodes).toEqual([])
+  },
+)

@@ -6,9 +6,11 @@ import { sixNodes } from '../../cluster/hosts/six-nodes.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import type { ProofInstallation } from '../../proof/proof-installation.ts'
-import { sample } from '../../sample.ts'
+import { isWholeRun, sample } from '../../sample.ts'
 import { until } from '../../until.ts'
 import { cancelAtOnce, openOutdatedCluster, paste, placesOf, rebootsOf, resume, writerOf } from './cluster.ts'
+
+const wholeRunTest = test.runIf(isWholeRun)
 
 let proof: ProofInstallation
 afterEach(async () => {
@@ -28,7 +30,7 @@ function afterStoring(field: string, act: () => unknown) {
   }
 }
 
-test('a question of a package is left to a person, and the card names the apt that still runs', async () => {
+wholeRunTest('a question of a package is left to a person, and the card names the apt that still runs', async () => {
   proof = await openOutdatedCluster(0)
   node(1).updates![2]!.fault = 'asks'
   const { id, message } = await update()
@@ -44,7 +46,7 @@ test('a question of a package is left to a person, and the card names the apt th
   expect((await resume(proof, id)).state).toBe('ok')
 })
 
-test('an apt that somebody else runs is named, and nothing waits for it', async () => {
+wholeRunTest('an apt that somebody else runs is named, and nothing waits for it', async () => {
   proof = await openOutdatedCluster(0)
   node(1).isAptRunning = true
   const { message } = await update('nodo actualizar pve1')
@@ -52,7 +54,7 @@ test('an apt that somebody else runs is named, and nothing waits for it', async 
   expect(fieldOf(message, '3. apt en pve1')).toContain('Sigue en ejecución (apt-get, PID 1452)')
 })
 
-test.each(['true', 'false'])(
+wholeRunTest.each(['true', 'false'])(
   'with root:%s a package that apt keeps back is a warning, also the next time',
   async (root) => {
     proof = await openOutdatedCluster(0)
@@ -99,7 +101,7 @@ test.each([
   expect(cluster().nodes.map(({ updates }) => updates?.length)).toEqual([3, 3, 3])
 })
 
-test('a node is updated and rebooted while two of six are off', async () => {
+wholeRunTest('a node is updated and rebooted while two of six are off', async () => {
   proof = await openOutdatedCluster(0, { scenario: sixNodes() })
   for (const number of [5, 6]) cutPower(cluster(), node(number))
   await cluster().clock.advance(120)
@@ -165,7 +167,7 @@ test('a guest that cannot migrate is shut down only on request, and runs again a
   expect(placesOf(proof)[0]).toEqual([100])
 })
 
-test('a reboot that was left out is done by the next update', async () => {
+wholeRunTest('a reboot that was left out is done by the next update', async () => {
   proof = await openOutdatedCluster(0)
   const [warning] = warningsOf((await update('node update pve1 reboot:false')).message)
   expect(rebootsOf(proof)).toEqual([])
@@ -173,7 +175,7 @@ test('a reboot that was left out is done by the next update', async () => {
   expect(rebootsOf(proof)).toEqual(['pve1'])
 })
 
-test('a node that boots its old kernel stops the update', async () => {
+wholeRunTest('a node that boots its old kernel stops the update', async () => {
   proof = await openOutdatedCluster(0)
   cluster().listeners.add(() => delete node(1).bootedKernel)
   expect((await update()).message.error?.code).toBe('update-old-kernel')
@@ -209,7 +211,7 @@ test('without root an upgrade of packages that the API shows is noticed, and a f
   expect(rebootsOf(proof)).toEqual(['pve1'])
 })
 
-test('a single node is updated', async () => {
+wholeRunTest('a single node is updated', async () => {
   proof = await openOutdatedCluster(0, { scenario: 'azuay' })
   cutPower(cluster(), node(2))
   cutPower(cluster(), node(3))
@@ -274,7 +276,7 @@ test('a worker that takes over while apt runs waits for it and does not start it
   expect(proof.effects.filter(({ params }) => params.cmd === 'upgrade')).toHaveLength(1)
 })
 
-test('three nodes with twelve guests are updated although the worker is killed again and again', async () => {
+wholeRunTest('three nodes with twelve guests are updated although the worker is killed again and again', async () => {
   proof = await openOutdatedCluster(4)
   const places = placesOf(proof)
   const steps = new Set<string>()

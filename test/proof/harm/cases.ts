@@ -3,8 +3,10 @@
  * A new command is included through its examples.
  *
  * All combinations would take too long. A command meets the dangers of its topic, and any other command meets one that
- * the seed selects. A regular run schedules only a sample of the lines. With `PROOF_SEED`, it schedules them all.
+ * the seed selects. A regular run types the lines that each danger lists and every command that destroys something, but
+ * only a sample of the rest. With `PROOF_SEED`, it types and schedules them all.
  */
+import type { Command } from '../../../src/core/command.ts'
 import type { Catalogue } from '../../../src/syntax/catalogue.ts'
 import { sample } from '../../sample.ts'
 import { type Danger, dangers } from './dangers.ts'
@@ -26,14 +28,11 @@ const topics: Record<Danger['threatens'], RegExp> = {
 
 const isOfTopic = (line: string): boolean => Object.values(topics).some((topic) => topic.test(line))
 
-/** Returns each command's examples that queue a job. A command without any contributes its first example. */
-function listExamples({ entries }: Catalogue): string[][] {
-  const commands = entries.filter(({ path, file, command }) => path === file && command.risk !== 'reads')
-  return commands.map(({ command: { examples } }) => {
-    const planning = examples.filter(({ plans }) => plans !== undefined)
-    // Remove the bind account of a directory, because a human would have to enter its password.
-    return (planning.length > 0 ? planning : examples.slice(0, 1)).map(({ input }) => input.replace(/ bind:\S+/, ''))
-  })
+/** Returns a command's examples that queue a job, or else its first example. */
+function listExamples({ examples }: Command): string[] {
+  const planning = examples.filter(({ plans }) => plans !== undefined)
+  // Remove the bind account of a directory, because a human would have to enter its password.
+  return (planning.length > 0 ? planning : examples.slice(0, 1)).map(({ input }) => input.replace(/ bind:\S+/, ''))
 }
 
 /** Rewrites an example so that it names the endangered node and the test's own blueprint. */
@@ -45,19 +44,25 @@ function aimAt({ threatens, site }: Danger, example: string): string {
   return site === 'pair' ? onFirstNode.replace(' accept:web1', '') : onFirstNode
 }
 
-export function listCases(catalogue: Catalogue): Case[] {
-  const examples = listExamples(catalogue)
-  const otherCommands = examples.map(([first]) => first!).filter((line) => !isOfTopic(line))
+export function listCases({ entries }: Catalogue): Case[] {
+  const commands = entries
+    .filter(({ path, file, command }) => path === file && command.risk !== 'reads')
+    .map(({ command }) => command)
+  const firstExampleOf = (command: Command): string => listExamples(command)[0]!
+  const destroying = commands.filter(({ risk }) => risk === 'destroys').map(firstExampleOf)
+  const otherCommands = commands.map(firstExampleOf).filter((line) => !isOfTopic(line))
 
   return dangers.flatMap((danger, index): Case[] => {
     const salt = `${seed} ${danger.name}`
-    const lines = examples.flat().map((example) => aimAt(danger, example))
+    const lines = commands.flatMap(listExamples).map((example) => aimAt(danger, example))
     const related = lines.filter((line) => topics[danger.threatens].test(line))
     // Deal the commands without a topic out among the dangers, so that each is played once.
     const dealt = otherCommands.filter((_, position) => (position + seed) % dangers.length === index)
 
-    const typed = new Set([...danger.lines, ...sample(related, { oneIn: danger.oneIn ?? 1, salt }), ...dealt])
-    const drawnForLater = [...sample(danger.lines, { oneIn: 3, salt }), ...sample(related, { oneIn: 20, salt })]
+    const candidates = [...related, ...dealt]
+    const destroyingHere = (danger.threatensData ? candidates : dealt).filter((line) => destroying.includes(line))
+    const typed = new Set([...danger.lines, ...destroyingHere, ...sample(candidates, { oneIn: 8, salt })])
+    const drawnForLater = [...sample(danger.lines, { oneIn: 6, salt }), ...sample(related, { oneIn: 40, salt })]
     const scheduled = new Set([danger.lines[0]!, ...drawnForLater])
     return [
       ...[...typed].map((line): Case => ({ danger, line, manner: 'typed' })),

@@ -22,8 +22,8 @@ export interface Danger {
   threatens: 'guests' | 'new guests' | 'pve1'
   /** Lines that run into this danger. They are played besides the commands' examples. */
   lines: string[]
-  /** For a danger with several variants: the regular run plays only one in this many of the topic's examples. */
-  oneIn?: number
+  /** Makes a regular run play every command of the topic that destroys something. */
+  threatensData?: true
   arise(cluster: SimCluster): Promise<void>
 }
 
@@ -150,7 +150,6 @@ const duringTask = (name: string, lines: string[], arise: Danger['arise']): Dang
   site: 'examples',
   threatens: 'pve1',
   lines,
-  oneIn: 4,
   arise,
 })
 
@@ -159,6 +158,7 @@ export const dangers: readonly Danger[] = [
     name: 'a disk that another guest uses',
     site: 'examples',
     threatens: 'guests',
+    threatensData: true,
     lines: [
       'vm disk move db1 scsi0 storage:Storage',
       'vm delete db1',

@@ -1,4 +1,4 @@
-/** Plays every command that changes something on dangerous clusters. See cases.ts for the combinations. */
+/** Plays the commands that change something on dangerous clusters. See cases.ts for the combinations. */
 import { afterAll, expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { expectHarm } from '../../harm.ts'

@@ -1,4 +1,4 @@
-/** Plays one command for each guard on a dangerous cluster. harm.long.test.ts plays all commands. */
+/** Plays one command for each guard on a dangerous cluster. harm.long.test.ts plays more commands. */
 import { afterAll, expect, test } from 'vitest'
 import { expectHarm } from '../../harm.ts'
 import type { Case } from './cases.ts'

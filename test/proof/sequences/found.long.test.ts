@@ -1,5 +1,10 @@
-/** Sequences that once went wrong. A seed would draw other lines as soon as the examples change. */
+/**
+ * Sequences that once went wrong. A seed would draw other lines as soon as the examples change.
+ *
+ * A regular run plays those that risk data or quorum, and at least one for each manner. Put any other `inWholeRun`.
+ */
 import { afterAll, expect, test } from 'vitest'
+import { inWholeRun } from '../../sample.ts'
 import type { Sequence } from './draw.ts'
 import { playSequence } from './play.ts'
 import { openSite } from './trial.ts'
@@ -23,37 +28,40 @@ const addStorage = 'storage add isos type:nfs server:172.16.1.20 export:/volume1
 test.for([
   `${addStorage}; vm cdrom web1 isos:iso/debian-12.iso; storage delete isos:iso/ubuntu-24.04.iso`,
   'storage delete NASAccess:iso/ubuntu-24.04.iso; storage remove NASAccess',
-  'node reboot pve2; vm migrate db1; node drain pve2 local:true',
-  'ha group create web pve3 guests:ha1; vm shutdown node:pve3',
-  'ha set ha3 state:stopped; ha unrule ha-rule',
-  'vm stop ha3; ha migrate ha3 pve2',
-  'ha disarm mode:ignore; vm stop ha3',
-  'vm stop ha1; ha disarm; vm start ha1; ha arm',
-  'ha disarm; ha remove ha1; vm shutdown ha1',
-  'ha disarm mode:ignore; ha remove ha1; vm migrate ha1 pve2; vm stop ha1',
-  'ha unrule ha-rule; ha together ha1 ha2; ha migrate ha1 pve3; ha migrate ha2 pve1',
-  'vm create new1 node:pve3; node network pve3 vmbr1 type:bridge ports:eno2; ha migrate ha1 pve3',
   'node drain pve1 local:true; node shutdown pve2',
   'vm set app1 cores:2; vm disk detach app1 scsi0',
   'vm start db1; vm stop db1; vm start db1',
   'vm delsnapshot app1 clean; vm snapshot app1 clean',
+  ...inWholeRun(
+    'node reboot pve2; vm migrate db1; node drain pve2 local:true',
+    'ha group create web pve3 guests:ha1; vm shutdown node:pve3',
+    'ha set ha3 state:stopped; ha unrule ha-rule',
+    'vm stop ha3; ha migrate ha3 pve2',
+    'ha disarm mode:ignore; vm stop ha3',
+    'vm stop ha1; ha disarm; vm start ha1; ha arm',
+    'ha disarm; ha remove ha1; vm shutdown ha1',
+    'ha disarm mode:ignore; ha remove ha1; vm migrate ha1 pve2; vm stop ha1',
+    'ha unrule ha-rule; ha together ha1 ha2; ha migrate ha1 pve3; ha migrate ha2 pve1',
+    'vm create new1 node:pve3; node network pve3 vmbr1 type:bridge ports:eno2; ha migrate ha1 pve3',
+  ),
 ])('typed ahead, these end as the rules prescribe: %s', async (lines) => {
   expect(await play('typed ahead', lines)).toEqual([])
 })
 
 test.for([
   'node drain pve2 local:true; vm create new1 node:pve2',
-  'vm stop ha1; ha disarm',
-  'vm stop ha3; ha group set ha-rule nodes:pve3',
+  ...inWholeRun('vm stop ha1; ha disarm', 'vm stop ha3; ha group set ha-rule nodes:pve3'),
 ])('a question is confirmed after a colleague has begun, and both end as in some order: %s', async (lines) => {
   expect(await play('at once', lines)).toEqual([])
 })
 
 test.for([
-  ['node reboot pve3; node drain pve3', 8],
   ['vm disk add app1 50G; vm rollback app1 clean; vm delete app1', 20],
-  ['vm shutdown 110; ha remove ha1', 1],
-  ['vm cdrom web1 debian-12.iso; vm migrate web1 pve2 local:true; ha add web1 anyway:true', 0],
+  ...inWholeRun(
+    ['node reboot pve3; node drain pve3', 8],
+    ['vm shutdown 110; ha remove ha1', 1],
+    ['vm cdrom web1 debian-12.iso; vm migrate web1 pve2 local:true; ha add web1 anyway:true', 0],
+  ),
 ] as const)('the second question is confirmed late, and all end as in some order: %s', async ([lines, afterTicks]) => {
   expect(await play('at once', lines, afterTicks)).toEqual([])
 })
@@ -69,12 +77,14 @@ test.for([
 })
 
 test.for([
-  ['answered late', 'drill run pve1 kind:shutdown accept:web1; vm start app1'],
   ['answered late', 'node shutdown pve3; cluster remove pve3 unplugged:yes'],
   ['answered late', 'ceph setup; node shutdown pve3'],
-  ['declined late', 'access realm add school type:ad server:dc1.lab.test domain:lab.test; access realm test school'],
-  ['pasted', 'ceph setup; vm create new1 storage:ceph'],
-  ['pasted', 'cluster shutdown; cluster start'],
+  ...inWholeRun(
+    ['answered late', 'drill run pve1 kind:shutdown accept:web1; vm start app1'],
+    ['declined late', 'access realm add school type:ad server:dc1.lab.test domain:lab.test; access realm test school'],
+    ['pasted', 'ceph setup; vm create new1 storage:ceph'],
+    ['pasted', 'cluster shutdown; cluster start'],
+  ),
 ] as const)('%s, the line after a question about the whole cluster ends as it should: %s', async ([manner, lines]) => {
   expect(await play(manner, lines)).toEqual([])
 })

@@ -179,7 +179,7 @@ export async function judgeAnswers(trial: Trial): Promise<string[]> {
     const found = card.state === 'refused' ? ['is refused'] : judgeCard(card, trial.cluster)
     if (found.length > 0) faults.push(`${line} ${found.join(', ')}: ${JSON.stringify(card.fields)}`)
 
-    for (const action of [...(card.actions ?? []), ...(card.abridged?.actions ?? [])])
+    for (const action of card.actions ?? [])
       if (action.line !== undefined && !opensForm(action.id)) buttonLines.add(action.line)
   }
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { Unavailable } from '../../../../src/core/errors.ts'
-import { forPeople, type Message } from '../../../../src/core/message.ts'
+import type { Message } from '../../../../src/core/message.ts'
 import { postBrief } from '../../../../src/features/health/brief.ts'
 import { visibleText } from '../../../card-text.ts'
 import { readerOf, setReader } from '../../../commands/fixtures/readers.ts'
@@ -14,7 +14,7 @@ useSiteOnBattery()
 const cutTitle = 'Power failure: main runs on battery, about 9 min left'
 
 function expectCountdown(card: Message): void {
-  expect(forPeople(card).text).toMatch(/^Quorum shuts the cluster down in \d+ min/)
+  expect(card.text).toMatch(/^Quorum shuts the cluster down in \d+ min/)
   expect(card.actions?.[0]).toMatchObject({ label: 'Abort', line: 'cluster abort' })
 }
 
@@ -67,7 +67,7 @@ test('a healthy UPS adds nothing, and a worn one is named', async () => {
   expect(JSON.stringify(healthy)).not.toContain('UPS')
 
   harness.power.ups = { ...onMains, warnings: [{ kind: 'replace-battery' }] }
-  const worn = forPeople(await harness.say('down'))
+  const worn = await harness.say('down')
   expect(worn).toMatchObject({ state: 'warning', title: 'Cluster main: its UPS needs attention' })
   expect(worn.fields?.at(-1)?.value).toContain('worn out')
 })

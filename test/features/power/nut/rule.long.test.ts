@@ -4,6 +4,9 @@ import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { RealNut } from '../../../fixtures/real-nut.ts'
 import { TestInstallation } from '../../../fixtures/test-installation.ts'
 import type { Chat } from '../../../fixtures/web-chat.ts'
+import { isWholeRun } from '../../../sample.ts'
+
+const wholeRunTest = it.runIf(isWholeRun)
 
 let installation: TestInstallation
 const closers: (() => Promise<unknown>)[] = []
@@ -50,7 +53,7 @@ it("shuts the cluster down at once when NUT's real driver dies at a low battery"
   expect(listPower()).toEqual(['off', 'off', 'off'])
 })
 
-it('warns of a left-over FSD, obeys a new one, and calls neither a power failure', async () => {
+wholeRunTest('warns of a left-over FSD, obeys a new one, and calls neither a power failure', async () => {
   const ups = await startUps(installation.sim.cluster, { pace: 'real' })
   closers.push(() => ups.close())
   const forced = { variables: { 'ups.status': 'FSD OL' } }

@@ -2,8 +2,11 @@
 import { expect, test } from 'vitest'
 import { cutNetwork, powerOn, shutDown as shutDownNode } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { nodeByName } from '../../../../src/simulator/model/model.ts'
+import { inWholeRun, isWholeRun } from '../../../sample.ts'
 import { until } from '../../../until.ts'
 import { onBattery, onMains, openSimulator, openSite, textOf } from './site.ts'
+
+const wholeRunTest = test.runIf(isWholeRun)
 
 type Site = Awaited<ReturnType<typeof openSite>>
 
@@ -26,7 +29,7 @@ function refuseHaWrites({ harness: { proxmox } }: Site): () => void {
   return () => Object.assign(proxmox, { updateHaResource })
 }
 
-test.each(['8.4', '9.2'] as const)(
+test.each(['8.4', ...inWholeRun('9.2')] as const)(
   'on %s, 70 HA guests on one node and a paused VM go down and come back',
   async (pve) => {
     const opened = await openSite(pve)
@@ -53,7 +56,7 @@ test.each(['8.4', '9.2'] as const)(
   timeoutMs,
 )
 
-test(
+wholeRunTest(
   'the start keeps what a person has set in HA since, and owes what it could not put back',
   async () => {
     const opened = await openSite('8.4')

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { cutNetwork, cutPower } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { nodeByName } from '../../../../src/simulator/model/model.ts'
+import { inWholeRun } from '../../../sample.ts'
 import { until } from '../../../until.ts'
 import { openSimulator, openSite, textOf } from './site.ts'
 
@@ -72,16 +73,19 @@ test('a worker that is killed at each of its writes sends each change once', asy
   expect((await readRecord()).guests).toHaveLength(10)
 })
 
-test.each(['migrate', 'freeze'])('with the shutdown policy %s HA stays armed, and no node resets', async (policy) => {
-  const { harness, site, shutDown, waitUntilOff } = await openSite()
-  await harness.proxmox.updateClusterOptions({ ha: `shutdown_policy=${policy}` })
+test.each(['migrate', ...inWholeRun('freeze')])(
+  'with the shutdown policy %s HA stays armed, and no node resets',
+  async (policy) => {
+    const { harness, site, shutDown, waitUntilOff } = await openSite()
+    await harness.proxmox.updateClusterOptions({ ha: `shutdown_policy=${policy}` })
 
-  const { calls } = await shutDown()
-  await waitUntilOff()
+    const { calls } = await shutDown()
+    await waitUntilOff()
 
-  expect(calls).not.toContain('disarmHa')
-  expect([site.listKilled(), site.resetNodes]).toEqual([[], []])
-})
+    expect(calls).not.toContain('disarmHa')
+    expect([site.listKilled(), site.resetNodes]).toEqual([[], []])
+  },
+)
 
 test('HA that a person has disarmed with ignore is not in the record', async () => {
   const { harness, site, shutDown, readRecord } = await openSite()

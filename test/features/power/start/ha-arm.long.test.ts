@@ -1,10 +1,11 @@
 /** A cluster that was shut down, powered on by hand, and given `ha arm` in place of `cluster start`. */
 import { expect, test } from 'vitest'
 import { powerOn } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
+import { inWholeRun } from '../../../sample.ts'
 import { until } from '../../../until.ts'
 import { openSite } from '../shutdown/site.ts'
 
-test.each(['9.2', '8.4'] as const)(
+test.each(['9.2', ...inWholeRun('8.4')] as const)(
   'on %s, `ha arm` gives back the guests that the shutdown took out of HA',
   async (pve) => {
     const { harness, cluster, site, installation, shutDown, waitUntilOff } = await openSite(pve)

@@ -2,8 +2,11 @@
 import { expect, test } from 'vitest'
 import { cutNetwork } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { haltVm } from '../../../../src/simulator/faults/guest-faults.ts'
+import { inWholeRun, isWholeRun } from '../../../sample.ts'
 import { until } from '../../../until.ts'
 import { listFields, StoppedSite } from './stopped-site.ts'
+
+const wholeRunTest = test.runIf(isWholeRun)
 
 async function expectAsBefore({ site, before }: StoppedSite): Promise<void> {
   await until(() => Object.values(site.describe().ha).every(({ state }) => state === 'started') || undefined, 'HA')
@@ -11,7 +14,7 @@ async function expectAsBefore({ site, before }: StoppedSite): Promise<void> {
   expect(site.listKilled()).toEqual([])
 }
 
-test.each(['8.4', '9.2'] as const)('on %s, a cluster that is off comes back as it was', async (pve) => {
+test.each([...inWholeRun('8.4'), '9.2'] as const)('on %s, a cluster that is off comes back as it was', async (pve) => {
   const stopped = await StoppedSite.open({ pve })
   const { start } = await stopped.install()
 
@@ -30,7 +33,7 @@ test.each(['8.4', '9.2'] as const)('on %s, a cluster that is off comes back as i
   expect(Math.min(startedAt('wiki'), startedAt('build'))).toBeGreaterThan(startedAt('proxy'))
 })
 
-test('a node whose boot is slow at every stage gets its guests as they were', async () => {
+wholeRunTest('a node whose boot is slow at every stage gets its guests as they were', async () => {
   const stopped = await StoppedSite.open()
   const pve3 = stopped.harness.sim.cluster.nodes[2]!
   pve3.bootGaps = { vote: 180, api: 180, ha: 180, startall: 180 }
@@ -79,7 +82,7 @@ test('on 8.4, the guests that HA has taken from a late node go back to it', asyn
   await expectAsBefore(stopped)
 })
 
-test('on 8.4, such a guest moves once, also if the worker is killed at each step', async () => {
+wholeRunTest('on 8.4, such a guest moves once, also if the worker is killed at each step', async () => {
   const stopped = await bootOneNodeLate()
   stopped.record.guests = stopped.record.guests.filter(({ name }) => name === 'db')
   const { start } = await stopped.install()
@@ -115,7 +118,7 @@ test('a worker that is killed at each step makes each change once', async () => 
   expect(calls).toEqual(['setCephFlag', 'setCephFlag', 'guestPower', 'guestPower', 'guestPower', 'armHa'])
 })
 
-test.each(['8.4', '9.2'] as const)(
+test.each([...inWholeRun('8.4'), '9.2'] as const)(
   'on %s, a node that stays off is named, and a second start finishes',
   async (pve) => {
     const stopped = await StoppedSite.open({ pve })
@@ -173,15 +176,18 @@ test('without quorum it starts nothing, and names the nodes that are missing', a
   expect(stopped.record.guests).toHaveLength(10)
 })
 
-test.each(['8.4', '9.2'] as const)('on %s, a shutdown that ended before the nodes is undone', async (pve) => {
-  const stopped = await StoppedSite.open({ pve, upTo: 'guests' })
-  const { start } = await stopped.install()
+test.each([...inWholeRun('8.4'), '9.2'] as const)(
+  'on %s, a shutdown that ended before the nodes is undone',
+  async (pve) => {
+    const stopped = await StoppedSite.open({ pve, upTo: 'guests' })
+    const { start } = await stopped.install()
 
-  expect((await start()).card.state).toBe('ok')
+    expect((await start()).card.state).toBe('ok')
 
-  expect(stopped.switched).toEqual([])
-  await expectAsBefore(stopped)
-})
+    expect(stopped.switched).toEqual([])
+    await expectAsBefore(stopped)
+  },
+)
 
 test('guests that fail, were replaced or were started by a person are told apart', async () => {
   const stopped = await StoppedSite.open()

@@ -5,6 +5,9 @@ import { cutPower } from '../../../../src/simulator/endpoints/nodes/node-power.t
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { TestInstallation, until } from '../../../fixtures/test-installation.ts'
 import type { Chat } from '../../../fixtures/web-chat.ts'
+import { inWholeRun, isWholeRun } from '../../../sample.ts'
+
+const wholeRunTest = it.runIf(isWholeRun)
 
 let installation: TestInstallation
 const closers: (() => Promise<unknown>)[] = []
@@ -83,35 +86,38 @@ describe('a power failure', () => {
     expect(audit.message.table?.rows.flat()).not.toContain('ordered')
   })
 
-  it.each(['button', 'command'])('is acknowledged under its page, and then aborted there by %s', async (way) => {
-    const ups = await startSimulatedUps()
-    const chat = await startQuorum(ups.address.port, '5m', {
-      channels: [{ post: ['web:ops'] }],
-      people: [{ name: 'Ana', ids: ['web:operator'] }],
-      oncall: { rotation: { everyone: ['Ana'], handoff: 'mon 09:00' } },
-    })
-    for (const node of installation.sim.cluster.nodes) cutPower(installation.sim.cluster, node)
+  it.each(['command', ...inWholeRun('button')])(
+    'is acknowledged under its page, and then aborted there by %s',
+    async (way) => {
+      const ups = await startSimulatedUps()
+      const chat = await startQuorum(ups.address.port, '5m', {
+        channels: [{ post: ['web:ops'] }],
+        people: [{ name: 'Ana', ids: ['web:operator'] }],
+        oncall: { rotation: { everyone: ['Ana'], handoff: 'mon 09:00' } },
+      })
+      for (const node of installation.sim.cluster.nodes) cutPower(installation.sim.cluster, node)
 
-    ups.change({ mains: 'off', runtimeSeconds: 550 })
-    const page = await chat.card(offersAbort, 'the page', 'operator')
-    const reply = (text: string) =>
-      chat.post('/api/messages', { user: 'operator', channel: 'operator', text, thread: page.id })
-    await reply('ack')
-    await chat.card(
-      (shown) => shown.incidentState === 'acknowledged' && offersAbort(shown),
-      'the acknowledgement',
-      'ops',
-    )
+      ups.change({ mains: 'off', runtimeSeconds: 550 })
+      const page = await chat.card(offersAbort, 'the page', 'operator')
+      const reply = (text: string) =>
+        chat.post('/api/messages', { user: 'operator', channel: 'operator', text, thread: page.id })
+      await reply('ack')
+      await chat.card(
+        (shown) => shown.incidentState === 'acknowledged' && offersAbort(shown),
+        'the acknowledgement',
+        'ops',
+      )
 
-    if (way === 'button') await chat.click('operator', page.id, 'cancel')
-    else await reply('cluster abort')
-    await chat.card(titled(/^Ana aborted the shutdown of main/), 'the answer', 'operator')
+      if (way === 'button') await chat.click('operator', page.id, 'cancel')
+      else await reply('cluster abort')
+      await chat.card(titled(/^Ana aborted the shutdown of main/), 'the answer', 'operator')
 
-    const listMessages = async () => [...(await chat.messages('ops')), ...(await chat.messages('operator'))]
-    await until(async () => !(await listMessages()).some(({ message }) => offersAbort(message)), 'the end of Abort')
-  })
+      const listMessages = async () => [...(await chat.messages('ops')), ...(await chat.messages('operator'))]
+      await until(async () => !(await listMessages()).some(({ message }) => offersAbort(message)), 'the end of Abort')
+    },
+  )
 
-  it('is not what the cards say when NUT orders a shutdown on mains', async () => {
+  wholeRunTest('is not what the cards say when NUT orders a shutdown on mains', async () => {
     const ups = await startSimulatedUps()
     const chat = await startQuorum(ups.address.port, '5m', { channels: [{ post: ['web:ops'] }] })
 
