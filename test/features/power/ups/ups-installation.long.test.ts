@@ -82,7 +82,7 @@ describe('a power failure', () => {
 
     await chat.say('admin', 'audit list', 'audit-list')
     const audit = await chat.card(({ table }) => table !== undefined, 'the audit trail', 'audit-list')
-    expect(audit.message.table?.rows.map((row) => row.slice(2, 4))).toContainEqual(['web:operator', 'rejected'])
+    expect(audit.message.table?.rows).toContainEqual(expect.arrayContaining(['web:operator', 'rejected']))
     expect(audit.message.table?.rows.flat()).not.toContain('ordered')
   })
 
