@@ -340,6 +340,7 @@ describe('at a terminal', () => {
     for (const [keys, line] of [
       ['s3x\u007fcret\r', 's3cret'],
       ['half\u0003', undefined],
+      ['\u0004', undefined],
     ] as const) {
       const modes: boolean[] = []
       const terminal = Object.assign(new PassThrough(), { isTTY: true, setRawMode: (raw: boolean) => modes.push(raw) })
