@@ -18,6 +18,7 @@ import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { inWholeRun } from '../sample.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -80,7 +81,7 @@ async function run(...args: string[]): Promise<{ code: number; out: string; err:
 }
 
 describe('what cannot run says so in one sentence', () => {
-  test.each([[['labb']], [[]], [['toString']]])('the command %j', async (args) => {
+  test.each([[['toString']], ...inWholeRun<[string[]]>([['labb']], [[]])])('the command %j', async (args) => {
     const { code, out, err } = await run(...args)
     expect({ code, out }).toEqual({ code: 1, out: '' })
     expect(err).toBe(
@@ -206,15 +207,14 @@ describe('the command', () => {
     expect((await run('lab', 'exit', '5')).code).toBe(5)
   })
 
-  test.each([
-    ['SIGINT', 42],
-    ['SIGTERM', 43],
-    ['SIGHUP', 43],
-  ] as const)('is told of %s, and nothing that it left behind stays', async (signal, code) => {
-    const { child, closed } = await running()
-    child.kill(signal)
-    expect(await closed).toEqual([code, null])
-  })
+  test.each([['SIGINT', 42], ...inWholeRun(['SIGTERM', 43], ['SIGHUP', 43])] as const)(
+    'is told of %s, and nothing that it left behind stays',
+    async (signal, code) => {
+      const { child, closed } = await running()
+      child.kill(signal)
+      expect(await closed).toEqual([code, null])
+    },
+  )
 
   test('started by "npm run" ends when npm is told to', async () => {
     const { child, closed } = await running({}, start('npm', ['run', 'lab'], {}))

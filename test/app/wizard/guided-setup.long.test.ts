@@ -46,7 +46,7 @@ const onDiscord = { chat: 'discord', discordToken: discord.token, admin: 'ana', 
 /** An empty folder, and a cluster that has never seen Quorum. */
 async function openSite(options: SimOptions = {}) {
   // Proxmox delays each refusal by three seconds.
-  const sim = await startSim({ port: 0, seed: ++simCount, speed: 30, ...options })
+  const sim = await startSim({ port: 0, seed: ++simCount, speed: 100, ...options })
   const folder = mkdtempSync(join(tmpdir(), 'quorum-setup-'))
   onTestFinished(() => sim.close().then(() => rmSync(folder, { recursive: true })))
   const { access } = sim.cluster.nodes[0]!.config

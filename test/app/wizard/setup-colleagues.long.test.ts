@@ -10,6 +10,7 @@ import { readEnvFiles } from '../../../src/config/env-file.ts'
 import { loadConfig } from '../../../src/config.ts'
 import { startSim } from '../../../src/simulator/sim.ts'
 import { workspace } from '../../chat/slack/installation.ts'
+import { inWholeRun } from '../../sample.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
 
 const [sim, slack, discord] = await Promise.all([
@@ -53,7 +54,7 @@ function openSite() {
 describe('colleagues', () => {
   test.each([
     ['Slack', { ...onSlack, colleague: ['@luis', 'eva:viewer', 'luis', 'ana'] }],
-    ['Discord', { ...onDiscord, admin: 'ana', colleague: ['luis, eva:viewer'] }],
+    ...inWholeRun(['Discord', { ...onDiscord, admin: 'ana', colleague: ['luis, eva:viewer'] }]),
     ['the web chat', { chat: 'web', admin: 'ana', colleague: ['web:luis,eva:Viewer'] }],
   ] as [string, Partial<SetupFlags>][])('on %s get their roles, and the operators share on-call', async (_, flags) => {
     const site = openSite()

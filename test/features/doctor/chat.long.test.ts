@@ -18,7 +18,7 @@ const closers: (() => Promise<unknown>)[] = []
 const secret = '11111111-2222-4333-8444-555555555555'
 
 beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 20 })
+  installation = await TestInstallation.start({ speed: 60 })
   closers.push(() => installation.close())
   const { access } = installation.sim.cluster.nodes[0]!.config
   access.users.delete('quorum@pve')

@@ -18,7 +18,7 @@ import { createLoops } from '../../fixtures/loops.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 import { forwardTo, listenAndHangUp } from '../../fixtures/tcp.ts'
 import { program } from '../../fixtures/test-installation.ts'
-import { sample } from '../../sample.ts'
+import { inWholeRun, sample } from '../../sample.ts'
 import {
   access,
   catalogue,
@@ -40,6 +40,12 @@ import {
 
 useCluster()
 
+/** Shortens the simulator's waits for this test, such as the three seconds by which Proxmox delays a refusal. */
+function hurry(): void {
+  sim.cluster.clock.setSpeed(30)
+  onTestFinished(() => sim.cluster.clock.setSpeed(1))
+}
+
 describe('a token with all rights', () => {
   test('in Spanish the same checks say the same, and no place stays unfilled', async () => {
     const [english, spanish] = [await examine(), await examine({}, 'es')]
@@ -53,16 +59,19 @@ describe('a token with all rights', () => {
 })
 
 describe('screens', () => {
-  test.each([0, 1] as const)('pass when off, and the lines turn them on (privsep %i)', async (privsep) => {
-    const act = await tokenWith('PVEAuditor', privsep)
-    const off = findCheck(await examine({ act }), 'Screens')
-    expect(off).toMatchObject({ verdict: 'pass', found: expect.stringMatching(/^off/) })
-    expect(off.next.join('\n')).toBe(describeConsoleGrant({ user: 'ops@pve', tokenid: 'act' }))
+  test.each([1, ...inWholeRun(0)] as const)(
+    'pass when off, and the lines turn them on (privsep %i)',
+    async (privsep) => {
+      const act = await tokenWith('PVEAuditor', privsep)
+      const off = findCheck(await examine({ act }), 'Screens')
+      expect(off).toMatchObject({ verdict: 'pass', found: expect.stringMatching(/^off/) })
+      expect(off.next.join('\n')).toBe(describeConsoleGrant({ user: 'ops@pve', tokenid: 'act' }))
 
-    for (const line of off.next) await shell.run(line)
-    const on = findCheck(await examine({ act }), 'Screens')
-    expect(on).toMatchObject({ verdict: 'pass', found: 'on: ops@pve!act has VM.Console', next: [] })
-  })
+      for (const line of off.next) await shell.run(line)
+      const on = findCheck(await examine({ act }), 'Screens')
+      expect(on).toMatchObject({ verdict: 'pass', found: 'on: ops@pve!act has VM.Console', next: [] })
+    },
+  )
 
   test("warn if the bot's token has the privilege", async () => {
     await shell.run("pveum acl modify / --tokens 'quorum@pve!read' --roles PVEVMUser")
@@ -136,6 +145,7 @@ describe('tokens and certificates', () => {
   })
 
   test('an expired acting token is named with the line that renews it; the commands are not known', async () => {
+    hurry()
     access().users.get('quorum@pve')!.tokens.get('bot')!.expire = 1
     const checks = await examine()
     expect(findCheck(checks, 'Token `act`')).toMatchObject({
@@ -156,6 +166,7 @@ describe('tokens and certificates', () => {
   })
 
   test('an expired reading token is named too, and endpoints are told as reached', async () => {
+    hurry()
     access().users.get('quorum@pve')!.tokens.get('read')!.expire = 1
     const checks = await examine()
     expect(findCheck(checks, 'Token `read`')).toMatchObject({
@@ -200,6 +211,7 @@ describe('tokens and certificates', () => {
 })
 
 test('one endpoint dead: it is told, the quorum is worth a look, and the rest passes', async () => {
+  hurry()
   const dead = sim.cluster.nodes[2]!
   await fetch(`${sim.control}/api/lab/nodes/${dead.name}`, {
     method: 'POST',
@@ -323,17 +335,17 @@ test('a configuration with faults: each is a line, and Redis is looked at all th
 })
 
 describe('least privilege', () => {
-  test.each([
-    ['8.4', 'Proxmox VE 8.2, 8.3, 8.4'],
-    ['7.2', 'Proxmox VE 7'],
-  ] as const)('Proxmox VE %s refuses the role of version 9 and accepts its own', async (pve, versions) => {
-    const older = await startSim({ port: 0, seed: 1, pve, grant: 'administrator' })
-    const onOlder = new Shell(older)
-    onTestFinished(() => onOlder.close().then(older.close))
-    await expect(onOlder.run(privilegeScript(catalogue)[0]!)).rejects.toThrow('invalid privilege')
-    await onOlder.run(olderRoleLines(catalogue)[versions]!)
-    expect(older.cluster.nodes[0]!.config.access.roles.get('Quorum')!.has('SDN.Use')).toBe(pve === '8.4')
-  })
+  test.each([['8.4', 'Proxmox VE 8.2, 8.3, 8.4'], ...inWholeRun(['7.2', 'Proxmox VE 7'])] as const)(
+    'Proxmox VE %s refuses the role of version 9 and accepts its own',
+    async (pve, versions) => {
+      const older = await startSim({ port: 0, seed: 1, pve, grant: 'administrator' })
+      const onOlder = new Shell(older)
+      onTestFinished(() => onOlder.close().then(older.close))
+      await expect(onOlder.run(privilegeScript(catalogue)[0]!)).rejects.toThrow('invalid privilege')
+      await onOlder.run(olderRoleLines(catalogue)[versions]!)
+      expect(older.cluster.nodes[0]!.config.access.roles.get('Quorum')!.has('SDN.Use')).toBe(pve === '8.4')
+    },
+  )
 
   test('a privilege that this Proxmox does not know yet is not asked for', async () => {
     access().roles.get('Administrator')!.delete('Sys.AccessNetwork')
@@ -355,14 +367,17 @@ describe('least privilege', () => {
 })
 
 describe('in a terminal', () => {
-  test.each(['en', 'es'] as const)('problems come first and fit on one screen (%s)', async (language) => {
-    const checks = await examine({ act: await tokenWith('PVEAuditor', 1) }, language)
-    const lines = summaryLines(checks, language, 80)
-    expect(lines[0]).toMatch(/^✗ main \/ .*ops@pve!act/)
-    expect(lines[1]).toContain('pveum role add Quorum')
-    expect(lines.at(-1)).toContain('quorum doctor --all')
-    expect(lines.reduce((rows, line) => rows + Math.ceil((line.length || 1) / 80), 0)).toBeLessThanOrEqual(22)
-  })
+  test.each(['es', ...inWholeRun('en')] as const)(
+    'problems come first and fit on one screen (%s)',
+    async (language) => {
+      const checks = await examine({ act: await tokenWith('PVEAuditor', 1) }, language)
+      const lines = summaryLines(checks, language, 80)
+      expect(lines[0]).toMatch(/^✗ main \/ .*ops@pve!act/)
+      expect(lines[1]).toContain('pveum role add Quorum')
+      expect(lines.at(-1)).toContain('quorum doctor --all')
+      expect(lines.reduce((rows, line) => rows + Math.ceil((line.length || 1) / 80), 0)).toBeLessThanOrEqual(22)
+    },
+  )
 
   test('it fails when the nodes answer but no request can be made', async () => {
     expect(findOverallVerdict(await examine({ env: { READ: undefined, ACT: undefined } }))).toBe('fail')
