@@ -54,12 +54,10 @@ class Browser {
   async sees(pattern: RegExp, isWanted = (_id: string) => true): Promise<Listed> {
     const fits = ({ id, author, message }: Listed) =>
       author === 'quorum' && isWanted(id) && pattern.test(visibleText(message))
-    return until(async () => (await this.#list()).findLast(fits), `a card with ${pattern}`, 8000).catch(
-      async (error) => {
-        const texts = (await this.#list()).map(({ message }) => visibleText(message))
-        throw new Error(`${error.message}; the channel says:\n${texts.slice(-4).join('\n---\n')}`)
-      },
-    )
+    return until(async () => (await this.#list()).findLast(fits), `a card with ${pattern}`).catch(async (error) => {
+      const texts = (await this.#list()).map(({ message }) => visibleText(message))
+      throw new Error(`${error.message}; the channel says:\n${texts.slice(-4).join('\n---\n')}`)
+    })
   }
 
   seesOn(card: Listed, pattern: RegExp): Promise<Listed> {
