@@ -14,9 +14,10 @@ afterAll(() => testRedis.close())
 
 test.runIf(isWholeRun)('any changed byte of a file is a fault', () => expectChangedBytesToBeFound(testRedis, 1))
 
-test('thousands of entries move at once, and exactly the recent ones stay', async () => {
-  const { redis, stream, main } = await createTrail(testRedis, { entries: 2050 })
+test('more entries than one read returns move at once, and exactly the recent ones stay', async () => {
+  const entries = isWholeRun ? 2050 : 1050
+  const { redis, stream, main } = await createTrail(testRedis, { entries })
   await move(main)
   expect(await redis.xlen(stream)).toBe(4)
-  expect(await main.trail.verify()).toMatchObject({ entries: 2050, faults: [] })
+  expect(await main.trail.verify()).toMatchObject({ entries, faults: [] })
 })

@@ -96,7 +96,7 @@ test('typed secrets are not in the audit trail', async () => {
 test('only admins can list, export and verify the audit trail in the chat', async () => {
   await bot.say('admin', 'audit list most:50', 'audit')
   const { message } = await bot.card(({ table }) => table !== undefined, 'the list', 'audit')
-  expect(message.table?.rows.map((row) => row[3])).toEqual(
+  expect(message.table?.rows.map((row) => row[0])).toEqual(
     expect.arrayContaining(['requested', 'approved', 'sent to Proxmox', 'job ended']),
   )
   await bot.say('admin', 'audit export json who:web:admin', 'audit')

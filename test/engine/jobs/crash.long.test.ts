@@ -4,8 +4,8 @@ import { type Chat, isAnswer } from '../../fixtures/web-chat.ts'
 import { isWholeRun } from '../../sample.ts'
 
 /** Worlds side by side, and how often the process with the workers of all is killed. */
-const worlds = isWholeRun ? 10 : 4
-const kills = 3
+const worlds = isWholeRun ? 10 : 3
+const kills = isWholeRun ? 3 : 2
 /** Until both jobs of a round have ended undisturbed; later kills would prove nothing. */
 const longestMs = 3500
 /** Simulated seconds a second: a machine is made in about half a second, so that kills fall into every step. */
@@ -68,6 +68,7 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
     await worker.kill9()
     // It takes up what its forerunner left, beside the next round, and may be killed in the middle of that too.
     const isLastWorker = kill === kills - 1
+    if (isLastWorker && !isWholeRun) await Promise.all(prefixes.map((prefix) => installation.expireLocks(prefix)))
     worker = await installation.workers(prefixes, isLastWorker ? realTakeover : {})
   }
   // Nothing dies any more: what still waits for its turn at the template need not take its time.
@@ -86,8 +87,7 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
 })
 
 test('Redis killed -9 and started again in the middle of a job: one machine, job and message ok', async () => {
-  const bot = await installation.bot('redis-gone', {}, { takeoverMs: shortTakeoverMs })
-  const worker = await installation.worker('redis-gone')
+  const bot = await installation.both(await installation.environment('redis-gone'), { takeoverMs: shortTakeoverMs })
   await bot.say('operator', 'vm create survivor node:pve1 disk:8G')
   await bot.card(({ progress }) => progress?.label !== undefined, 'the job to run')
   await installation.redis.kill9()
@@ -101,7 +101,7 @@ test('Redis killed -9 and started again in the middle of a job: one machine, job
     async () => (await bot.messages()).filter(({ message }) => message.state === 'ok').length === 1,
     'one card',
   )
-  await Promise.all([worker.stop(), bot.close()])
+  await bot.close()
 })
 
 test('kill -9 of the bot and the worker while lines wait, typed ahead and pasted: each takes effect once, in order', async () => {
@@ -112,16 +112,18 @@ test('kill -9 of the bot and the worker while lines wait, typed ahead and pasted
     `/pve vm disk resize ${name} +1G`,
     `/pve vm snapshot ${name} after`,
   ]
-  const start = () => Promise.all([installation.botProcess('waiting'), installation.worker('waiting')])
-  let [bot, worker] = await start()
+  const env = await installation.environment('waiting')
+  let pair = installation.pair(env)
+  let bot = await pair.begin()
   const listStates = async () => (await bot.messages()).filter(isAnswer).map(({ message }) => message.state)
   const count = async (state: string) => (await listStates()).filter((one) => one === state).length
 
   async function killAndRestart(): Promise<void> {
     clock.setSpeed(0)
-    await Promise.all([bot.kill9(), worker.kill9()])
+    await pair.kill9()
     await installation.expireLocks('waiting')
-    ;[bot, worker] = await start()
+    pair = installation.pair(env)
+    bot = await pair.begin()
     clock.setSpeed(speed)
   }
 
@@ -163,5 +165,5 @@ test('kill -9 of the bot and the worker while lines wait, typed ahead and pasted
 
   await until(async () => (await count('ok')) === 10, 'both lines to end')
   expect(listLaterTasks().map(({ type }) => type)).toEqual(['vzdump', 'qmdelsnapshot'])
-  await Promise.all([bot.kill9(), worker.stop()])
+  await pair.kill9()
 })

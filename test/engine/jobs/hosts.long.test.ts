@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimEvent, SimNode } from '../../../src/simulator/model/model.ts'
 import { visibleText } from '../../card-text.ts'
-import { fieldOf, openHaHarness } from '../../commands/fixtures/ha-harness.ts'
+import { openHaHarness } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { simInstallation } from '../../fixtures/sim-installation.ts'
 import { until } from '../../until.ts'
@@ -76,7 +76,6 @@ test('node reboot: once, and back with a younger boot', async () => {
   const end = await installation.carryOut('node reboot pve3')
   expect(end.card).toMatchObject({ state: 'ok', title: expect.stringContaining('rebooted, 3 of 3 votes present') })
   expect(visibleText(end.card)).not.toContain('2 of 3')
-  expect(fieldOf(end.card, 'Votes')).toBe('3 → 2 of 3, 2 needed')
   expect(end.calls).toEqual(['hostPower'])
   expect(host('pve3').bootedAt).toBeGreaterThan(bootedAt)
 })

@@ -4,6 +4,7 @@ import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-p
 import { visibleText } from '../../card-text.ts'
 import { Channel, fieldOf, tasksOf } from '../../cluster/guests/installation.ts'
 import { DrillWorld } from '../../features/drills/world.ts'
+import { isWholeRun } from '../../sample.ts'
 import { until } from '../../until.ts'
 
 let world: DrillWorld
@@ -94,7 +95,7 @@ test('a VM in the middle of its reboot has not crashed', async () => {
   expect(down).toMatch(/while a job works on them.*db.*requested by admin/)
 })
 
-test('a drill is named while its node and guests are down', async () => {
+test.runIf(isWholeRun)('a drill is named while its node and guests are down', async () => {
   const drill = await runUntil('drill run pve1 accept:db', () => !isRunning(107))
   const down = await read('down')
   await world.advanceUntil(() => world.node('pve1').power === 'off', 'the shutdown')
@@ -131,12 +132,12 @@ test('the shutdown of a node is named while it is off', async () => {
   expect(await read('down')).not.toContain('pve3')
 })
 
-test('the reboot of a node is named for the guest that stays off', async () => {
+test.runIf(isWholeRun)('the reboot of a node is named for the guest that stays off', async () => {
   await type('node reboot pve1')
   for (const line of ['down', 'why db']) expect(await read(line)).toMatch(/Reboot node pve1”, requested by admin/)
 })
 
-test('a deleted guest has its job, and the code of an unknown one', async () => {
+test.runIf(isWholeRun)('a deleted guest has its job, and the code of an unknown one', async () => {
   await type('vm delete db')
   expect((await type('why db')).error).toMatchObject({
     code: 'unknown-guest',
@@ -160,16 +161,19 @@ async function powerOnByHand() {
   await sim().clock.sleep(60)
 }
 
-test('a guest that the shutdown of the cluster has stopped is missed once the nodes are back', async () => {
-  await powerOnByHand()
-  await type('vm start Win11')
-  // HA then lists the guest as `started` throughout, just as after a `vm stop`.
-  await type('ha disarm mode:ignore')
-  expect((await type('cluster shutdown')).error).toBeUndefined()
-  await world.advanceUntil(() => sim().nodes.every(({ power }) => power === 'off'), 'the shutdown')
+test.runIf(isWholeRun)(
+  'a guest that the shutdown of the cluster has stopped is missed once the nodes are back',
+  async () => {
+    await powerOnByHand()
+    await type('vm start Win11')
+    // HA then lists the guest as `started` throughout, just as after a `vm stop`.
+    await type('ha disarm mode:ignore')
+    expect((await type('cluster shutdown')).error).toBeUndefined()
+    await world.advanceUntil(() => sim().nodes.every(({ power }) => power === 'off'), 'the shutdown')
 
-  await powerOnByHand()
+    await powerOnByHand()
 
-  for (const line of ['status', 'down'])
-    expect(fieldOf(await type(line), 'Stopped, but should be running')).toContain('Win11')
-})
+    for (const line of ['status', 'down'])
+      expect(fieldOf(await type(line), 'Stopped, but should be running')).toContain('Win11')
+  },
+)

@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
+import { visibleText } from '../../card-text.ts'
 import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 
@@ -10,8 +11,8 @@ import type { Chat } from '../../fixtures/web-chat.ts'
  * stories run one after the other, since their simulators and bots share this process: started together, they starve
  * each other on a busy machine.
  */
-async function openInstallation(settings = {}) {
-  const installation = await TestInstallation.start()
+async function openInstallation({ settings = {}, speed = 1 } = {}) {
+  const installation = await TestInstallation.start({ speed })
   onTestFinished(() => installation.close())
   return { installation, bot: await installation.bot('q', settings) }
 }
@@ -70,7 +71,7 @@ describe('worker processes', () => {
 
   test('a click on Cancel reaches the process that runs the job: the Proxmox task is stopped, the rest is listed', async () => {
     const { installation, bot } = await openInstallation()
-    const worker = await installation.worker('q', {}, [], realTakeover)
+    const worker = await installation.localWorker('q')
     const card = await cloneHalfway(installation, bot, 'dropped.test')
     expect(await bot.click('operator', card.id, 'cancel')).toBe(202)
     await until(
@@ -86,17 +87,17 @@ describe('worker processes', () => {
     expect(endsOf(installation, 'qmclone')).toEqual([expect.stringContaining('interrupted by signal')])
     const machines = await guests(installation, 'dropped.test')
     expect(left).toBe(machines.length === 0 ? 'nothing' : `machine ${machines[0]!.vmid} (dropped.test) on pve1`)
-    await worker.stop()
+    await worker.close()
     await bot.close()
   })
 
   test('a job that failed for want of space runs again by its button, on the same card, once there is space', async () => {
-    const { installation, bot } = await openInstallation()
+    const { installation, bot } = await openInstallation({ speed: 20 })
     await bot.say('operator', 'vm create roomy node:pve1 disk:Storage:8G vmid:203')
     const { id } = await bot.card(({ state }) => state === 'queued', 'the order', 'general', 20_000)
     const array = installation.sim.cluster.shared.get('lvm:vg_array')!
     array.baseUsed = array.total
-    const worker = await installation.worker('q', {}, [], realTakeover)
+    const worker = await installation.localWorker('q')
     const failed = await bot.card(({ state }) => state === 'failed', 'the failure', 'general', 20_000)
     expect(failed).toMatchObject({ id, message: { error: { code: 'too-little-space' } } })
     array.baseUsed = 0
@@ -105,40 +106,39 @@ describe('worker processes', () => {
     expect(ok.id).toBe(id)
     expect(ok.message.job).toBe(`${failed.message.job}-r1`)
     expect(await guests(installation, 'roomy')).toHaveLength(1)
-    await worker.stop()
+    await worker.close()
     await bot.close()
   })
 
   test('two nodes are shut down at once: the second job sees that quorum would be lost now, and asks again', async () => {
     const settings = { roles: [{ role: 'admin', who: ['web:admin', 'web:colleague'] }] }
     const people = ['admin', 'colleague']
-    const { installation, bot } = await openInstallation(settings)
-    installation.sim.cluster.clock.setSpeed(20)
+    const { installation, bot } = await openInstallation({ settings, speed: 20 })
     const questions = []
     for (const [i, node] of ['pve2', 'pve3'].entries()) {
       await bot.say(people[i]!, `node shutdown ${node}`)
       const isAsked = ({ title, actions }: Message) => title.includes(node) && actions?.[0]?.id === 'confirm'
       questions.push(await bot.card(isAsked, `the question about ${node}`, 'general', 20_000))
     }
-    expect(questions.map(({ message }) => message.fields?.[0]?.value)).toEqual(Array(2).fill('3 → 2 of 3, 2 needed'))
+    for (const { message } of questions) expect(visibleText(message)).toMatch(/one more failure/i)
     for (const [i, { id }] of questions.entries()) await bot.click(people[i]!, id, 'confirm')
-    const worker = await installation.worker('q', settings, [], realTakeover)
+    const worker = await installation.localWorker('q', settings)
     const again = await bot.card(
       ({ text }) => text?.includes('The plan has changed') === true,
       'a new question',
       'general',
       40_000,
     )
-    expect(again.message.fields?.[0]?.value).toBe('2 → 1 of 3, 2 needed')
+    expect(visibleText(again.message)).toMatch(/1 of 3/)
     expect(installation.sim.cluster.nodes.filter(({ power }) => power === 'on')).toHaveLength(2)
-    await worker.stop()
+    await worker.close()
     await bot.close()
   })
 
   test('an approval counts no more when the approver has lost the role before the job runs', async () => {
-    const { installation, bot } = await openInstallation()
+    const { installation, bot } = await openInstallation({ speed: 20 })
     // The worker has been told of the new configuration already.
-    const worker = await installation.worker('q', { roles: [{ role: 'operator', who: ['web:operator'] }] })
+    const worker = await installation.localWorker('q', { roles: [{ role: 'operator', who: ['web:operator'] }] })
     await bot.say('operator', 'vm create doomed node:pve1 disk:1G')
     await bot.card(({ state }) => state === 'ok', 'the machine', 'general', 20_000)
     await bot.say('operator', 'vm delete doomed')
@@ -149,7 +149,7 @@ describe('worker processes', () => {
     const failed = await bot.card(({ state }) => state === 'failed', 'the refusal', 'general', 20_000)
     expect(failed).toMatchObject({ id: asked.id, message: { error: { code: 'not-allowed' } } })
     expect(await guests(installation, 'doomed')).toHaveLength(1)
-    await worker.stop()
+    await worker.close()
     await bot.close()
   })
 })

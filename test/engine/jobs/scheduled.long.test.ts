@@ -101,7 +101,7 @@ test('a scheduled job survives a restart, a backup and a restore on a new machin
   await early.say('admin', 'job list', 'list')
   const list = await early.card(({ table }) => table !== undefined, 'the list', 'list')
   expect(list.message.title).toContain('1 scheduled')
-  expect(list.message.table?.rows[0]?.[2]).toContain('scheduled for')
+  expect(list.message.table?.rows[0]?.[1]).toContain('scheduled for')
   expect(countTasks('qmreboot', 701)).toBe(0)
 
   const chat = await restart(machine, { afterMs: 40 * 24 * hourMs })

@@ -3,8 +3,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
-import { takeover } from '../../../src/engine/store/queues.ts'
 import { currentSendCheck } from '../../../src/proxmox/http/send-check.ts'
+import { shortTakeoverMs } from '../../fixtures/test-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { newToyState, toyCommands } from '../../fixtures/toy-commands.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
@@ -17,7 +17,7 @@ test('a change that first reads for longer than the lock of its job is made in t
   const events: string[] = []
   const send = async () => {
     events.push('read')
-    await delay(takeover.lockDuration + 1000)
+    await delay(shortTakeoverMs + 1000)
     currentSendCheck()!()
     events.push('write')
   }
@@ -35,7 +35,7 @@ test('a change that first reads for longer than the lock of its job is made in t
   const commands = toyCommands(startGuestWorker(), newToyState())
   const installation = toyInstallation(testRedis, { workers: { toy }, commands })
   const id = await installation.order({ worker: 'toy', payload: {}, title: 'Set', id: 'j-1', card: 'c-1' })
-  installation.worker()
+  installation.worker({ ports: { takeoverMs: shortTakeoverMs } })
   await installation.ended(id)
 
   expect(events).toEqual(['read', 'write'])

@@ -8,6 +8,7 @@ import { readBackupFile } from '../../../src/engine/store/backup-file.ts'
 import { type PrivateRedis, startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { isWholeRun } from '../../sample.ts'
 
 const { requireCondaProgram } = await import(resolve('src/tooling/conda.mjs'))
 const redis8: string = requireCondaProgram('redis8')
@@ -88,19 +89,25 @@ test('a folder that was used with Redis 8 goes on with Valkey, and then with Red
 
 const releaseFiles = (await readdir(releasesFolder)).filter((name) => /^(format-\d|v.*-office)\.jsonl\.gz$/.test(name))
 
-test.each(releaseFiles)('the data of %s in a snapshot opens with Valkey after one start with Redis 8', async (file) => {
-  const dir = await makeDataFolder()
-  const expected = await withServer(dir, redis8, async (redis) => {
-    await fillAsRelease(redis, file)
-    await writeSnapshotBase(redis)
-    await redis.set(`${prefix}:after-the-snapshot`, 'kept')
-    return readData(redis)
-  })
-  expect(Object.keys(expected).length).toBeGreaterThan(10)
+// The server doesn't look into the values, so one release stands for all.
+const snapshotFiles = isWholeRun ? releaseFiles : ['v0.5.0-office.jsonl.gz']
 
-  await withServer(dir, redis8, async () => {})
-  expect(await withServer(dir, valkey, readData)).toEqual(expected)
-})
+test.each(snapshotFiles)(
+  'the data of %s in a snapshot opens with Valkey after one start with Redis 8',
+  async (file) => {
+    const dir = await makeDataFolder()
+    const expected = await withServer(dir, redis8, async (redis) => {
+      await fillAsRelease(redis, file)
+      await writeSnapshotBase(redis)
+      await redis.set(`${prefix}:after-the-snapshot`, 'kept')
+      return readData(redis)
+    })
+    expect(Object.keys(expected).length).toBeGreaterThan(10)
+
+    await withServer(dir, redis8, async () => {})
+    expect(await withServer(dir, valkey, readData)).toEqual(expected)
+  },
+)
 
 // The server writes an empty snapshot at its first start, and the next one only when the file has reached 64 MB.
 test("an earlier release's folder with its first snapshot opens with Valkey at once", async () => {

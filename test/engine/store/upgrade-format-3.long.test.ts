@@ -46,8 +46,8 @@ describe('after an upgrade from format 3', () => {
 
   test('a snoozed finding stays hidden, and the brief keeps its time', async () => {
     const findings = await quorum.ask('health backups')
-    expect(findings).toContain('VM 101 (db1) has no backup')
-    expect(findings).not.toContain('VM 102 (web1) has no backup')
+    expect(findings).toContain('ha1 and db1 have no backup')
+    expect(findings).not.toContain('web1')
     expect(findings).toContain('Snoozed')
 
     const [, set] = await quorum.chat.messages('brief')
@@ -175,7 +175,9 @@ describe('after an upgrade from da049b8a', () => {
 
   test('a student has their grades and their cluster', async () => {
     const recorded = await quorum.chat.card(({ table }) => table !== undefined, 'the earlier grades', 'grades')
-    expect(JSON.parse(await quorum.ask('class grades')).table.rows).toEqual(recorded.message.table!.rows)
+    // That release didn't mark a failing grade.
+    const grades = (await quorum.ask('class grades')).replaceAll('✗', '')
+    expect(JSON.parse(grades).table.rows).toEqual(recorded.message.table!.rows)
 
     const { table } = await askAsStudent(quorum, 'vm list')
     expect(table?.rows.filter((row) => row.includes('running'))).toHaveLength(3)

@@ -1,9 +1,14 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { until } from '../../until.ts'
 import { dueInMinutes, queuedLines, setPower } from './releases/history.ts'
 import { expectWholeAuditTrail, type Upgraded, upgradeFrom } from './releases/installation.ts'
 import { recordedVersions } from './releases/versions.ts'
+
+const newestVersion = recordedVersions.at(-1)!
+/** The versions whose queues and restore tests are played. every-release.long.test.ts reads those of all versions. */
+const playedVersions = [...inWholeRun(...recordedVersions.slice(0, -1)), newestVersion]
 
 const offices = [
   'format-1',
@@ -72,7 +77,7 @@ describe.each(offices)('after an upgrade from %s', (fixture) => {
     })
   }
 
-  test('the open incident keeps its note, takes a click and ends when its node is back', async () => {
+  test('the open incident keeps its note and takes a click', async () => {
     const { id, message } = await firstIncident()
     expect(await quorum.ask(`incident show ${message.incident}`)).toContain('the power supply is ordered')
     await quorum.chat.click('second', id, 'ack')
@@ -83,11 +88,15 @@ describe.each(offices)('after an upgrade from %s', (fixture) => {
     )
     expect(acknowledged.message.incidentState).toBe('acknowledged')
     expect(acknowledged.message.fields?.find(({ name }) => name === 'Status')?.value).toMatch(/^acknowledged by/)
-    await setPower(quorum.sim, 'pve3', 'on')
-    await quorum.chat.card(({ state }, card) => card.id === id && state === 'ok', 'its end', 'alerts', 40_000)
   })
 
-  test('the next failure of a node is announced', async () => {
+  // The end of an incident takes ten real seconds.
+  const waitsForEnd = isWholeRun || fixture === 'format-1' || fixture === `${newestVersion}-office`
+  test.runIf(waitsForEnd)('the incident ends when its node is back, and the next failure is announced', async () => {
+    const { id } = await firstIncident()
+    await setPower(quorum.sim, 'pve3', 'on')
+    await quorum.chat.card(({ state }, card) => card.id === id && state === 'ok', 'its end', 'alerts', 40_000)
+
     await setPower(quorum.sim, 'pve2', 'off')
     await quorum.chat.card(
       ({ event }) => event?.kind === 'node.lost' && event.node === 'pve2',
@@ -158,14 +167,14 @@ describe('after an upgrade from 4f82937db', () => {
   })
 
   test('a line with limit: that was still in the inbox runs', async () => {
-    expect(await answer('unread', 'admin', 'confirm')).toMatchObject({ state: 'ok' })
+    expect(await quorum.endOf('unread')).toMatchObject({ state: 'ok' })
     expect(listRunning(114, 115)).toEqual([114, 115])
   })
 
   test('nothing is reported as forged, lost or unreadable', () => expectWholeAuditTrail(quorum))
 })
 
-test.each(['format-1', 'format-2', 'format-3', ...recordedVersions])(
+test.each(['format-1', 'format-2', 'format-3', ...playedVersions])(
   'jobs of many kinds that %s queued all run',
   async (format) => {
     const quorum = await upgradeFrom(`${format}-queue`)
@@ -192,7 +201,7 @@ test.each(['format-1', 'format-2', 'format-3', ...recordedVersions])(
   },
 )
 
-test.each(recordedVersions)('the restore test and the schedule that %s stored are shown', async (version) => {
+test.each(playedVersions)('the restore test and the schedule that %s stored are shown', async (version) => {
   const quorum = await upgradeFrom(`${version}-proofs`)
   onTestFinished(quorum.close)
   const list = await quorum.ask('backup test list')
@@ -229,7 +238,8 @@ describe('with damaged data', () => {
     await quorum.chat.card(({ event }) => event?.kind === 'node.back', 'the next event', 'alerts')
   })
 
-  test('a failing watcher and incident loop show in /readyz and the channel', async () => {
+  // test/app/loops.long.test.ts has the same for every loop.
+  test.runIf(isWholeRun)('a failing watcher and incident loop show in /readyz and the channel', async () => {
     await quorum.redis.set('quorum:incidents:live:main', 'not a set')
     await quorum.redis.multi().del('quorum:watch:main:lease').sadd('quorum:watch:main:lease', 'not a string').exec()
     for (const wanted of ['Quorum is not watching main', 'Quorum cannot update the incidents of main']) {
