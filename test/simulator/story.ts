@@ -23,7 +23,7 @@ export const isUpid = (data: unknown) => typeof data === 'string' && data.starts
 
 /** Matches log lines that are specific to the machines on which we recorded. */
 const MACHINE_SPECIFIC_LINE =
-  /System is booting up|^\S+ \SiB in \d+s$|checking\/canceling old backup job failed|^INFO: filesystem type on dumpdir|metadata update is NOT backed up/
+  /System is booting up|^\S+ \SiB in \d+s$|checking\/canceling old backup job failed|^INFO: filesystem type on dumpdir|metadata update is NOT backed up|bootsplash\.jpg|\/chattr \+i /
 
 /** Removes what varies between runs from a task log: progress lines, times, speeds, sizes, IDs and repeated lines. */
 const normalizeLog = (lines: string[]) =>
@@ -77,6 +77,11 @@ export interface ReplayScript {
   overrides?: Record<string, () => Override | Promise<Override>>
   /** Matches the names of recordings that were made while their task was still running. */
   isRunning?: RegExp
+  /**
+   * The tasks that failed only because of the recording machine, by the name of the call that started them, each with
+   * the number of log lines before the failure. We compare those lines, and the task's status without its result.
+   */
+  linesBeforeFailure?: Record<string, number>
 }
 
 /** Runs the unrecorded events that are due, replays the recording, and returns the differences. */
@@ -105,15 +110,17 @@ export async function compareTask(
   player: Player,
   recording: Recording,
   { upid, part }: { upid: string; part: string | undefined },
-  { isRunning }: Pick<ReplayScript, 'isRunning'>,
+  { isRunning, linesBeforeFailure }: Pick<ReplayScript, 'isRunning' | 'linesBeforeFailure'>,
 ): Promise<string[]> {
   if (!player.ourNames.has(upid)) return [`its task was never started: ${upid}`]
   if (!isRunning?.test(recording.name)) await player.untilTaskEnds(upid)
   // Decode the path, because the recordings escape the `!` in a UPID and our UPIDs don't.
   const decoded = { ...recording, path: decodeURIComponent(recording.path) }
-  if (part !== 'log') return player.play(decoded)
+  const lineCount = linesBeforeFailure?.[recording.name.replace(TASK_RECORDING_NAME, '')]
+  if (part !== 'log') return player.play(decoded, { rules: { ignore: lineCount === undefined ? [] : ['exitstatus'] } })
   const answer = await player.send(decoded)
-  const [expected, actual] = [linesOf(player.translated(recording).body), linesOf(answer.body)]
+  const expected = linesOf(player.translated(recording).body).slice(0, lineCount)
+  const actual = linesOf(answer.body).slice(0, lineCount)
   const isSame = JSON.stringify(expected) === JSON.stringify(actual)
   return [
     // Check only the status line and content type here, by giving the recording the actual body.

@@ -23,31 +23,30 @@ const started = new Map(
 )
 const recordings = all.filter((one) => isOurs(one) || started.has(taskOf(one)?.upid ?? ''))
 
-/** Recordings that the simulator must not repeat, each with its reason. */
+/** Tasks that failed because of the recording machine, with the number of log lines that came before. */
+const LINES_BEFORE_FAILURE = {
+  // Its QEMU locked the images, which Proxmox's own build does not.
+  'locked.POST.101.clone': 2,
+  'guest.POST.move_disk': 2,
+  // Its QEMU had no commands for savevm or backups, and its qemu-img no zeroinit driver.
+  'locked.POST.101.snapshot': 0,
+  'guest.POST.snapshot': 0,
+  'vzdump.errors': 6,
+  'clone.full-target': 4,
+  // It had no wget, sendmail or EFI firmware.
+  'storage.download-url-refused': 1,
+  'aplinfo.download-no-network': 1,
+  vzdump: 0,
+  'task.warnings2': 0,
+}
+
+/** Recordings that show only the recording machine, each with its reason. They are neither played nor tests. */
 const NOT_REPEATED: Record<string, string> = {
-  'locked.POST.101.clone.task-status-end': 'the recording QEMU locked its images; Proxmox’s own build does not',
-  'locked.POST.101.clone.task-log': 'the same',
-  'guest.POST.move_disk.task-status-end': 'the same',
-  'guest.POST.move_disk.task-log': 'the same',
-  'locked.POST.101.snapshot.task-status-end': 'the recording QEMU had no savevm commands',
-  'locked.POST.101.snapshot.task-log': 'the same',
-  'guest.POST.snapshot.task-status-end': 'the same',
+  'snap.list-broken': 'the remains of a failed savevm: a snapshot in the state "prepare"',
+  'locked.POST.101.snapshot.task-log': 'before the failure it has only a note on freezing, which is not simulated',
   'guest.POST.snapshot.task-log': 'the same',
-  'snap.list-broken': 'the remains of that failure: a snapshot in the state "prepare"',
-  'clone.full-target.task-status-end': 'the recording qemu-img had no zeroinit driver',
-  'clone.full-target.task-log': 'the same',
-  'template.make.task-log': 'the line complains of a missing chattr',
-  'storage.download-url-refused.task-status-end': 'the recording machine had no wget',
-  'storage.download-url-refused.task-log': 'the same',
-  'aplinfo.download-no-network.task-status-end': 'the same',
-  'aplinfo.download-no-network.task-log': 'the same',
-  'vzdump.task-status-end': 'the recording machine had no sendmail',
-  'vzdump.task-log': 'the same',
-  'vzdump.errors.task-log': 'the recording QEMU had no backup commands',
-  'task.warnings2.task-status-end': 'the recording machine had no EFI firmware',
+  'vzdump.task-log': 'its only line is the failure',
   'task.warnings2.task-log': 'the same',
-  'task.killed-worker': 'its worker was killed from outside; replayed with the tasks',
-  'standalone.qemu-start.task-log': 'the recording machine had no boot picture for QEMU',
 }
 
 /** Values that every guest or machine has of its own. */
@@ -239,6 +238,8 @@ const BEFORE: ReplayScript['before'] = {
     manage(101, 'ignored', 'started')
     manage(110, 'stopped', 'stopped')
   },
+  // Its shutdown never happened, because the task's worker was killed from outside.
+  '0803': () => call('POST', '/nodes/pve1/qemu/100/status/start').then(() => {}),
   '0812': async () => {
     node('pve1').config.ha.resources.clear()
     await call('POST', '/nodes/pve2/qemu/101/status/start')
@@ -275,6 +276,7 @@ const SCRIPT: ReplayScript = {
   before: BEFORE,
   overrides: OVERRIDES,
   rules: { volatile: VOLATILE },
+  linesBeforeFailure: LINES_BEFORE_FAILURE,
   isRunning: /running|task\.stop$|noquorum.delete/,
   meanwhile: [
     ['0465', '0475'],
@@ -285,16 +287,16 @@ const SCRIPT: ReplayScript = {
 }
 
 describe('guests and storages answer as recorded', () => {
-  for (const recording of recordings) {
-    const reason = NOT_REPEATED[recording.name]
-    test(`${recording.seq} ${recording.name}${reason === undefined ? '' : ' (played, not compared)'}`, async () => {
+  for (const recording of recordings.filter(({ name }) => !(name in NOT_REPEATED))) {
+    test(`${recording.seq} ${recording.name}`, async () => {
       const differences = await playNext(player, recording, SCRIPT)
-      if (reason === undefined && differences.length > 0) expect.fail(differences.join('\n'))
+      if (differences.length > 0) expect.fail(differences.join('\n'))
     })
   }
 })
 
 test('nothing is excused that is not recorded', () => {
   const names = new Set(recordings.map(({ name }) => name))
-  expect(Object.keys(NOT_REPEATED).filter((name) => !names.has(name))).toEqual([])
+  const excused = [...Object.keys(NOT_REPEATED), ...Object.keys(LINES_BEFORE_FAILURE).map((name) => `${name}.task-log`)]
+  expect(excused.filter((name) => !names.has(name))).toEqual([])
 })
