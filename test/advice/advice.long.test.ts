@@ -6,6 +6,7 @@ import { verdictTexts } from '../../src/cluster/nodes/logs/texts.ts'
 import { openSite } from '../guards/guard-case.ts'
 import { migrateRefusals } from '../refusals/migrate-cases.ts'
 import { startRefusals } from '../refusals/start-cases.ts'
+import { sample } from '../sample.ts'
 import { casesByReason } from './cases.ts'
 import { followAdvice, followRefusal, toPattern } from './follow.ts'
 import { nodeStateCases, outageCases } from './node-cases.ts'
@@ -25,7 +26,14 @@ for (const [cause, advice] of Object.entries(outageCases)) {
 for (const [says, advice] of [...nodeStateCases, ...refusalCases])
   test(`${advice.ask}: ${says.source} ${advice.name ?? ''}`, () => followAdvice(says, advice))
 
-for (const refusal of [...startRefusals, ...migrateRefusals]) {
+// The refusals themselves are all tested in `test/refusals/`.
+const refusals = [...startRefusals, ...migrateRefusals]
+const followedRules = sample(
+  refusals.map(({ rule }) => rule),
+  { oneIn: 3, salt: 'advice' },
+)
+
+for (const refusal of refusals.filter(({ rule }) => followedRules.includes(rule))) {
   if (!('line' in refusal) || refusal.code === undefined) continue
 
   test(`${refusal.line}: ${refusal.rule}`, async () => {

@@ -32,7 +32,10 @@ test('a drill on a pair passes without losing writes', async () => {
     clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, poll: '250ms' }],
     channels: [{ cluster: 'main', post: ['web:general'] }],
   }
-  const [chat] = await Promise.all([installation.bot('pair', config), installation.localWorker('pair', config)])
+  const [chat] = await Promise.all([
+    installation.bot('pair', config),
+    installation.localWorker('pair', config, { tempo: 4 }),
+  ])
 
   const cardId = await chat.ask('operator', 'drill run pve1')
   const waitForButton = (button: string) =>

@@ -9,6 +9,7 @@ import { addCeph, addCephGuests } from '../../../src/simulator/ceph-scenario.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { ProofInstallation } from '../../proof/proof-installation.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 
 let proof: ProofInstallation
 afterEach(async () => {
@@ -54,6 +55,8 @@ function atStep(name: string, disturb: () => void) {
 test('a monitor without quorum stops the setup before any disk is touched, and the same line continues it', async () => {
   const sim = await open(1)
   const line = 'ceph setup vms disks:sdb wipe:yes'
+  // Let the job install Ceph on pve1 only, because each installation ends with a wait of four real seconds.
+  for (const one of sim.nodes.slice(1)) installCeph(one, 'tentacle')
   node(1).hardware.disks[1]!.used = 'partitions'
   setMonitorBlocked(sim, node(2), true)
   expect(await run(line)).toMatchObject({ state: 'failed', error: { code: 'ceph-monitor-outside' } })
@@ -114,9 +117,8 @@ const removal = ['POST pve1/osd/0/out', 'POST pve1/stop', 'DELETE pve1/osd/0']
 
 test.each([
   { osdCount: 6, disk: 'working' },
-  { osdCount: 6, disk: 'dead' },
-  { osdCount: 3, disk: 'working' },
   { osdCount: 3, disk: 'dead' },
+  ...inWholeRun({ osdCount: 6, disk: 'dead' }, { osdCount: 3, disk: 'working' }),
 ])(
   'of $osdCount OSDs, one with a $disk disk is replaced by the next disk that is inserted',
   async ({ osdCount, disk }) => {
@@ -164,13 +166,17 @@ test('an OSD in a custom bucket is destroyed by a pasted line, and the new one g
   expect(calls()).toEqual(['POST pve1/osd', 'POST pve1/osd/0/out', 'POST pve1/stop'])
 })
 
-test('a setup that fails before Ceph is initialized names the nodes on which it is installed', async () => {
-  const sim = await open(1)
-  atStep('install', () => cutPower(sim, node(1)))
-  const end = await run('ceph setup')
-  expect(end.state).toBe('failed')
-  expect(JSON.stringify(end)).toMatch(/Ceph is installed on pve1\..*unknown whether Ceph is installed on pve2/)
-})
+// Each request to the dead node waits for its real timeout.
+test.runIf(isWholeRun)(
+  'a setup that fails before Ceph is initialized names the nodes on which it is installed',
+  async () => {
+    const sim = await open(1)
+    atStep('install', () => cutPower(sim, node(1)))
+    const end = await run('ceph setup')
+    expect(end.state).toBe('failed')
+    expect(JSON.stringify(end)).toMatch(/Ceph is installed on pve1\..*unknown whether Ceph is installed on pve2/)
+  },
+)
 
 test('when a second disk fails just before the OSD is destroyed, the OSD is put back into service', async () => {
   const { sim } = await openCeph(1)

@@ -15,6 +15,7 @@ import { visibleText } from '../../card-text.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
 import { ownAddresses } from '../../fixtures/test-installation.ts'
 import { ProofInstallation } from '../../proof/proof-installation.ts'
+import { inWholeRun } from '../../sample.ts'
 
 let proof: ProofInstallation
 afterEach(async () => {
@@ -83,8 +84,10 @@ const story = test.skipIf(ownAddresses() === undefined)
 
 story.each([
   { nodeCount: 3, name: 'pve3', hasMonitor: true, how: 'at its old address' },
-  { nodeCount: 3, name: 'pve1', hasMonitor: true, how: 'at another address' },
-  { nodeCount: 4, name: 'pve4', hasMonitor: false, how: 'at its old address' },
+  ...inWholeRun(
+    { nodeCount: 3, name: 'pve1', hasMonitor: true, how: 'at another address' },
+    { nodeCount: 4, name: 'pve4', hasMonitor: false, how: 'at its old address' },
+  ),
 ])('$name of $nodeCount nodes returns $how with its OSDs and guests', async ({ nodeCount, name, hasMonitor, how }) => {
   const ceph = await openCeph(nodeCount)
   const { config } = node('pve2')

@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { visibleText } from '../../card-text.ts'
 import { done, fieldOf, openHaHarness } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { inWholeRun } from '../../sample.ts'
 import { openUpgradingCluster } from './upgrading-cluster.ts'
 
 /** web runs on pve1, in the group shop. */
@@ -27,7 +28,7 @@ async function readFailback({ proxmox }: CommandHarness): Promise<{ isOn: boolea
   return { isOn: failback, comment }
 }
 
-describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
+describe.each(['8.4', ...inWholeRun('9.2')] as const)('on Proxmox VE %s', (pve) => {
   test('ha groups and ha status name the drain that has disabled failback', async () => {
     const harness = await openWithGroup(pve)
     await done(harness, 'node drain pve1')

@@ -6,6 +6,7 @@ import { nextSteps } from '../../../src/features/drills/next-step/offer-step.ts'
 import { visibleText } from '../../card-text.ts'
 import { done, openHaHarness, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue, strings } from '../../commands/fixtures/harness.ts'
+import { inWholeRun } from '../../sample.ts'
 import { readImpact } from './failing-cluster.ts'
 
 /** Three nodes, with the VMs web (100), db (101) and mail (102) on pve1. */
@@ -91,7 +92,7 @@ describe('a guest that could not fail over', () => {
     expect(visibleText(await harness.say('health ha'))).not.toContain('down')
   })
 
-  describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
+  describe.each(['9.2', ...inWholeRun('8.4')] as const)('on Proxmox VE %s', (pve) => {
     test('gets a second node for its restricted group, and no drill until then', async () => {
       const { harness, run, expectRepair } = await openSite(pve)
       const order = { card: 'c-1', path: 'ha add', values: {}, cluster: 'main', language: 'en' } as Order
@@ -117,7 +118,7 @@ describe('a guest that could not fail over', () => {
   })
 })
 
-describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
+describe.each(['9.2', ...inWholeRun('8.4')] as const)('on Proxmox VE %s', (pve) => {
   test('the result of a group change names each guest once, and says where it runs', async () => {
     const { harness, run } = await openSite(pve)
     await run('ha add web guests:db')

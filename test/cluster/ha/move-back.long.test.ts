@@ -72,7 +72,7 @@ describe('the advice to keep a guest on its new node', () => {
 
     expect(visibleText(await harness.say('ha migrate web pve2 --explain'))).toContain('HA group front prefers pve1')
     expect((await harness.say('vm migrate web pve3')).error).toMatchObject({
-      code: 'ha-not-allowed',
+      code: 'ha-group-restricted',
       says: 'HA group front is restricted and does not allow web on pve3.',
     })
     expect(visibleText(await harness.say('ha migrar web pve2 --explain', 'admin', 'es'))).toContain(

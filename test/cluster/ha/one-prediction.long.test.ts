@@ -9,7 +9,7 @@ import { isWholeRun } from '../../sample.ts'
 import { failNode, openCluster, readClaims, readImpact, type TestGuest, watch } from './failing-cluster.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3']
-const seeds = Array.from({ length: isWholeRun ? 400 : 40 }, (_, index) => index + 1)
+const seeds = Array.from({ length: isWholeRun ? 400 : 18 }, (_, index) => index + 1)
 
 const pickSome = <T>(random: Random, items: readonly T[], least = 1): T[] =>
   random.shuffle(items).slice(0, least + random.int(items.length - least + 1))

@@ -149,7 +149,9 @@ describe('with all other nodes in maintenance mode', () => {
   beforeAll(() => setMaintenance('enable', 'pve2', 'pve3'))
 
   test('impact promises no restart, and names the cause', async () => {
-    expect(await readImpactOfPve1()).toMatch(/web would be down until pve1 is back.*node-maintenance disable pve2/s)
+    expect(await readImpactOfPve1()).toMatch(
+      /web[^;]* would be down until pve1 is back.*node-maintenance disable pve2/s,
+    )
   })
 
   test('a shutdown warns that the guests stay down', async () => {

@@ -20,7 +20,9 @@ describe('a rule that avoids a node', () => {
 
   test('is shown as such', async () => {
     const { harness } = await openWithRule(avoiding)
-    expect((await harness.say('ha rules')).table?.rows).toEqual([['not3', 'never on pve3', 'vm:100']])
+    expect((await harness.say('ha rules')).table?.rows).toEqual([
+      ['not3', 'never on pve3', expect.stringMatching(/^\w+ \(vm:100\)$/)],
+    ])
     expect((await harness.say('ha groups')).table?.rows[0]?.[1]).toBe('all except pve3')
     expect(visibleText(await harness.say('ha status'))).toContain('not3 (never on pve3)')
     expect(visibleText(await harness.say('ha set db group:not3 --explain'))).toContain(
@@ -28,7 +30,9 @@ describe('a rule that avoids a node', () => {
     )
 
     await done(harness, 'ha group set not3 restricted:false')
-    expect((await harness.say('ha rules')).table?.rows).toEqual([['not3', 'avoids pve3', 'vm:100']])
+    expect((await harness.say('ha rules')).table?.rows).toEqual([
+      ['not3', 'avoids pve3', expect.stringMatching(/^\w+ \(vm:100\)$/)],
+    ])
   })
 
   test('keeps its meaning while guests join and leave, and moves none to that node', async () => {

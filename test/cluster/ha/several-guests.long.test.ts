@@ -3,11 +3,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { done, openHaHarness, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { inWholeRun } from '../../sample.ts'
 
 const listMainValues = ({ fields = [] }: Message): string[] =>
   fields.filter(({ weight }) => weight !== 'detail').map(({ value }) => value)
 
-describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
+describe.each(['9.2', ...inWholeRun('8.4')] as const)('on Proxmox VE %s', (pve) => {
   let harness: CommandHarness
   beforeAll(async () => {
     harness = await openHaHarness({ pve })

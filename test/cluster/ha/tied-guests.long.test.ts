@@ -57,7 +57,11 @@ test('a local disk keeps a guest down after a power loss, but a migration copies
   const rowOf = async (line: string) =>
     (await harness.say(line)).table?.rows.find(([guest]) => guest?.includes('vm:302'))?.join()
   expect(await rowOf('impact pve1 kind:power')).toContain('stays down')
-  expect(await rowOf('impact pve1 kind:migrate')).toMatch(/migrates live.*copy its scsi.*node drain pve1 local:true/)
+  expect(await rowOf('impact pve1 kind:migrate')).toContain('migrates live')
+
+  const { fields = [] } = await harness.say('impact pve1 kind:migrate')
+  const reason = fields.find(({ name }) => name.includes('half-replicated'))?.value
+  expect(reason).toMatch(/copy its scsi.*node drain pve1 local:true/)
 })
 
 test('the card of a failed node promises a restart only for the guest that can start elsewhere', async () => {

@@ -51,10 +51,14 @@ test('a blueprint that was met with groups is met with their rules', async () =>
 
 test.each([
   'ha add mail group:calm',
-  'ha remove web',
   'ha group set prod pve1:3,pve3 nofailback:true guests:db',
-  'ha group create fresh pve1 guests:web,db',
-  ...inWholeRun('ha set web group:calm restart:3', 'ha set db group:none', 'ha group delete calm'),
+  ...inWholeRun(
+    'ha remove web',
+    'ha group create fresh pve1 guests:web,db',
+    'ha set web group:calm restart:3',
+    'ha set db group:none',
+    'ha group delete calm',
+  ),
 ])('%s has the same result, before whichever of its requests the groups are migrated', async (line) => {
   const { harness, ha } = await openUpgradingCluster('pve3')
   const job = await plan(harness, line)

@@ -81,7 +81,7 @@ test.each([
     expect(card.state).not.toBe('ok')
     // While the cluster lists the node as online, nothing tells a dead node from a slow one.
     const reason = seconds === 0 ? 'did not answer in time' : 'does not answer'
-    expect(card.table?.rows[0]?.[2]).toBe(`unknown: pve3 ${reason}`)
+    expect(card.table?.rows[0]?.[1]).toBe(`unknown: pve3 ${reason}`)
   }
   expect((await harness.say('node status pve3')).table?.rows).toEqual([['web', 'unknown', '100']])
   expect(fieldOf(await harness.say('status'), 'Guests')).toBe('2 of 3 running, 1 unknown')

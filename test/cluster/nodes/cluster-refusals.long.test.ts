@@ -186,7 +186,7 @@ describe('a join', () => {
   interface Cut {
     joiner: string
     victim: string
-    until?: (look: () => Promise<unknown>) => Promise<undefined>
+    pollUntil?: (look: () => Promise<unknown>) => Promise<undefined>
   }
 
   /** Joins a host and cuts the power of a node as soon as the host is in the cluster's configuration. */
@@ -245,8 +245,8 @@ describe('a join', () => {
   test('the member loses power during the join: the card says that no member has seen the vote', async () => {
     const other = await openSite()
     // One look is enough, since each request to the dead member waits for its timeout.
-    const until = async (look: () => Promise<unknown>) => void (await look())
-    const error = await cutInTheMiddle(other, { joiner: 'pve2', victim: 'pve1', until })
+    const pollUntil = async (look: () => Promise<unknown>) => void (await look())
+    const error = await cutInTheMiddle(other, { joiner: 'pve2', victim: 'pve1', pollUntil })
     await other.harness.close()
     expect(textsOf(error, 'en').code).toBe('join-no-vote')
     expect(textsOf(error, 'es').says).toContain('pve2')
@@ -289,7 +289,7 @@ describe('a node cannot be removed', () => {
         /node recover pve3/,
       ],
       [
-        'leave-ha',
+        'leave-ha-alone',
         {
           haAffinities: async () => ({
             rules: [

@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { openSituation, type SituationName } from '../../proof/situations.ts'
+import { isWholeRun } from '../../sample.ts'
 
 async function open(situation: SituationName) {
   const proof = await openSituation(situation)
@@ -58,7 +59,8 @@ test('a rescue that the node’s return ends names the guest that was moved, wit
   expect(leftOf(card)).not.toContain('101')
 })
 
-test('a join by address names a host that the cluster lists but that has died', async () => {
+// Each request to the dead host waits for its real timeout.
+test.runIf(isWholeRun)('a join by address names a host that the cluster lists but that has died', async () => {
   const { run, cluster } = await open('a first node')
   cluster.listeners.add((event) => {
     const hasJoined = event.kind === 'task' && event.task.type === 'clusterjoin' && event.task.endtime !== undefined

@@ -9,9 +9,14 @@ import { startLocalBot, startLocalWorker } from '../../fixtures/bot-and-worker.t
 import { typeLine } from '../../fixtures/lab-tour.ts'
 import { ownAddresses, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Chat } from '../../fixtures/web-chat.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
+
+const speed = 100
+/** How many times more often than usual the workers poll for what their jobs wait for. */
+const tempo = 10
 
 async function openSite(scenario: 'empty' | 'cluster', pve: '8.4' | '9.2' = '9.2') {
-  const installation = await TestInstallation.start({ scenario, pve, speed: 20, ...ownAddresses() })
+  const installation = await TestInstallation.start({ scenario, pve, speed, ...ownAddresses() })
   onTestFinished(() => installation.close())
   const { sim, folder } = installation
   const tls = { ca: join(folder, 'ca.pem') }
@@ -29,7 +34,10 @@ async function openSite(scenario: 'empty' | 'cluster', pve: '8.4' | '9.2' = '9.2
   }
 
   const bot = await startLocalBot(envOf('bot'), {})
-  const workers = [await startLocalWorker(envOf('worker'), {}), await startLocalWorker(envOf('root'), { root: true })]
+  const workers = [
+    await startLocalWorker(envOf('worker'), { tempo }),
+    await startLocalWorker(envOf('root'), { root: true, tempo }),
+  ]
   onTestFinished(async () => void (await Promise.all([bot, ...workers].map((running) => running.close()))))
 
   const chat = new Chat(bot.web!)
@@ -47,6 +55,8 @@ async function openSite(scenario: 'empty' | 'cluster', pve: '8.4' | '9.2' = '9.2
 }
 
 const withAddresses = test.skipIf(!ownAddresses())
+/** For further stories of a join, each of which waits six real seconds for the old workers of pveproxy. */
+const furtherJoin = test.skipIf(!ownAddresses() || !isWholeRun)
 
 withAddresses('nodes that have just joined report the loss of the only configured one', async () => {
   const { cluster, chat, succeed, untilAllKnow } = await openSite('empty')
@@ -58,7 +68,7 @@ withAddresses('nodes that have just joined report the loss of the only configure
   await chat.card(({ event }) => event?.kind === 'node.lost' && event.node === 'pve1', 'the incident', 'ops')
 })
 
-withAddresses('a join names the storages that the node lacks, with commands that repair that', async () => {
+furtherJoin('a join names the storages that the node lacks, with commands that repair that', async () => {
   const { cluster, succeed } = await openSite('empty')
   const pve2 = cluster.nodes[1]!
   pve2.config.storages.delete('local-lvm')
@@ -85,7 +95,7 @@ withAddresses('a join names the storages that the node lacks, with commands that
   for (const line of lines) await succeed(line)
 })
 
-withAddresses('a join that has yet to make its certificate is not said to have failed', async () => {
+furtherJoin('a join that has yet to make its certificate is not said to have failed', async () => {
   const { cluster, chat, succeed } = await openSite('empty')
   await succeed('cluster create office')
   const pve2 = cluster.nodes[1]!
@@ -101,51 +111,52 @@ withAddresses('a join that has yet to make its certificate is not said to have f
   expect(visibleText(sentence)).not.toContain('ended with an error')
 
   cluster.listeners.delete(holdClock)
-  cluster.clock.setSpeed(20)
+  cluster.clock.setSpeed(speed)
   await joining
 })
 
-withAddresses.for([
-  ['Quorum', '9.2'],
-  ['pvecm', '8.4'],
-] as const)('a drained node that %s has removed is forgotten, on %s', async ([remover, pve]) => {
-  const { cluster, chat, succeed, untilAllKnow } = await openSite('cluster', pve)
-  const [pve1, , pve3] = cluster.nodes
-  const read = async (line: string) => visibleText(await typeLine(chat, line))
-  const readHaConfig = () => JSON.stringify(pve1!.config.ha, (_, value) => (value instanceof Map ? [...value] : value))
-  if (pve === '9.2') await succeed('ha group create spare nodes:pve3,pve2')
-  for (const line of [
-    'vm create web1 node:pve3 start:true',
-    'ha group create web nodes:pve3:2,pve2:1',
-    'ha add web1 group:web',
-    'drill schedule pve3 every month first tuesday 10:00',
-    'node drain pve3',
-    'ha group set web nodes:pve2',
-    'oncall maintenance pve3',
-    'node shutdown pve3',
-  ])
-    await succeed(line)
-  await until(() => !pve3!.member, 'pve3 to be missed')
-  expect(readHaConfig()).toContain('failback off')
+withAddresses.for([['Quorum', '9.2'], ...inWholeRun(['pvecm', '8.4'])] as const)(
+  'a drained node that %s has removed is forgotten, on %s',
+  async ([remover, pve]) => {
+    const { cluster, chat, succeed, untilAllKnow } = await openSite('cluster', pve)
+    const [pve1, , pve3] = cluster.nodes
+    const read = async (line: string) => visibleText(await typeLine(chat, line))
+    const readHaConfig = () =>
+      JSON.stringify(pve1!.config.ha, (_, value) => (value instanceof Map ? [...value] : value))
+    if (pve === '9.2') await succeed('ha group create spare nodes:pve3,pve2')
+    for (const line of [
+      'vm create web1 node:pve3 start:true',
+      'ha group create web nodes:pve3:2,pve2:1',
+      'ha add web1 group:web',
+      'drill schedule pve3 every month first tuesday 10:00',
+      'node drain pve3',
+      'ha group set web nodes:pve2',
+      'oncall maintenance pve3',
+      'node shutdown pve3',
+    ])
+      await succeed(line)
+    await until(() => !pve3!.member, 'pve3 to be missed')
+    expect(readHaConfig()).toContain('failback off')
 
-  if (remover === 'Quorum') await succeed('cluster remove pve3 unplugged:yes')
-  else removeMember(cluster, pve1!, 'pve3')
-  await untilAllKnow(2)
-  await until(() => readHaConfig().includes('"gone"'), 'HA to notice')
+    if (remover === 'Quorum') await succeed('cluster remove pve3 unplugged:yes')
+    else removeMember(cluster, pve1!, 'pve3')
+    await untilAllKnow(2)
+    await until(() => readHaConfig().includes('"gone"'), 'HA to notice')
 
-  for (const line of [
-    'ha status',
-    'health',
-    'status',
-    'down',
-    'ha failback',
-    'ha groups',
-    'drill plan pve2',
-    'drill overdue',
-    'oncall maintenance',
-  ])
-    expect.soft(await read(line), line).not.toContain('pve3')
-  expect((await typeLine(chat, 'drill skip')).error?.code).toContain('no-schedule')
-  if (remover === 'pvecm') await succeed('node undrain pve3')
-  expect(readHaConfig()).not.toContain('failback off')
-})
+    for (const line of [
+      'ha status',
+      'health',
+      'status',
+      'down',
+      'ha failback',
+      'ha groups',
+      'drill plan pve2',
+      'drill overdue',
+      'oncall maintenance',
+    ])
+      expect.soft(await read(line), line).not.toContain('pve3')
+    expect((await typeLine(chat, 'drill skip')).error?.code).toContain('no-schedule')
+    if (remover === 'pvecm') await succeed('node undrain pve3')
+    expect(readHaConfig()).not.toContain('failback off')
+  },
+)

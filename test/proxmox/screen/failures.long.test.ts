@@ -148,13 +148,23 @@ test('a key whose answer is lost is not sent again', async () => {
 })
 
 test.each([
-  ['a proxy drops the header Upgrade', answerWith('200 OK'), 'the WebSocket to the console never opened'],
-  ['the open console is closed', async ({ accept }: Upgrade) => (await accept()).close(), 'The VM may have stopped'],
-])('the advice fits when %s', async (_, serve, says) => {
+  [
+    'a proxy drops the header Upgrade',
+    answerWith('200 OK'),
+    'the WebSocket to the console never opened',
+    'no-websocket',
+  ],
+  [
+    'the open console is closed',
+    async ({ accept }: Upgrade) => (await accept()).close(),
+    'The VM may have stopped',
+    'screen-closed',
+  ],
+])('the advice fits when %s', async (_, serve, says, code) => {
   const { pve } = await startConsole<unknown>(serve)
   const error = explainConsoleError(await failureOf(pve.guestScreen(guest)), pve, guest)!
   expect(toMessageError(en, screenErrors.en, error)).toMatchObject({
-    code: 'screen-closed',
+    code,
     says: expect.stringContaining(says),
   })
 })

@@ -1,5 +1,5 @@
 /**
- * Summarizes a failure prediction for chat users: short clauses for the title, as in "db1 would stay down", and then
+ * Summarizes a failure prediction: short clauses for the title, as in "db1 would stay down", and then
  * one entry per reason.
  *
  * Guests that have the same outcome for the same reason are listed together. For a recovery without any caveat we only
