@@ -25,8 +25,6 @@ export interface Message {
   progress?: Progress
   /** The last lines of a Proxmox task log, oldest first. */
   log?: string[]
-  /** Hides `log` in the chat, because the card has a button that shows it. */
-  isLogForPrograms?: true
   actions?: Action[]
   form?: Form
   image?: { alt: string; url: string }
@@ -61,24 +59,6 @@ export interface Message {
   command?: string
   /** The command that the first button runs, if that button is the suggested next step in setting up the site. */
   nextStep?: string
-  /** Shorter content to show in the chat when the full message doesn't fit on a phone. API clients still get it all. */
-  abridged?: Abridged
-  /** Set if something non-critical couldn't be read. The chat then shows an `ok` state as `info`. */
-  isPartlyUnknown?: true
-}
-
-type Abridged = Pick<Message, 'text' | 'fields' | 'table' | 'actions'>
-
-/** Returns the message as the chat shows it, with `abridged` applied and the API-only parts removed. */
-export function forPeople(message: Message): Message {
-  const { abridged, text: _text, fields: _fields, table: _table, ...rest } = message
-  const shown: Message = abridged ? { ...rest, ...abridged } : { ...message }
-
-  if (shown.fields) shown.fields = shown.fields.filter(({ isForPrograms }) => !isForPrograms)
-  if (shown.isLogForPrograms) delete shown.log
-  if (shown.error?.isForPrograms) delete shown.error
-  if (shown.isPartlyUnknown && shown.state === 'ok') shown.state = 'info'
-  return shown
 }
 
 type Parts = Pick<Message, 'text' | 'fields' | 'table'>
@@ -111,8 +91,6 @@ export interface MessageError {
   fields?: Record<string, string>
   /** The original message from Proxmox. */
   raw?: string
-  /** Hides the error in the chat. API clients still get it. */
-  isForPrograms?: true
 }
 
 /** Returns whether the card asks the user to clarify their message. */
@@ -197,8 +175,6 @@ export interface Field extends Mark {
   url?: string
   /** Turns `value` into a link to another card, if that card is on the same chat platform. */
   link?: CardLink
-  /** Hides the field in the chat. API clients still get it. */
-  isForPrograms?: true
 }
 
 /** The location of a card, for linking to it. */

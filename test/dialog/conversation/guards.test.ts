@@ -63,7 +63,7 @@ test('an offer waits, names its command, and has Confirm as the only button that
 
 test('a yes does not send the form of an offer', async () => {
   expect(await talk('create a vm')).toMatchObject({ kind: 'offer', form: expect.anything() })
-  expect((await talk('yes')).title).toContain('A yes does not answer this question')
+  expect((await talk('yes')).error?.says).toContain('A yes does not answer this question')
   expect(harness.enqueued).toEqual([])
 })
 

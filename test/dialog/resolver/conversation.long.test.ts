@@ -30,13 +30,14 @@ test.each([
   const card = await harness.say(typed)
 
   expect(card.form?.fields.find(({ name }) => name === 'ip')?.value).toBe(address)
-  expect(card.error?.says).toContain('192.168.1.50/24')
+  expect(card.text).toContain('192.168.1.50/24')
 })
 
 test.each(['24.04', '22.04'])('the version %s is not reported as a missing name', async (version) => {
   const card = await harness.say(`download the ubuntu ${version} iso`)
 
-  expect(card.text).toBe(`Not used: “ubuntu ${version}”`)
+  expect(card.text).toContain(`Not used: “ubuntu ${version}”`)
+  expect(`${card.title} ${card.text}`).not.toContain('There is no')
 })
 
 test('an offer without a plan is titled with its act and subject', async () => {
