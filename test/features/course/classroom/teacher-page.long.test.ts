@@ -86,7 +86,7 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     await student.getByRole('button', { name: 'Empezar el curso' }).click()
 
     for (const viewport of [laptop, phone]) panels.set(viewport, await openPanel(viewport))
-  }, 120_000)
+  })
 
   afterAll(async () => {
     await browser?.close()

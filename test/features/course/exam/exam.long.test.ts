@@ -183,7 +183,7 @@ test('a frozen guest may be repaired by a stop and a start', async () => {
 
 test('an exam can be handed in while all nodes are off', async () => {
   const student = await seatInExam('blackout')
-  for (const node of ['pve1', 'pve2', 'pve3']) await student.say(`learn cut ${node}`)
+  for (const node of ['pve1', 'pve2', 'pve3']) await student.order(`learn cut ${node}`)
 
   const result = await finish(student)
 
