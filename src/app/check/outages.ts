@@ -23,7 +23,7 @@ export interface CheckFinding {
   text: string
 }
 
-export function findOutages({ node, status, resources }: ClusterSurvey, language: Language): CheckFinding[] {
+export function listOutageFindings({ node, status, resources }: ClusterSurvey, language: Language): CheckFinding[] {
   const { quorum, noQuorum, nodes, nodeOffline } = texts[language]
   const outages: CheckFinding[] = []
   if (status.cluster?.quorate === false) {

@@ -18,7 +18,7 @@ import { describeFinding, type LineContext } from '../../features/health/describ
 import { describeFileSystemCoverage } from '../../features/health/file-systems/coverage.ts'
 import type { ListedFinding } from '../../features/health/report.ts'
 import { texts as healthTexts } from '../../features/health/texts.ts'
-import { type CheckFinding, findOutages } from './outages.ts'
+import { type CheckFinding, listOutageFindings } from './outages.ts'
 import type { ClusterSurvey } from './read-cluster.ts'
 import { chatTexts, texts } from './texts.ts'
 
@@ -55,7 +55,7 @@ export type Grouping = 'by-cause' | 'none'
 export function judgeCluster(survey: ClusterSurvey, version: string, locale: Locale, grouping: Grouping): CheckReport {
   const { health, resources, losses } = survey
   const lineContext = { ...locale, checkedAtMs: health.checkedAtMs }
-  const outages = findOutages(survey, locale.language)
+  const outages = listOutageFindings(survey, locale.language)
   const groups =
     grouping === 'by-cause' ? groupByCause(health.active, lineContext) : health.active.map((listed) => [listed])
   const findings = [

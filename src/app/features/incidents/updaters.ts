@@ -100,8 +100,7 @@ export function createIncidentUpdater(
       const record = await runtime.runs.record(job)
       const audience = record ? audienceOf(record) : { cluster }
       // On Slack and Discord, `routeReply` makes the replies of one topic share a message.
-      const routed = routeReply({ ...place, key, order, audience, message: reply })
-      if (routed) await outbox.put(routed)
+      await outbox.put(routeReply({ ...place, key, order, audience, message: reply }))
     },
     windows: () => oncall.windows(),
     endMutesOfReplacedGuests: (applied) => endMutesOfReplacedGuests(applied, { oncall, proxmox, cluster }),

@@ -66,7 +66,7 @@ function buildReplies(incident: Incident, entries: TimelineEntry[], { target, re
 
     const key = `${thread}.${line}`
     // A reply's `order` is the `seq` of its newest entry, so an edit always wins over an earlier version.
-    return routeReply({ key, target, thread, message: reply, order: CardStage.final + order }) ?? []
+    return routeReply({ key, target, thread, message: reply, order: CardStage.final + order })
   })
 }
 
