@@ -52,7 +52,7 @@ export function describeCondition(guest: ConditionFacts, strings: Strings): stri
 }
 
 /** Translates the guest's status, but says "stopped" for a VM whose process was only started to back it up. */
-export const describePower = (guest: ConditionFacts, strings: Strings): string =>
+const describePower = (guest: ConditionFacts, strings: Strings): string =>
   describeStatus(isSwitchedOff(guest) ? 'stopped' : guest.status, strings)
 
 export function guestStateCell(guest: ConditionFacts & Pick<Guest, 'template'>, strings: Strings): Cell {
