@@ -5,6 +5,7 @@ import { startLocalLab } from '../app/lab/local-lab.ts'
 import { visibleText } from '../card-text.ts'
 import { openDiscordPhone, openSlackPhone } from '../chat/phones.ts'
 import type { Chat } from '../fixtures/web-chat.ts'
+import { inWholeRun } from '../sample.ts'
 import { until } from '../until.ts'
 
 const hasEnded = ({ state }: Message) => ['ok', 'warning', 'failed', 'refused'].includes(state)
@@ -76,7 +77,7 @@ test('a block uses the storage that its `ceph setup` will add', async ({ onTestF
 
 test.for([
   ['Slack', openSlackPhone, /slack\.com\/archives\//],
-  ['Discord', openDiscordPhone, /discord\.com\/channels\/\d+\/\d+\/\d+/],
+  ...inWholeRun(['Discord', openDiscordPhone, /discord\.com\/channels\/\d+\/\d+\/\d+/]),
 ] as const)(
   'in %s, a waiting card links to the question that holds it',
   async ([, open, address], { onTestFinished }) => {

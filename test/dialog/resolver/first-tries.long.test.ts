@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { listOfferedLines } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { freezeCluster } from '../../commands/fixtures/read-each-once.ts'
-import { inWholeRun } from '../../sample.ts'
+import { inWholeRun, sample } from '../../sample.ts'
 import { answeredLine, isMeant, parse } from './labels.ts'
 
 let harness: CommandHarness
@@ -26,7 +26,7 @@ afterAll(() => harness.close())
 
 async function play(file: string) {
   const rows = readFileSync(`test/dialog/resolver/${file}`, 'utf8').split('\n')
-  const cases = rows
+  const cases = sample(rows, { oneIn: 3, salt: 'first tries' })
     .filter((row) => row !== '' && !row.startsWith('#'))
     .map((row) => row.split('\t') as [string, string])
   const unserved: string[] = []
