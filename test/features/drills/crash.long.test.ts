@@ -22,9 +22,10 @@ describe.concurrent('a crash in the middle of a drill', () => {
     const card = await killed.orderDrill('drill run pve1 kind:power')
     const pve1 = killed.node('pve1')
     await until(() => pve1.power === 'off', 'the power loss')
+    await killed.waitUntilFaultIsStored('drills', card)
     await Promise.all([worker.kill9(), bot.kill9()])
-    // The clock only runs once the next worker does, so that a slow start does not use up the drill's time limits.
-    await installation.sim.cluster.clock.advance(60)
+    // Let the guest recover on the paused clock. At a speed of 50, half a second of a busy machine is 25 s of downtime.
+    await killed.advanceUntil(() => moments.at(-1)?.node === 'pve2', 'the recovery')
     await installation.expireLocks('drills')
     const [next] = await Promise.all([installation.bot('drills', more), installation.localWorker('drills', more)])
     killed.chat = next

@@ -6,6 +6,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import { isBlockedByStorage } from '../../../src/simulator/model/storages.ts'
+import { readImpact } from '../../cluster/ha/failing-cluster.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { setReader } from '../../commands/fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -60,7 +61,7 @@ test.each(cases)('$node fails while $lostBy lack the $way', async ({ way, node, 
 
   for (const name of lostBy) setStorageNetwork(sim, backing, 'cut', name)
   const refusals = [await isDrillRefused()]
-  const predict = async () => (await harness.say(`impact ${node}`)).table!.rows[0]![1]
+  const predict = async () => (await readImpact(harness, node)).web1
   const predictions = [await predict()]
   await cluster.pass(110, 5)
   refusals.push(await isDrillRefused())

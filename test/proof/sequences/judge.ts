@@ -149,7 +149,7 @@ function judgeHaStatus(card: Message, cluster: SimCluster): string[] {
       const state = isIgnored ? 'ignored by HA' : (findProcess(cluster, guest)?.qmpstatus ?? 'stopped')
       return describe(`${currentName(guest)} (${formatSid(guest)})`, guest.node, state)
     })
-  const shown = (card.table?.rows ?? []).map(([title, node, state]) =>
+  const shown = (card.table?.rows ?? []).map(([title, state, node]) =>
     describe(title!, node!, /paused|running|stopped/.exec(state!)?.[0] ?? state!),
   )
   return listDifferences(expected, shown)
