@@ -262,7 +262,7 @@ function checkRepositories({ repositories, aptSources, subscription }: NodeFacts
   }
 
   // A mirror has no `handle` (the ID of a standard Proxmox repository), so fall back to showing the URIs.
-  const values = { repositories: handles.join(', ') || sources.enabledUris.join(', ') }
+  const values = { repositories: handles.join(', ') || aptSources.enabledUris.join(', ') }
   if (handles.some((handle) => handle.endsWith('test')))
     return createResult('warn', 'test-repository', values, 'no-test')
   return createResult('pass', subscription === 'active' ? 'enterprise' : 'unpaid', values)

@@ -104,6 +104,11 @@ describe.each<[string, CheckTopic, string, string, Partial<NodeFacts>]>([
   })
 })
 
+test('a node that updates from a mirror is not said to lack a repository', () => {
+  const aptSources = { errors: [], enabledUris: ['http://mirror.example.org/debian/pve'] }
+  expect(judged('updates', site({ repositories: [], aptSources }))?.verdict).toBe('pass')
+})
+
 test('facts that could not be read are unknown, not passed', () => {
   const { name, online, served, promised } = good
   const hosts = [{ name, online, served, promised }]
