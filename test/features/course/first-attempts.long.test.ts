@@ -67,8 +67,9 @@ describe('the first attempts of a Spanish-speaking student', () => {
     ['siguiente', 'aprender comprobar'],
     ['la b', 'aprender comprobar'],
   ])('%s leads to %s', async (line, command) => {
-    const { error, actions } = await say(line)
-    expect(error?.commands?.[0] ?? actions?.[0]?.line).toBe(command)
+    // A refusal suggests its commands with the error, and an offer on its first button or above its form.
+    const { error, actions, text = '' } = await say(line)
+    expect(error?.commands?.[0] ?? actions?.[0]?.line ?? /`([^`]+)`/.exec(text)?.[1]).toBe(command)
   })
 })
 

@@ -75,7 +75,7 @@ test('an unknown student, a part of two names and an unknown time zone are refus
 test('the grades are shown for the class and for one student', async () => {
   expect((await teacher.say('class grades')).message.table?.rows[0]).toEqual([
     'ana',
-    '0.0',
+    '0.0✗',
     '–',
     expect.stringMatching(/^… – –/),
   ])
@@ -84,10 +84,10 @@ test('the grades are shown for the class and for one student', async () => {
   expect(message.table?.columns).toEqual([
     'Lección',
     'Nota',
-    'Pistas',
+    'Resultado',
+    'Pistas, con las gratis',
     'Respuestas incorrectas',
     'Minutos',
-    'Resultado',
   ])
   expect(message.table?.rows.at(-1)).toEqual(['Examen', 'sin empezar', '', '', '', ''])
   expect((await teacher.say('class progress')).message.text).toMatch(/exam is closed|examen está cerrado/)
