@@ -91,8 +91,10 @@ function judgeStatus(card: Message, cluster: SimCluster): string[] {
   const members = cluster.nodes[0]!.config.corosync!.nodes.map(({ name }) => name)
   for (const { name, power } of cluster.nodes) {
     const row = card.table?.rows.find(([node]) => node === name)
-    const isShownOffline = /\boff/.test(row?.[1] ?? '')
-    if (!members.includes(name)) faults.push(...(row ? [`lists ${name}, which was removed`] : []))
+    // While a node is offline, a field names it in place of the table.
+    const isInField = new RegExp(`\\b${name}\\b.* offline`).test(readField(card, 'Node'))
+    const isShownOffline = isInField || /\boff/.test(row?.[1] ?? '')
+    if (!members.includes(name)) faults.push(...(row || isInField ? [`lists ${name}, which was removed`] : []))
     else if (isShownOffline === (power === 'on')) faults.push(`is wrong about ${name}, which is ${power}`)
   }
   return faults
@@ -127,7 +129,8 @@ function judgeHealth(card: Message, cluster: SimCluster): string[] {
   const readable = listReadableGuests(cluster)
   const guestCount = guests.filter(({ template }) => !template).length
   const coverage = `checked now for ${readable.length} of ${guestCount} guests`
-  if (readable.length < guestCount && !card.text?.includes(coverage)) faults.push(`does not say "${coverage}"`)
+  if (readable.length < guestCount && !readField(card, '❔ Not checked').includes(coverage))
+    faults.push(`does not say "${coverage}"`)
 
   const hasUnusedDisk = readable.some(({ keys }) => Object.keys(keys).some((key) => key.startsWith('unused')))
   if (hasUnusedDisk !== text.includes('unused disk')) faults.push('is wrong about unused disks')
