@@ -44,7 +44,7 @@ describe('a line waits', () => {
     const start = await type('vm start a2')
 
     expect(visibleText(start)).toContain('Waits for an answer to: vm stop web1')
-    expect(start.actions!.map(({ label }) => label)).toEqual(['Cancel', 'Run now'])
+    expect(start.actions!.map(({ label }) => label)).toEqual(['Run now', 'Cancel'])
     await bot.card(
       ({ fields }, { id }) =>
         id === creation && fields?.some(({ value }) => value === `\`${create('a2')}\`\n\`vm start a2\``) === true,

@@ -2,8 +2,8 @@
  * Merges related replies in a thread.
  *
  * For example, "HA is fencing node pve1" and "Node pve1 is fenced" are two stages of the same thing, so they share a
- * topic. In Slack and Discord, the second reply edits the first. A program that follows the web chat's API would miss an
- * event that was overwritten, so the web chat stores both replies and its page only shows the later one.
+ * topic. In Slack and Discord, the second reply edits the first. A program that follows the web chat's API would miss
+ * an event that was overwritten, so the web chat stores both replies and its page only shows the later one.
  */
 import type { Message, Target } from '../message.ts'
 

@@ -214,7 +214,8 @@ function listReferences(
 
 /**
  * Returns the entries that a reply listed, or `undefined` if it wasn't a list. These are usually the first column of
- * its table, or the VMIDs if it has them, since guests can share a name. For `down`, they can also be the guests that its buttons act on.
+ * its table, or the VMIDs if it has them, since guests can share a name. For `down`, they can also be the guests that
+ * its buttons act on.
  */
 function listRows(
   card: Card | undefined,

@@ -1,7 +1,7 @@
 /**
- * Measures how many conversations about the main job end as they were meant. It plays tuned.yaml, each YAML file of this
- * folder in a whole run, or the files in CONVERSATIONS=path,path. The misses of held-out files are not printed, so that
- * nobody tunes for them.
+ * Measures how many conversations about the main job end as they were meant. It plays tuned.yaml, each YAML file of
+ * this folder in a whole run, or the files in CONVERSATIONS=path,path. The misses of held-out files are not printed, so
+ * that nobody tunes for them.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
