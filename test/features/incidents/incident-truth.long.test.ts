@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
-import { listDetail, sentencesOf } from './card-parts.ts'
+import { listDetail, sentencesOf } from './cards/card-parts.ts'
 
 let testRedis: TestRedis
 beforeAll(async () => {

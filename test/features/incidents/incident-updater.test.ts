@@ -19,7 +19,7 @@ import type { KnownGuest } from '../../../src/features/watch/state.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
-import { sentencesOf } from './card-parts.ts'
+import { sentencesOf } from './cards/card-parts.ts'
 import { Installation, killedRedis } from './installation.ts'
 
 let testRedis: TestRedis

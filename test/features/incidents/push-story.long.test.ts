@@ -8,7 +8,7 @@ import { NtfyServer } from '../../fixtures/ntfy-server.ts'
 import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
 import { PushoverStandIn } from '../../stand-ins/pushover/stand-in.ts'
-import { listDetail } from './card-parts.ts'
+import { listDetail } from './cards/card-parts.ts'
 
 const topics = { ana: 'topic-of-ana', carlos: 'topic-of-carlos', rosa: 'topic-of-rosa' }
 const wrongToken = `tk_${'w'.repeat(29)}`

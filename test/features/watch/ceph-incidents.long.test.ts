@@ -3,7 +3,7 @@ import type { Impact } from '../../../src/cluster/ha/prediction/impact.ts'
 import { expectNodeLoss, separateExpected } from '../../../src/features/incidents/separate-expected.ts'
 import { fillPool, pullDisk, reinsertDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
-import { sentencesOf } from '../incidents/card-parts.ts'
+import { sentencesOf } from '../incidents/cards/card-parts.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
 
 let lab: OutageLab

@@ -10,7 +10,7 @@ import { setReader } from '../../commands/fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
-import { sentencesOf } from '../incidents/card-parts.ts'
+import { sentencesOf } from '../incidents/cards/card-parts.ts'
 import { addArray } from './array.ts'
 
 let testRedis: TestRedis

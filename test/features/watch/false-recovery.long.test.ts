@@ -5,7 +5,7 @@ import { setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph, addCephGuests } from '../../../src/simulator/ceph-scenario.ts'
 import { crashGuest, haltVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { inWholeRun } from '../../sample.ts'
-import { sentencesOf } from '../incidents/card-parts.ts'
+import { sentencesOf } from '../incidents/cards/card-parts.ts'
 import { type LabGuest, OutageLab } from '../incidents/outage-lab.ts'
 
 const files: LabGuest = { vmid: 102, name: 'files', node: 'pve3', start: 'ha' }

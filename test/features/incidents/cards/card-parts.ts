@@ -1,5 +1,5 @@
 /** Reads the parts of an incident's card, whose details are in its text if it has advice, and otherwise in fields. */
-import type { Message } from '../../../src/core/message.ts'
+import type { Message } from '../../../../src/core/message.ts'
 
 /** The details are the text's last line, and end with the cluster. */
 const detailsLine = /(?:^|\n)(.* · )?Cluster: \w+$/
