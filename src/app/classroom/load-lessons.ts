@@ -103,7 +103,7 @@ async function findWarnings({ commands, challenges }: Trials): Promise<LessonFau
   return listOncePerPlace(warnings)
 }
 
-/** Checks only the names of the command and its arguments, because a lesson may leave values for the student to fill. */
+/** Checks only the names of the command and its arguments, because a lesson may leave values to the student. */
 function findCommandFault(trial: CommandTrial, catalogue: Catalogue): LessonFault | undefined {
   const read = tryReadLine(trial.line, catalogue)
   if (!read) return trial.faultIfUnknown
