@@ -2,7 +2,8 @@
  * Converts the typed lines and clicks in the inbox, so that they are what the chat adapters would store today: without
  * secrets, without `limit:`, and with the account as the target of a direct message in Discord.
  *
- * A click that Quorum sent to itself becomes a timer. This includes the events that have been handled, which stay in the queue for a day.
+ * A click that Quorum sent to itself becomes a timer. This includes the events that have been handled, which stay
+ * in the queue for a day.
  */
 import { canonical } from '../../../core/canonical.ts'
 import { type HiddenUrls, separateSecrets } from '../../../core/values/hidden-urls.ts'
