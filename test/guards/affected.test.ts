@@ -62,7 +62,7 @@ describe('a bridge that the node does not list', () => {
     addSoundVm(sim, 100, { state: 'running', keys: onBridge('vmbr1') })
 
     const sentence = expect.stringContaining('bridge vmbr1, which is missing on pve1')
-    expect(linesOf(await health())).toEqual([sentence, 'File systems of guests: 1 without a guest agent.'])
+    expect(linesOf(await health())).toEqual([sentence])
     expect(await harness.say('why 100')).toMatchObject({ state: 'warning', text: sentence })
   })
 
