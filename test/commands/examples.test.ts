@@ -60,6 +60,12 @@ test.each(['vm start db1', 'vm delete db1'])('%s --explain orders nothing', asyn
   expect(harness.enqueued.length).toBe(before)
 })
 
+test.each(['vm start', 'ct stop', 'vm snapshot'])('may:"%s" on a pool grants no admin’s role', async (command) => {
+  const card = await harness.say(`access grant helpdesk may:"${command}" path:/pool/web --explain`, 'admin')
+  expect(JSON.stringify(card)).toMatch(/\bPVEVM(?:User|Admin)\b/)
+  expect(JSON.stringify(card)).not.toContain('PVEAdmin')
+})
+
 test.each(['start', 'nonsense', 'constructor'])(
   'access grant refuses may:%s, which names no activity',
   async (word) => {

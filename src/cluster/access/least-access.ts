@@ -50,10 +50,11 @@ export function findWantedAccess(input: string, path: string, catalogue: Catalog
   if (entries.length === 0)
     throw new UserError('access-wish', { given: input, wishes: Object.keys(activities).join(', ') })
 
-  // Collect what these commands need, both to read and to make changes, and split it by whether `path` can cover it.
+  // Collect what these commands need, and split it by whether `path` can cover it. For a change, leave out what Quorum
+  // only reads to plan it. Otherwise a look at the storages would turn `vm start` on a pool into the role PVEAdmin.
   const permissions = entries.flatMap((entry): readonly Permission[] => {
     const { read, act } = permissionsOf(entry, catalogue)
-    return [...read, ...act]
+    return act.length > 0 ? act : read
   })
   const allPermissions = privilegesByPath(permissions, major)
   const permissionsOnPath = allPermissions.filter((permission) => appliesTo(path, permission.path))
