@@ -1,6 +1,7 @@
 /** What a drill on pve1 holds back. Win11 runs there under HA, and db is off on pve2. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
+import { visibleText } from '../../card-text.ts'
 import { fieldOf, guestsOf } from '../../cluster/guests/installation.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { until } from '../../until.ts'
@@ -20,8 +21,8 @@ async function type(line: string, user = 'operator'): Promise<Message & { id: st
 }
 
 async function expectWaiting(line: string, user: string): Promise<void> {
-  const { id, title, text } = await type(line, user)
-  expect([title, text]).toEqual([`Waiting: ${line}`, expect.stringContaining('drill run pve1')])
+  const { id, ...card } = await type(line, user)
+  expect([card.title, visibleText(card)]).toEqual([`Waiting: ${line}`, expect.stringContaining('drill run pve1')])
   await world.chat.click('admin', id, 'cancel')
   await until(async () => (await readCard(id)).state === 'warning', 'the cancel')
 }

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
+import { listOfferedLines } from '../../../card-text.ts'
 import { TestInstallation } from '../../../fixtures/test-installation.ts'
 
 test('typed words acknowledge and abort a countdown, and the recap tells of it', async () => {
@@ -25,7 +26,7 @@ test('typed words acknowledge and abort a countdown, and the recap tells of it',
   const chat = await installation.both(await installation.environment('words', settings))
 
   const usualAnswer = await chat.answerTo('operator', 'abort')
-  expect(usualAnswer.actions?.[0]?.line).toBe('job cancel')
+  expect(listOfferedLines(usualAnswer)[0]).toBe('job cancel')
 
   ups.change({ mains: 'off', runtimeSeconds: 550 })
   await chat.card(({ countdownEndsAt, incident }) => Boolean(countdownEndsAt && incident), 'the countdown')
