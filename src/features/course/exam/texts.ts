@@ -53,7 +53,8 @@ const en = {
     grade: 'Grade out of 10',
     counts: 'This exam is the one that counts. Later ones are practice.',
     retake: 'This exam counts. Its grade replaces your {grade} of 10, even if it is lower.',
-    notOpen: 'The exam that counts is not open, so this one is practice and gives no grade. Your teacher opens it with `class exam open`.',
+    notOpen:
+      'The exam that counts is not open, so this one is practice and gives no grade. Your teacher opens it with `class exam open`.',
     gradeStays: 'Your grade stays {grade} of 10. To see that result again: `/pve learn exam result`',
     replaces: 'It replaces your simulated cluster, and the lessons wait until you hand in.',
   },
@@ -151,7 +152,8 @@ export const examTexts = defineTexts({
       grade: 'Nota sobre 10',
       counts: 'Este examen es el que cuenta. Los siguientes son de práctica.',
       retake: 'Este examen cuenta. Su nota reemplaza tu {grade} de 10, aunque sea menor.',
-      notOpen: 'El examen que cuenta no está abierto, así que este es de práctica y no da nota. Lo abre tu docente con `class exam open`.',
+      notOpen:
+        'El examen que cuenta no está abierto, así que este es de práctica y no da nota. Lo abre tu docente con `class exam open`.',
       gradeStays: 'Tu nota sigue siendo {grade} de 10. Para volver a ver ese resultado: `/pve learn exam result`',
       replaces: 'Reemplaza tu clúster simulado, y las lecciones esperan hasta que entregues.',
     },
