@@ -49,7 +49,6 @@ const slowFiles = [
   '/exam/buttons.long.test.ts',
   '/exam/students.long.test.ts',
   '/guests/tuesday.long.test.ts',
-  '/guests/tuesday-platforms.long.test.ts',
   '/harm/harm.long.test.ts',
   '/incidents/ordinary-days.long.test.ts',
 ]
@@ -76,7 +75,7 @@ const quickFlags = ['--single-threaded-gc']
 const longSettings = {
   pool: sharedProcesses,
   // More than two files run at once only while the processor has time left, see runner/admission.ts.
-  maxWorkers: 5,
+  maxWorkers: 7,
   // Projects with different numbers of workers must run one after the other.
   sequence: { groupOrder: 1 },
   setupFiles: ['test/runner/file-usage.ts'],
