@@ -1,7 +1,7 @@
 /** What users get after they have agreed to a plan, while the cluster changes around it. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
-import { bot, cardIn, create, type, useWaitingBot, withWorker } from './waiting-bot.ts'
+import { bot, cardIn, create, installation, prefix, type, useWaitingBot, withWorker } from './waiting-bot.ts'
 
 useWaitingBot()
 
@@ -36,6 +36,13 @@ async function approve(card: string): Promise<void> {
 const createOnLvm = (name: string): string => `${create(name)} storage:local-lvm`
 const listWarnings = ({ fields = [] }: Message): string[] =>
   fields.filter(({ name }) => name === 'Warning').map(({ value }) => value)
+
+test('a worker that stops lets the next one poll tasks at once', async () => {
+  await run(create('polled'))
+
+  const { redis } = installation.openKeyspace(prefix)
+  expect(await redis.exists(`${prefix}:tasks:main:lease`)).toBe(0)
+})
 
 describe('a default that a question has shown', () => {
   test('stays the snapshot of a rollback, which does not ask again after a safety snapshot', async () => {

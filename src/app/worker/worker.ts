@@ -281,5 +281,10 @@ function startTaskPollers(
     pollers.push(poller)
   }
 
-  return { boards, stop: () => Promise.all(pollers.map((poller) => poller.stop())) }
+  async function stop(): Promise<void> {
+    await Promise.all(pollers.map((poller) => poller.stop()))
+    // Don't wait for this, since Redis may be down. The lease then expires by itself.
+    for (const board of boards.values()) board.releaseLease().catch(() => {})
+  }
+  return { boards, stop }
 }

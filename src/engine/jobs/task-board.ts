@@ -11,6 +11,7 @@ import type { TaskBoard, TaskState, TrackedTask } from '../../proxmox/tasks/task
 import { capLeaseLua } from '../store/clock-steps.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
+import { releaseLease } from '../store/release-lease.ts'
 
 /** Acquires or renews the polling lease. Returns 0 if another process holds it. KEYS: lease. ARGV: holder, ttlMs. */
 const leaseScript = `
@@ -70,6 +71,11 @@ export class RedisTaskBoard implements TaskBoard {
 
   async acquireLease(ttlMs: number): Promise<boolean> {
     return (await this.#redis.eval(leaseScript, 1, `${this.#base}:lease`, this.#holder, ttlMs)) === 1
+  }
+
+  /** Lets another process poll at once, instead of after the lease has expired. */
+  async releaseLease(): Promise<void> {
+    await releaseLease(this.#redis, `${this.#base}:lease`, this.#holder)
   }
 
   async tracked(): Promise<TrackedTask[]> {

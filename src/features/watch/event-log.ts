@@ -15,6 +15,7 @@ import { capLeaseLua } from '../../engine/store/clock-steps.ts'
 import type { Keyspace } from '../../engine/store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
+import { releaseLease } from '../../engine/store/release-lease.ts'
 import type { ClusterView } from './freshness.ts'
 
 /** The exclusive right to watch one cluster. It expires unless it is renewed, and each new lease has a new token. */
@@ -80,11 +81,6 @@ end
 lease = redis.call('INCR', KEYS[2]) .. ':' .. ARGV[1]
 redis.call('SET', KEYS[1], lease, 'PX', ARGV[2])
 return lease`
-
-/** Deletes the lease only if the token matches, so that an expired holder can't delete the next holder's lease. */
-const releaseScript = `
-if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
-return 0`
 
 /**
  * Atomically appends the events, stores the new state and notifies readers of new events. Returns 0 without writing if
@@ -170,7 +166,7 @@ export class EventLog<S extends object = object> {
   }
 
   async releaseLease(lease: Lease): Promise<void> {
-    await this.#options.redis.eval(releaseScript, 1, this.#keys.lease, lease.token)
+    await releaseLease(this.#options.redis, this.#keys.lease, lease.token)
   }
 
   async loadState(): Promise<StoredState<S>> {
