@@ -180,7 +180,7 @@ function listProblems(facts: DownFacts, { translate }: ReplyContext): string[] {
   if (cutOffNodes.length > 0) problems.push(translate('cutOffCount', { nodeCount, count: cutOffNodes.length }))
   if (downGuests.length > 0) problems.push(translate('failedCount', { count: downGuests.length }))
   if (outage) problems.push(outage.summary)
-  if (facts.onFormerNodes) problems.push(facts.onFormerNodes.problem)
+  if (facts.onRemovedNodes) problems.push(facts.onRemovedNodes.problem)
   if (unknownCount > 0) problems.push(translate('unknownCount', { count: unknownCount }))
   if (agentSilent.length > 0) problems.push(translate('agentSilentCount', { count: agentSilent.length }))
   if (paused.length > 0) problems.push(translate('pausedCount', { count: paused.length }))
@@ -201,7 +201,7 @@ function buildTitle(problems: readonly string[], facts: DownFacts, { translate }
 
 /** Builds the fields of the reply. A group of nodes or guests only gets a field if it has something to report. */
 function buildFields(facts: DownFacts, context: ReplyContext): Field[] {
-  const { groups, explainingJobs, outage, tasks, lateNodes, onFormerNodes } = facts
+  const { groups, explainingJobs, outage, tasks, lateNodes, onRemovedNodes } = facts
   const { translate, strings } = context
   const lateGuests = groups.unknown.filter(({ node }) => lateNodes.includes(node))
   const unreachedGuests = groups.unknown.filter(({ node }) => !lateNodes.includes(node))
@@ -219,7 +219,7 @@ function buildFields(facts: DownFacts, context: ReplyContext): Field[] {
     ...optionalField(translate('cause'), describeNamedCauses(facts.faults, context)),
     ...tonedField(translate('unknown'), listGuests(unreachedGuests, context), 'unknown'),
     ...optionalField(strings.ha.outlook.labels.next, facts.haForecast),
-    ...tonedField(strings.guests.removedNode.label, onFormerNodes?.value ?? '', 'warning'),
+    ...tonedField(strings.guests.removedNode.label, onRemovedNodes?.value ?? '', 'warning'),
     ...tonedField(translate('late'), listGuests(lateGuests, context), 'unknown'),
     ...tonedField(translate('unfamiliar'), listWithStatus(groups.unfamiliar, context), 'unknown'),
     ...tonedField(translate('agentSilent'), listGuests(groups.agentSilent, context), 'warning'),

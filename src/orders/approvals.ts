@@ -12,7 +12,7 @@
 
 import { copyCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
-import { abridgePlan, type PlanDescription, type Summarized } from '../core/cards/plan-summary.ts'
+import { describeSummary, type PlanDescription, type Summarized } from '../core/cards/plan-summary.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
 import { interpolate, type Language } from '../core/language.ts'
@@ -111,7 +111,7 @@ export async function askToConfirm(
 
 /** Returns a plan's summary with the fields that it doesn't replace, or all fields and no text if there is none. */
 const describePlan = (plan: ChangePlan, strings: Strings): PlanDescription =>
-  abridgePlan(plan) ?? { text: '', fields: planFields(plan, strings) }
+  describeSummary(plan) ?? { text: '', fields: planFields(plan, strings) }
 
 /** Like `describePlan`, but if other users have to approve, a summary ends by saying how many. */
 export function describePlanToRequester(order: Order, plan: ChangePlan, services: DispatchServices): PlanDescription {

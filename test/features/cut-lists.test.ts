@@ -48,7 +48,6 @@ test("`health` finds a guest's failed backup behind newer failed jobs, or says t
 })
 
 test('`incident list` shows an open incident before resolved ones, and counts those that it has no row for', async () => {
-  const listIds = async (line: string) => (await harness.say(line)).table?.rows.map(([id]) => id)
   for (const id of ['i-a', 'i-b', 'i-c']) harness.incidents.begin(id, { kind: 'node.lost', node: 'pve1' })
   expect(await harness.say('incident list most:2')).toMatchObject({
     title: 'Incidents: 3',
@@ -56,5 +55,6 @@ test('`incident list` shows an open incident before resolved ones, and counts th
   })
 
   for (const id of ['i-a', 'i-b']) await harness.incidents.act(id, { kind: 'resolve', by: 'web:ana' })
-  expect(await listIds('incident list all:true most:2')).toEqual(['i-a', 'i-c'])
+  const { columns, rows } = (await harness.say('incident list all:true most:2')).table!
+  expect(rows.map((row) => row[columns.indexOf('Id')])).toEqual(['i-a', 'i-c'])
 })

@@ -112,7 +112,7 @@ test('the button that corrects a refused line keeps its time', async () => {
 
 test('a sentence with a time is offered for that time, and its button schedules it', async () => {
   const offer = await harness.say('back up web1 tonight', 'admin')
-  expect(offer.error?.says).toMatch(/for \w+day, .* 02:00 UTC/)
+  expect(offer.text).toMatch(/for \w+day, .* 02:00 UTC/)
   expect(harness.enqueued).toEqual([])
 
   await harness.click(offer.key, offer.actions![0]!.id, 'admin')

@@ -33,7 +33,9 @@ const maxTextLength = 1500
  * Returns the summary together with the warnings and fields that it doesn't replace. Returns `undefined` if the plan
  * has no summary or the text would be too long, in which case users see the full plan.
  */
-export function abridgePlan(plan: Summarized<{ fields: Field[]; warnings: string[] }>): PlanDescription | undefined {
+export function describeSummary(
+  plan: Summarized<{ fields: Field[]; warnings: string[] }>,
+): PlanDescription | undefined {
   const { summary, fields, warnings } = plan
   if (!summary) return undefined
 

@@ -66,7 +66,7 @@ export interface DownFacts extends NodeGroups, Pick<Sources, 'outage' | 'tasks' 
   /** A warning, if `cluster shutdown` has left guests that HA still ignores. */
   leftIgnored: HaFault | undefined
   /** The guests of nodes that were removed or renamed. They are in none of the `groups`. */
-  onFormerNodes: ReturnType<typeof summarizeRemovedNodes>
+  onRemovedNodes: ReturnType<typeof summarizeRemovedNodes>
 }
 
 export async function readDownFacts(context: CommonPlanContext, outlookContext: OutlookContext): Promise<DownFacts> {
@@ -110,7 +110,7 @@ export async function readDownFacts(context: CommonPlanContext, outlookContext: 
     explainingJobs,
     haForecast,
     leftIgnored: warnOfLeftIgnored(shutdown, haResources, caller.language)[0],
-    onFormerNodes: summarizeRemovedNodes(resources, context.strings),
+    onRemovedNodes: summarizeRemovedNodes(resources, context.strings),
   }
 }
 

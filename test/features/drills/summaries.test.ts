@@ -1,6 +1,6 @@
 /** What a short card or a folded thread must not lose. */
 import { expect, test } from 'vitest'
-import { abridgePlan } from '../../../src/core/cards/plan-summary.ts'
+import { describeSummary } from '../../../src/core/cards/plan-summary.ts'
 import { type Reply, routeReply } from '../../../src/core/cards/replies.ts'
 import { findFirstLine } from '../../../src/features/incidents/cards/event-steps.ts'
 import type { TimelineEntry } from '../../../src/features/incidents/incidents.ts'
@@ -10,14 +10,14 @@ const summary = { sentences: ['web1 will be down.'], replacedFields: [kind] }
 
 test('a summary keeps the warnings, and the fields that it does not replace', () => {
   const cluster = { name: 'Cluster', value: 'test' }
-  expect(abridgePlan({ summary, fields: [cluster, kind], warnings: ['db1 (vm:101) stops.'] })).toEqual({
+  expect(describeSummary({ summary, fields: [cluster, kind], warnings: ['db1 (vm:101) stops.'] })).toEqual({
     text: 'web1 will be down.\n⚠️ db1 stops.',
     fields: [cluster],
   })
 })
 
 test('a plan whose warnings a chat might cut off is shown whole', () => {
-  expect(abridgePlan({ summary, fields: [kind], warnings: ['web1, '.repeat(300)] })).toBeUndefined()
+  expect(describeSummary({ summary, fields: [kind], warnings: ['web1, '.repeat(300)] })).toBeUndefined()
 })
 
 test.each([

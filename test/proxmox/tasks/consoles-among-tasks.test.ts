@@ -38,7 +38,7 @@ test.each(['why spare', 'status', 'recap', 'task list', 'task list failed:true',
 )
 
 test('`task list` reaches behind the consoles, and shows them when asked for their type', async () => {
-  expect(await say('task list')).toContain('qmstop 100')
+  expect(await say('task list')).toContain('Stop spare (100)')
   expect(await say('task list type:vncproxy')).toContain('Failed to run vncproxy.')
 })
 
