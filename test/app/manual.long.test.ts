@@ -12,6 +12,9 @@ import { readOrder } from './read-order.ts'
 
 const guides = readdirSync('docs/guide')
 
+/** A regular run only types the guides of the main job. For the others, it checks that each line is understood. */
+const typedGuides = isWholeRun ? guides : ['cluster.md', 'guests.md', 'ha.md', 'drills.md', 'oncall.md']
+
 async function followPage(page: string, { onTestFinished }: TestContext): Promise<Message[]> {
   const cards: Message[] = []
   for (const [options, lines] of readTours(page)) {
@@ -56,7 +59,7 @@ test.for([
 
 // A twin gives the same orders, so it needs a lab of its own only for its sentences.
 test.for([
-  ...guides.map((name) => `docs/guide/${name}`).filter((page) => listLines(page).length > 0),
+  ...typedGuides.map((name) => `docs/guide/${name}`).filter((page) => listLines(page).length > 0),
   ...inWholeRun(...guides.map((name) => `docs/es/${name}`).filter(hasSentence)),
 ])('%s works as printed', async (page, context) => {
   await followPage(page, context)
