@@ -30,7 +30,7 @@ export class AnswerCache<T> {
       at: this.#options.now(),
     }),
     noDeleteOnFetchRejection: true,
-    // Without this, a `set` would make a running request for the same key fail.
+    // By default, storing a value aborts a running request for the same key, whose callers would then get an error.
     ignoreFetchAbort: true,
   })
 

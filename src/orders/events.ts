@@ -53,14 +53,18 @@ export interface Click {
 }
 
 /** An event that Quorum sends itself through the inbox, to end a wait of the order on `card`. */
-export type Timer = {
-  event: string
-  card: string
-} /** The work for which the order was waiting has finished. See waiting/wait.ts. */ & (
-  | { ends: 'wait' }
-  /** A requester who has no possible approver may confirm a second time from `soloFrom`. See solo-wait.ts. */
-  | { ends: 'solo-wait'; soloFrom: number }
-)
+export type Timer = { event: string; card: string } & (WorkEnded | SoloWaitEnded)
+
+/** The work for which the order was waiting has finished. See waiting/wait.ts. */
+interface WorkEnded {
+  ends: 'wait'
+}
+
+/** A requester who has no possible approver may confirm a second time from `soloFrom`. See solo-wait.ts. */
+interface SoloWaitEnded {
+  ends: 'solo-wait'
+  soloFrom: number
+}
 
 /** The handler for a single click on a card. */
 export interface CardClick {

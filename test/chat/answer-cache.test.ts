@@ -13,7 +13,7 @@ function openCache() {
   return { cache, clock, onError }
 }
 
-test('a revoked role is gone once the answer is no longer fresh', async () => {
+test('a revoked role no longer counts once the answer is no longer fresh', async () => {
   const { cache, clock } = openCache()
   clock.nowMs = minuteMs - 1
   expect(await cache.get('ana', async () => 'viewer')).toBe('admin')

@@ -85,7 +85,7 @@ test('a card and its copy in the web chat keep what the chat showed, and are not
   expect(await redis.pttl(`${prefix}:card:${impact}`)).toBeGreaterThan(0)
 })
 
-test('a hidden log or error is gone, and a card with an unread part is not green', async () => {
+test('a hidden log or error is removed, and a card with an unread part is not green', async () => {
   const error = { code: 'unreachable', says: 'No answer.', hint: 'status', isForPrograms: true }
   await plant('c-parts', { title: 'A', state: 'ok', log: ['x'], isLogForPrograms: true, isPartlyUnknown: true, error })
   await openStore(store)

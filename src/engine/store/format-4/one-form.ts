@@ -25,9 +25,9 @@ export interface OldMessage extends Message, Hideable {
   error?: MessageError & Hideable
   /** Replaced `text`, `fields` and `table`, even those that it lacks. It only replaced `actions` if it had them. */
   abridged?: Pick<OldMessage, 'text' | 'fields' | 'table' | 'actions'>
-  /** Hid `log`. */
+  /** If set, the chats didn't show `log`. */
   isLogForPrograms?: true
-  /** Showed the state `ok` as `info`. */
+  /** If set, something couldn't be read, so the chats showed the state `ok` as `info`. */
   isPartlyUnknown?: true
 }
 
