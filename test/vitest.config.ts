@@ -21,7 +21,7 @@ const built: Plugin = {
 /** Stories that kill processes or wait for a long time. `npm run test:long` runs these. */
 const long = 'test/**/*.long.test.ts'
 
-/** Exhaustive combinations, and further variants of a story that CI plays. `npm run proof -- properties` runs these. */
+/** Exhaustive combinations, and further stories of a feature that CI tests. `npm run proof -- properties` runs these. */
 const proof = 'test/**/*.proof.test.ts'
 
 /** Without times of an earlier run, vitest starts the largest files first. These are small, and must not start late. */
@@ -41,14 +41,7 @@ const earlyFiles = [
 
 /** These are small too, and take up to a few minutes. They start halfway, so that none is left for the end. */
 const slowFiles = [
-  '/acceptance/acceptance.long.test.ts',
-  '/app/installed.long.test.ts',
-  '/app/slow-cluster.long.test.ts',
-  '/commands/dead-ends.long.test.ts',
   '/dialog/rights-matrix.long.test.ts',
-  '/exam/buttons.long.test.ts',
-  '/exam/students.long.test.ts',
-  '/guests/tuesday.long.test.ts',
   '/harm/harm.long.test.ts',
   '/incidents/ordinary-days.long.test.ts',
 ]

@@ -1,4 +1,4 @@
-/** The guides for Slack and Discord. app/installed.long.test.ts follows them line by line. */
+/** The guides for Slack and Discord. app/installed.proof.test.ts follows them line by line. */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

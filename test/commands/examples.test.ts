@@ -53,7 +53,7 @@ describe.each(own)('$path', ({ command }) => {
   })
 })
 
-// test/orders/example-texts.long.test.ts explains every example, and types each in Spanish.
+// test/orders/example-texts.proof.test.ts explains every example, and types each in Spanish.
 test.each(['vm start db1', 'vm delete db1'])('%s --explain orders nothing', async (line) => {
   const before = harness.enqueued.length
   expect((await harness.say(`${line} --explain`, 'admin')).state).toBe('info')

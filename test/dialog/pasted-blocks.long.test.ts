@@ -1,5 +1,5 @@
 /**
- * A pasted block as a whole, on a real bot. test/chat/pasted-blocks.long.test.ts pastes blocks in Slack and Discord.
+ * A pasted block as a whole, on a real bot. test/chat/pasted-blocks.proof.test.ts pastes blocks in Slack and Discord.
  */
 import { Queue } from 'bullmq'
 import { Redis } from 'ioredis'

@@ -59,8 +59,8 @@ interface TestFiles {
 }
 
 test.each([
-  ['test/commands/dead-ends.long.test.ts', true],
-  ['./test/commands/dead-ends.long.test.ts -t vm', true],
+  ['test/commands/dead-ends.proof.test.ts', true],
+  ['./test/commands/dead-ends.proof.test.ts -t vm', true],
   ['commands/dead-ends', true],
   ['test/commands', false],
   ['-t dead-ends', false],
@@ -77,7 +77,7 @@ test.each([
   ['web/proxy.long', ['redis', 'chromium', 'nginx']],
   ['app/image.proof', ['redis', 'buildah']],
   ['real-nut.long', ['nut']],
-  ['acceptance.long', ['redis', 'qemu']],
+  ['acceptance.proof', ['redis', 'qemu']],
   ['push-ntfy.long', ['redis', 'ntfy']],
   ['change-of-server.long', ['redis', 'redis8', 'valkey']],
 ])('npm test -- %s installs only %j', async (args, programs) => {

@@ -6,7 +6,7 @@ import { startDiscord } from '../../stand-ins/discord/index.ts'
 import { playTuesday } from './tuesday.ts'
 
 /**
- * Slack and the web chat pass typed lines on alike, so Slack plays the English ones and tuesday.long.test.ts the
+ * Slack and the web chat pass typed lines on alike, so Slack plays the English ones and tuesday.proof.test.ts the
  * Spanish ones.
  */
 const cases = [

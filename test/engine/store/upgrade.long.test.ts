@@ -238,7 +238,7 @@ describe('with damaged data', () => {
     await quorum.chat.card(({ event }) => event?.kind === 'node.back', 'the next event', 'alerts')
   })
 
-  // test/app/loops.long.test.ts has the same for every loop.
+  // test/app/loops.proof.test.ts has the same for every loop.
   test.runIf(isWholeRun)('a failing watcher and incident loop show in /readyz and the channel', async () => {
     await quorum.redis.set('quorum:incidents:live:main', 'not a set')
     await quorum.redis.multi().del('quorum:watch:main:lease').sadd('quorum:watch:main:lease', 'not a string').exec()

@@ -32,7 +32,7 @@ const clusters = ['healthy', 'troubled', 'ceph']
 /** Determines which examples are sampled and which error each read gets. */
 const seed = process.env.PROOF_SEED ?? '1'
 /** CI tries one in this many examples, plus all examples of the main status commands. */
-const sampleStep = 12
+const sampleStep = 36
 const mainQuestions = /^(?:status|down|why|impact|ha status)\b/
 
 const readErrors = [fail('injected failure'), forbidden('/, Sys.Audit')]

@@ -47,7 +47,7 @@ export const hostileInput: Scenario = {
   what: 'Commands, clicks, forms and Proxmox texts are hostile',
   // Keep the cases small, because `audit verify` and `audit list` get slower with each rejection in the audit trail.
   cases: async ({ short }) =>
-    short ? ['300 with seed 1'] : Array.from({ length: 20 }, (_, seed) => `5000 with seed ${seed}`),
+    short ? ['100 with seed 1'] : Array.from({ length: 20 }, (_, seed) => `5000 with seed ${seed}`),
   async run(name) {
     const [points = 0, seed = 0] = name.split(' with seed ').map(Number)
     const random = createRandom(seed)

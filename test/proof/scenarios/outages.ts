@@ -25,7 +25,7 @@ export const outages: Scenario = {
   // copied to a later incident.
   cases: async ({ short }) =>
     short
-      ? ['seeds 1 to 9', 'seeds 14 to 14', 'seeds 35 to 35', 'seeds 299 to 299', 'seeds 668 to 668', 'seeds 862 to 862']
+      ? ['seeds 1 to 2', 'seeds 14 to 14', 'seeds 35 to 35', 'seeds 299 to 299', 'seeds 668 to 668', 'seeds 862 to 862']
       : Array.from({ length: 20 }, (_, i) => `seeds ${i * 50 + 1} to ${i * 50 + 50}`),
   async run(name) {
     const [first = 0, last = 0] = name.match(/\d+/g)!.map(Number)

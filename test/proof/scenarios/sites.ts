@@ -1,6 +1,6 @@
 /**
  * Two scenarios of `npm run proof` that type the examples of every command: one on small installations of one or two
- * nodes, and one on a cluster that responds slowly. CI runs a sample, in commands/sites/catalogue.long.test.ts.
+ * nodes, and one on a cluster that responds slowly. commands/sites/catalogue.proof.test.ts tries a sample.
  */
 import type { Language } from '../../../src/core/language.ts'
 import { exampleLines } from '../../commands/dead-ends.ts'

@@ -88,6 +88,6 @@ export async function playSeed(site: Site, seed: number): Promise<string[]> {
     return []
   } catch (error) {
     const fault = (error as Error).cause ?? error
-    return [`PROOF_SEED=${seed} npm test -- sequences.long -t 'seed ${seed}$'\n    ${fault}`]
+    return [`PROOF_SEED=${seed} npm test -- sequences.proof -t 'seed ${seed}$'\n    ${fault}`]
   }
 }

@@ -1,4 +1,4 @@
-/** The VM that `vm create image:…` makes from a cloud image. `../own-images.test.ts` tests how a file is found. */
+/** The VM that `vm create image:…` makes from a cloud image. `../own-images.long.test.ts` finds the file. */
 import { describe, expect, test } from 'vitest'
 import { GiB } from '../../../../src/core/values/args.ts'
 import { fail } from '../../../../src/simulator/base/fault.ts'

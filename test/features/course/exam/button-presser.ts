@@ -1,6 +1,6 @@
 /**
  * Simulates a student who takes the course's exam without reading anything. The student presses the buttons and runs
- * the suggested commands ("chips") of every chat message, and then hands in. buttons.long.test.ts uses this to check
+ * the suggested commands ("chips") of every chat message, and then hands in. buttons.proof.test.ts uses this to check
  * that such a student fails.
  *
  * The student types in Spanish: for example, `aprender examen` is `learn exam`.

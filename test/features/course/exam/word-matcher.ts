@@ -1,6 +1,6 @@
 /**
  * Simulates a student who takes the course's exam by pattern matching alone. It searches the Spanish output of `estado`
- * (status) and `salud` (health) for known phrases, and reports and repairs whatever matches. students.long.test.ts
+ * (status) and `salud` (health) for known phrases, and reports and repairs whatever matches. students.proof.test.ts
  * checks that this isn't enough to pass.
  */
 import { until } from '../../../until.ts'

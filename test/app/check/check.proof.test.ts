@@ -1,5 +1,5 @@
 /**
- * `quorum check` as a process in front of a simulated cluster. app/installed.long.test.ts runs it on each version of
+ * `quorum check` as a process in front of a simulated cluster. app/installed.proof.test.ts runs it on each version of
  * Proxmox.
  */
 

@@ -1,4 +1,4 @@
-/** Blocks of commands in Slack and Discord. test/app/lab/tour.long.test.ts pastes them in a browser. */
+/** Blocks of commands in Slack and Discord. test/app/lab/tour.proof.test.ts pastes them in a browser. */
 import { describe, expect, type TestContext, test } from 'vitest'
 import { startLocalLab } from '../app/lab/local-lab.ts'
 import { pasteReadme } from '../app/lab/readme-blocks.ts'
