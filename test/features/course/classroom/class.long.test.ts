@@ -13,7 +13,6 @@ import { childEnv } from '../../../fixtures/child-env.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
 import { program as programFolder } from '../../../fixtures/test-installation.ts'
-import { isWholeRun } from '../../../sample.ts'
 import { until } from '../../../until.ts'
 import { sampleListPath } from '../class-list/lists.ts'
 
@@ -92,66 +91,62 @@ test('students join with the PIN, and none can use the name, the channel or the 
   expect(refused.map(({ status }) => status)).toEqual([403, 403, 403, 403, 400, 404])
 })
 
-// In a regular run, student-page and teacher-page test these pages.
-test.runIf(hasBrowser && isWholeRun)(
-  'a student passes a lesson in the browser, and the teacher follows it',
-  async () => {
-    browser = await startBrowser()
-    const problems: string[] = []
-    async function open(link: string, locale: string) {
-      const page = await browser!.newPage({ locale, viewport: { width: 1366, height: 768 } })
-      page.on('pageerror', ({ message }) => problems.push(message))
-      page.on('request', (request) => request.url().includes(url) || problems.push(request.url()))
-      await page.goto(link)
-      return page
-    }
-    const page = await open(url, 'es-EC')
-    await page.getByLabel('Tu nombre').fill('Ana')
-    await page.getByLabel('PIN').fill(pin)
-    await page.getByRole('button', { name: 'Entrar' }).click()
-    const lesson = page.getByRole('region', { name: 'Lección' })
-    await lesson.getByRole('button', { name: 'Empezar el curso' }).click()
-    await lesson.getByRole('heading', { name: 'Por qué converger' }).waitFor()
-    await page.getByRole('button', { name: '50×' }).click()
-    for (const guest of ['db1', 'web1']) {
-      await lesson.getByRole('button', { name: guest }).click()
-      await until(
-        async () => (await page.locator('.entry').inputValue()).includes(guest),
-        'the command in the input line',
-      )
-      await page.locator('.entry').press('Enter')
-      await page.locator('.card.state-ok h2', { hasText: guest }).waitFor()
-    }
-    await lesson.getByRole('button', { name: 'Comprobar' }).click()
-    await page.getByRole('button', { name: /^b\b/i }).click()
-    await lesson.getByText('Aprobada', { exact: true }).waitFor()
+test.runIf(hasBrowser)('a student passes a lesson in the browser, and the teacher follows it', async () => {
+  browser = await startBrowser()
+  const problems: string[] = []
+  async function open(link: string, locale: string) {
+    const page = await browser!.newPage({ locale, viewport: { width: 1366, height: 768 } })
+    page.on('pageerror', ({ message }) => problems.push(message))
+    page.on('request', (request) => request.url().includes(url) || problems.push(request.url()))
+    await page.goto(link)
+    return page
+  }
+  const page = await open(url, 'es-EC')
+  await page.getByLabel('Tu nombre').fill('Ana')
+  await page.getByLabel('PIN').fill(pin)
+  await page.getByRole('button', { name: 'Entrar' }).click()
+  const lesson = page.getByRole('region', { name: 'Lección' })
+  await lesson.getByRole('button', { name: 'Empezar el curso' }).click()
+  await lesson.getByRole('heading', { name: 'Por qué converger' }).waitFor()
+  await page.getByRole('button', { name: '50×' }).click()
+  for (const guest of ['db1', 'web1']) {
+    await lesson.getByRole('button', { name: guest }).click()
+    await until(
+      async () => (await page.locator('.entry').inputValue()).includes(guest),
+      'the command in the input line',
+    )
+    await page.locator('.entry').press('Enter')
+    await page.locator('.card.state-ok h2', { hasText: guest }).waitFor()
+  }
+  await lesson.getByRole('button', { name: 'Comprobar' }).click()
+  await page.getByRole('button', { name: /^b\b/i }).click()
+  await lesson.getByText('Aprobada', { exact: true }).waitFor()
 
-    const teacher = await open(teacherLink, 'en-US')
-    await teacher.getByRole('button').click()
-    await teacher.getByRole('row', { name: /Ana 1\. Why converge 1\// }).waitFor()
-    await teacher.getByRole('rowheader', { name: hostileName }).waitFor()
-    await teacher.getByRole('button', { name: 'Cut power of pve2' }).click()
-    await teacher.getByRole('button', { name: 'Confirm' }).click()
-    await teacher.getByRole('button', { name: 'Export results' }).click()
-    const [download] = await Promise.all([teacher.waitForEvent('download'), teacher.getByLabel('Download').click()])
-    expect(await readFile(await download.path(), 'utf8')).toMatch(/^\uFEFF"Student".*"'=1\+1".*"Ana","web:[\w-]+",1,/s)
-    expect(await barriers(teacher)).toEqual([])
+  const teacher = await open(teacherLink, 'en-US')
+  await teacher.getByRole('button').click()
+  await teacher.getByRole('row', { name: /Ana 1\. Why converge 1\// }).waitFor()
+  await teacher.getByRole('rowheader', { name: hostileName }).waitFor()
+  await teacher.getByRole('button', { name: 'Cut power of pve2' }).click()
+  await teacher.getByRole('button', { name: 'Confirm' }).click()
+  await teacher.getByRole('button', { name: 'Export results' }).click()
+  const [download] = await Promise.all([teacher.waitForEvent('download'), teacher.getByLabel('Download').click()])
+  expect(await readFile(await download.path(), 'utf8')).toMatch(/^\uFEFF"Student".*"'=1\+1".*"Ana","web:[\w-]+",1,/s)
+  expect(await barriers(teacher)).toEqual([])
 
-    const incident = page.getByRole('navigation', { name: 'Incidentes abiertos' }).getByText('pve2 fuera de línea')
-    await incident.waitFor()
-    expect(await barriers(page)).toEqual([])
-    await page.setViewportSize({ width: 360, height: 740 })
-    for (const [tab, part] of Object.entries({ Lección: '.panel', Clúster: '.cluster', Chat: '.chat' })) {
-      await page.locator('.tabs').getByText(tab).click()
-      await page.locator(part).waitFor()
-      expect(await page.locator('.panel:visible, .cluster:visible, .chat:visible').count()).toBe(1)
-      expect(await incident.isVisible()).toBe(true)
-      expect(await page.evaluate('document.body.scrollWidth')).toBe(360)
-    }
-    expect(problems).toEqual([])
-    await browser.close()
-  },
-)
+  const incident = page.getByRole('navigation', { name: 'Incidentes abiertos' }).getByText('pve2 fuera de línea')
+  await incident.waitFor()
+  expect(await barriers(page)).toEqual([])
+  await page.setViewportSize({ width: 360, height: 740 })
+  for (const [tab, part] of Object.entries({ Lección: '.panel', Clúster: '.cluster', Chat: '.chat' })) {
+    await page.locator('.tabs').getByText(tab).click()
+    await page.locator(part).waitFor()
+    expect(await page.locator('.panel:visible, .cluster:visible, .chat:visible').count()).toBe(1)
+    expect(await incident.isVisible()).toBe(true)
+    expect(await page.evaluate('document.body.scrollWidth')).toBe(360)
+  }
+  expect(problems).toEqual([])
+  await browser.close()
+})
 
 test('after a restart the PINs hold, the cluster is as it was left, and a full class refuses', async () => {
   await enter('Ana')
