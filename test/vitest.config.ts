@@ -21,7 +21,7 @@ const built: Plugin = {
 /** Stories that kill processes or wait for a long time. `npm run test:long` runs these. */
 const long = 'test/**/*.long.test.ts'
 
-/** Exhaustive combinations, and further stories of a feature that CI tests. `npm run proof -- properties` runs these. */
+/** Exhaustive combinations, and further stories of a feature. `npm run proof -- properties` runs these. */
 const proof = 'test/**/*.proof.test.ts'
 
 /** Without times of an earlier run, vitest starts the largest files first. These are small, and must not start late. */
