@@ -1,5 +1,6 @@
 /**
- * Polls `find` every 50 ms and returns its first result that is neither `undefined` nor `false`.
+ * Polls `find` and returns its first result that is neither `undefined` nor `false`. It polls every 50 ms at first, and
+ * less often during a long wait, because most polls are requests that take CPU time from the tests beside it.
  * @param what describes what we are waiting for, in the error that is thrown after `timeoutMs`
  */
 export async function until<T>(
@@ -7,11 +8,13 @@ export async function until<T>(
   what: string,
   timeoutMs = 120_000,
 ) {
-  const deadline = Date.now() + timeoutMs
+  const beganMs = Date.now()
   for (;;) {
     const value = await find()
     if (value !== undefined && value !== false) return value
-    if (Date.now() > deadline) throw new Error(`waited ${timeoutMs} ms for ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 50))
+
+    const waitedMs = Date.now() - beganMs
+    if (waitedMs > timeoutMs) throw new Error(`waited ${timeoutMs} ms for ${what}`)
+    await new Promise((resolve) => setTimeout(resolve, waitedMs < 3000 ? 50 : 200))
   }
 }

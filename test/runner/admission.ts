@@ -10,9 +10,9 @@ import { cpus } from 'node:os'
 
 const guaranteedFiles = 2
 /** How long we measure the load. This is long enough for a file that has just started to show up in it. */
-const sampleMs = 2000
+const sampleMs = 800
 /** The average number of cores that must have been idle during the sample for another file to start. */
-const minIdleCores = 0.3
+const minIdleCores = 0.2
 
 const readIdleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0)
 
