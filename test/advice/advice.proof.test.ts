@@ -1,4 +1,4 @@
-/** Follows the advice of every diagnosis to its end. `advice.test.ts` has the part that runs in `npm test`. */
+/** Follows the advice of every diagnosis to its end. `advice.long.test.ts` has the part that runs in CI. */
 import { test } from 'vitest'
 import type { ReasonCode } from '../../src/cluster/ha/why/reason.ts'
 import { reasonsEn } from '../../src/cluster/ha/why/texts.ts'

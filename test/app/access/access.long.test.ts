@@ -133,7 +133,7 @@ test('no answer in a direct message, in the course or in a channel without a clu
 
 test('no question, wait or result of a pool role’s changes does', async () => {
   const { pooled } = team.web
-  const isChosen = ({ path }: Entry): boolean => sampleOf([path], 2, 'changes').length > 0
+  const isChosen = ({ path }: Entry): boolean => sampleOf([path], 3, 'changes').length > 0
   const changes = poolCommands.filter(({ command }) => command.risk !== 'reads').filter(isChosen)
   const ids: string[] = []
   // The risky commands come last, since others would wait for the answers to their questions.

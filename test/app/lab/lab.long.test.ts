@@ -11,6 +11,7 @@ import { childEnv } from '../../fixtures/child-env.ts'
 import { typeLine } from '../../fixtures/lab-tour.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { Chat } from '../../fixtures/web-chat.ts'
+import { isWholeRun } from '../../sample.ts'
 
 let folder: string
 let lab: ChildProcess
@@ -79,7 +80,7 @@ test.skipIf(!hasBrowser)('a person types in the page and sees the machine appear
   await page.close()
 })
 
-test.skipIf(!hasBrowser)('in Spanish: missing arguments open a form, which makes the machine', async () => {
+test.runIf(hasBrowser && isWholeRun)('in Spanish: missing arguments open a form, which makes the machine', async () => {
   const page = await open()
   await page.getByText('Español', { exact: true }).click()
   await type(page, 'vm create')
@@ -141,7 +142,7 @@ test('the lab’s worker, killed -9, is started again and the job goes on', asyn
   expect((await state()).guests.filter(({ name }) => name === 'phoenix')).toHaveLength(1)
 })
 
-test('page offers the people of the lab, and one of them acknowledges', async () => {
+test.runIf(isWholeRun)('page offers the people of the lab, and one of them acknowledges', async () => {
   const chat = new Chat(url)
   await chat.say('operator', 'page', 'paging')
   const offer = await chat.card(({ actions }) => actions !== undefined, 'the offer', 'paging')

@@ -55,7 +55,7 @@ const otherTruePlans = [
 export const doubtfulReads: Scenario = {
   name: 'doubtful-reads',
   what: 'A read fails or returns an unknown state',
-  cases: async ({ short }) => clusters.map((cluster) => `${cluster} ${short ? 'sample' : 'all'}`),
+  cases: async ({ short }) => (short ? ['troubled sample'] : clusters.map((cluster) => `${cluster} all`)),
   async run(name) {
     const [cluster = '', extent] = name.split(' ')
     const examples = catalogue.entries.flatMap(({ command }) => (command.cluster === false ? [] : command.examples))

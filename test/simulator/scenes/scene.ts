@@ -3,7 +3,7 @@
  * isolated API calls to a real Proxmox, and the calls that led up to them weren't kept.
  *
  * A scene therefore puts a simulated cluster into the same situation, through its API where possible, and then plays
- * the recordings by name. It collects how the responses differ, for scenes.test.ts to check. The simulated clock only
+ * the recordings by name. It collects how the responses differ, for its test to check. The simulated clock only
  * moves while something is waiting.
  */
 import { readdirSync } from 'node:fs'
