@@ -100,8 +100,8 @@ export default defineConfig({
     pool: 'forks',
     // Loading Quorum and the SDKs again for each file would take longer than most tests.
     isolate: false,
-    // One more than the two cores of a small machine: most files wait for other processes more than they compute.
-    maxWorkers: 3,
+    // Twice the two cores of a small machine: many files wait for other processes more than they compute.
+    maxWorkers: 4,
     sequence: { sequencer: FileOrder },
     projects: [
       {

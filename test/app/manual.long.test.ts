@@ -12,8 +12,8 @@ import { readOrder } from './read-order.ts'
 
 const guides = readdirSync('docs/guide')
 
-/** A regular run types the README and two guides. For the others, it checks that each line is understood. */
-const typedGuides = isWholeRun ? guides : ['cluster.md', 'ha.md']
+/** A regular run types the README and one guide. For the others, it checks that each line is understood. */
+const typedGuides = isWholeRun ? guides : ['cluster.md']
 
 async function followPage(page: string, { onTestFinished }: TestContext): Promise<Message[]> {
   const cards: Message[] = []

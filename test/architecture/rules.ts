@@ -1,5 +1,5 @@
 /**
- * The project's architecture rules, which `architecture.test.ts` checks against the source files.
+ * The project's architecture rules, which `architecture.long.test.ts` checks against the source files.
  *
  * Most rules restrict imports. `src/` is divided into layers (such as `src/cluster`), and each layer into topics (such
  * as `src/cluster/ha`). Both are ordered, and a file may only import downwards. Other rules ban error-prone code

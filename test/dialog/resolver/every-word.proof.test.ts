@@ -1,4 +1,4 @@
-/** The property of every-word.test.ts on many more sentences. */
+/** The property of every-word.long.test.ts on many more sentences. */
 import { test } from 'vitest'
 import { expectAddedWordsToCount } from './added-words.ts'
 
