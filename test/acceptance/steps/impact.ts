@@ -11,6 +11,7 @@
  */
 import type { Message } from '../../../src/core/message.ts'
 import { visibleText } from '../../card-text.ts'
+import { readImpactOutcome } from '../../cluster/ha/impact-outcome.ts'
 import { judge, requireFacts, StepFailure } from '../verdict.ts'
 import { nameHaVm, waitForManager } from './ha.ts'
 import { ejectLocalImage, type Prediction, readVm, runsOn, type Stage } from './stage.ts'
@@ -49,7 +50,7 @@ export async function recordImpact(stage: Stage): Promise<void> {
   requireFacts({ 'a VM outside HA runs on another node': runsOn(await readVm(stage, `${mark}-clone`), home) })
 
   const card = await first.carryOut(`impact ${away} kind:${kind}`)
-  for (const name of names) stage.predictions.push(readPrediction(card, (await readVm(stage, name))!.vmid))
+  for (const name of names) stage.predictions.push(readPrediction(card, name, (await readVm(stage, name))!.vmid))
 }
 
 /** Starts a stopped VM on the drill's node, sends the `line` that adds it to HA, and waits for the HA manager. */
@@ -69,9 +70,8 @@ async function putUnderHa(stage: Stage, name: string, line: string): Promise<voi
   await waitForManager(stage, name, away)
 }
 
-/** Reads a VM's prediction from the card's table, whose rows begin like `web1 (vm:100)`, `restarts on pve2`. */
-function readPrediction(card: Message, vmid: number): Prediction {
-  const [, predicted = ''] = card.table?.rows.find(([guest]) => guest?.endsWith(`(vm:${vmid})`)) ?? []
+function readPrediction(card: Message, name: string, vmid: number): Prediction {
+  const predicted = readImpactOutcome(card, name) ?? ''
 
   const node = /^(?:restarts on|migrates live to) ([\w-]+)/.exec(predicted)?.[1]
   if (node) return { vmid, outcome: 'moves', node }

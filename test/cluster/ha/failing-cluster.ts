@@ -7,6 +7,7 @@ import type { Message } from '../../../src/core/message.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { OutageLab } from '../../features/incidents/outage-lab.ts'
+import { readImpactOutcome } from './impact-outcome.ts'
 
 export type Claim = 'restarts' | 'stays down' | 'unknown' | 'nothing'
 
@@ -97,37 +98,13 @@ export async function readClaims(harness: CommandHarness, lab: OutageLab, node: 
   return claims
 }
 
-/** The statements with which `impact` says that a guest doesn't run again soon, each with its outcome. */
-const downStatements = [
-  [/.* would stay down$/, 'stays down'],
-  [/.* would be down until (\w+) is back$/, 'down until $1 is back'],
-  [/.*the effect on .* is unknown$/, 'unknown'],
-] as const
-
 /**
  * Reads what the card of `impact` says about each guest that it names, and returns it by name, such as
  * `restarts on pve2` or `stays down`.
  */
 export async function readImpact(harness: CommandHarness, node: string): Promise<Record<string, string>> {
-  const { title, text = '', fields = [], table } = await harness.say(`impact ${node}`)
-  if (table) return Object.fromEntries(table.rows.map(([guest, then]) => [guest!.split(' ')[0], then!.split(';')[0]]))
-
-  function readOutcome(guest: string): string | undefined {
-    const namesGuest = (words: string) => words.split(/[ ,]/).includes(guest)
-    const restart = [...text.matchAll(/HA would restart (.+?) on (.+?)\./g)].find(([, names]) => namesGuest(names!))
-    if (restart) return `restarts on ${restart[2]}`
-
-    // A guest with a caveat has a field. Its result is in the field's name, unless the title has it.
-    const field = fields.find(({ name }) => namesGuest(name))
-    if (!field) return undefined
-    for (const statement of [field.name, ...title.split('; ').filter(namesGuest)]) {
-      const match = downStatements.find(([pattern]) => pattern.test(statement))
-      if (match) return statement.replace(match[0], match[1])
-    }
-    return `restarts on ${/(?:recover it on|then) (pve\d)/.exec(field.value)?.[1]}`
-  }
-
+  const card = await harness.say(`impact ${node}`)
   const names = [...harness.sim.cluster.nodes[0]!.config.guests.values()].map(({ keys }) => keys.name ?? keys.hostname)
-  const outcomes = names.map((name) => [name, readOutcome(String(name))])
+  const outcomes = names.map((name) => [name, readImpactOutcome(card, String(name))])
   return Object.fromEntries(outcomes.filter(([, outcome]) => outcome !== undefined))
 }
