@@ -180,7 +180,7 @@ class Newcomer {
       const handle = /quorum secret set (s-\w+)/.exec(text)?.[1]
       if (handle) requests.push({ key: handle, answer: () => this.#enterPassword(handle, this.#findNamedNode(text)) })
 
-      const node = /(?:Please power on|Por favor enciende) (\w+)/.exec(text)?.[1]
+      const node = /(?:Please power on|Por favor enciende) (pve\d)/.exec(text)?.[1]
       if (node) requests.push({ key: node, answer: async () => this.#powerOn(this.#findNamedNode(node)) })
     }
 

@@ -137,10 +137,10 @@ test.runIf(isWholeRun)('the reboot of a node is named for the guest that stays o
   for (const line of ['down', 'why db']) expect(await read(line)).toMatch(/Reboot node pve1”, requested by admin/)
 })
 
-test.runIf(isWholeRun)('a deleted guest has its job, and the code of an unknown one', async () => {
+test.runIf(isWholeRun)('a deleted guest is explained by the job that deleted it', async () => {
   await type('vm delete db')
   expect((await type('why db')).error).toMatchObject({
-    code: 'unknown-guest',
+    code: 'guest-deleted',
     says: expect.stringMatching(/^db was deleted.*requested by admin/),
   })
 })
