@@ -9,6 +9,7 @@ import type { Backing } from '../../../src/simulator/model/storages.ts'
 import { getUsedBytes } from '../../../src/simulator/model/storages.ts'
 import type { TaskRecord } from '../../../src/simulator/model/task-record.ts'
 import { stopTask } from '../../../src/simulator/system/tasks.ts'
+import { until } from '../../until.ts'
 import { Caller } from '../calls.ts'
 import { startTestSim } from '../test-sim.ts'
 
@@ -180,7 +181,8 @@ describe('power', () => {
       pending: '2048',
     })
     expect(ended(await lab.run('POST', vm(100, '/status/reboot')))).toBe('OK')
-    await cluster().clock.sleep(5)
+    await until(() => node('pve1').processes.has(100), 'the new process')
+    for (const task of node('pve1').tasks) await lab.end(task)
     expect((await lab.call('GET', vm(100, '/status/current'))).data).toMatchObject({
       status: 'running',
       maxmem: 2 * GIB,
