@@ -47,11 +47,6 @@ function deletesPlannedRule(line: string, card: Message): boolean {
   return rule !== undefined && isPlan(card) && (card.fields ?? []).some(({ name }) => name.startsWith(`${rule}:`))
 }
 
-function isAboutClone(suggestion: string, line: string): boolean {
-  const name = /^vm clone .*\bname:(\S+)/.exec(line)?.[1]
-  return name !== undefined && suggestion.split(' ').includes(name)
-}
-
 /** Follows suggested commands recursively. No job is ever run, so every command sees the same cluster. */
 export class SuggestionWalk {
   /** The reply to each command that we have sent. */
@@ -87,8 +82,6 @@ export class SuggestionWalk {
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
       // A plan may suggest deleting the rule that it creates. Its job hasn't run, so that rule doesn't exist yet.
       if (error?.code === 'ha-no-rule' && deletesPlannedRule(next, card)) continue
-      // A refused clone is advised in two steps. The second is about the guest that the first would make.
-      if (error && isAboutClone(next, line)) continue
       // A button that opens an HA group's form submits the current settings, which the user is then meant to change.
       if (
         error?.code === 'ha-nothing-to-change' &&

@@ -31,5 +31,6 @@ export function readImpactOutcome(
     if (match) return statement.replace(match[0], match[1])
   }
   const node = /(?:recover it on|then) ([\w-]+)/.exec(field.value)?.[1]
-  return node === undefined ? 'unknown' : `restarts on ${node}`
+  // Return any other wording as it is, so that no test takes it for an outcome.
+  return node === undefined ? field.value : `restarts on ${node}`
 }
