@@ -12,6 +12,7 @@ import { timestampMarkup } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
 import { nextBriefMs, parseBriefTime } from '../src/features/health/brief-time.ts'
 import type { Brief } from '../src/features/health/health-store.ts'
+import { examples, phrases, text } from './brief.text.ts'
 
 export default defineCommand({
   aliases: { es: ['resumen'] },
@@ -19,55 +20,9 @@ export default defineCommand({
   risk: 'changes',
   args: z.object({ at: arg.text({ longest: 128 }).optional() }),
   positionals: ['at'],
-  text: {
-    en: {
-      summary: 'Post the health report in this channel every day',
-      act: 'Daily health report',
-      args: { at: 'In your time zone: 08:00, mon..fri 08:00, or off' },
-      strings: {
-        title: 'Brief for {cluster} in this channel: {when} ({tz})',
-        next: 'The next one comes on {time}. To stop it: `/pve brief off`',
-        none: 'This channel gets no brief for {cluster}',
-        start: 'To get one every day: `/pve brief 08:00`',
-      },
-      errors: {
-        'bad-brief-time': {
-          says: '"{at}" is not one time of day, such as 08:00 or mon..fri 08:00.',
-          hint: 'For a daily report: `brief 08:00`. For what has happened: `recap`.',
-        },
-      },
-    },
-    es: {
-      summary: 'Publicar cada día el informe de salud en este canal',
-      act: 'Informe diario de salud',
-      args: { at: 'En tu zona horaria: 08:00, de lunes a viernes 08:00, o bien off' },
-      strings: {
-        title: 'Resumen de {cluster} en este canal: {when} ({tz})',
-        next: 'El próximo llega el {time}. Para desactivarlo: `/pve brief off`',
-        none: 'Este canal no recibe un resumen de {cluster}',
-        start: 'Para recibir uno cada día: `/pve brief 08:00`',
-      },
-      errors: {
-        'bad-brief-time': {
-          says: '«{at}» no es una hora del día, como 08:00 o de lunes a viernes 08:00.',
-          hint: 'Para un informe diario: `brief 08:00`. Para saber qué pasó: `recap`.',
-        },
-      },
-    },
-  },
-  phrases: {
-    en: [
-      '(|send me a|schedule a) daily (report|summary|brief|digest) (|{time})',
-      '(summary|report|health report) every morning',
-    ],
-    es: ['mándame el reporte diario {time}'],
-  },
-  examples: [
-    { input: 'brief 08:00', answers: true },
-    { input: 'brief mon..fri 07:30', answers: true },
-    { input: 'brief off', answers: true },
-    { input: 'brief 25:00', refuses: 'bad-brief-time' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args: { at }, services: { health }, cluster, channel, caller, translate, userError }) {
     const describeBrief = (brief: Brief): Answer => ({
       title: translate('title', { ...brief }),

@@ -15,6 +15,7 @@ import type { State } from '../src/core/message.ts'
 import { tableOf } from '../src/core/table.ts'
 import { arg } from '../src/core/values/args.ts'
 import { type DoctorCheck, findOverallVerdict, joinCauses, problemsFirst } from '../src/features/doctor/port.ts'
+import { examples, phrases, text } from './doctor.text.ts'
 
 /** How many fixes fit in a chat message. `quorum doctor --all` in a shell prints all of them. */
 const maxNextSteps = 8
@@ -28,52 +29,9 @@ export default defineCommand({
   // It reports on the whole installation, so a role that is limited to some clusters, channels or pools can't use it.
   everything: true,
   args: z.object({ show: arg.choice(['summary', 'all']).default('summary') }),
-  text: {
-    en: {
-      summary: 'Check the installation: configuration, Redis, chat, Proxmox endpoints and permissions',
-      act: 'Check the installation',
-      args: { show: 'all: one line per command; summary: commands without problems in one line' },
-      strings: {
-        pass: 'All checks passed',
-        unknown: 'No problems found, {unknown} checks without a result',
-        warn: '{warn} warnings, {unknown} checks without a result',
-        fail: '{fail} problems, {warn} warnings, {unknown} checks without a result',
-        check: 'Check',
-        found: 'Result',
-        commands: '{count} commands',
-        allowed: 'the tokens have their privileges',
-        next: 'Next step: {what}',
-        more: 'More',
-        moreText: '{count} more next steps. To see all, in a shell: quorum doctor --all',
-      },
-    },
-    es: {
-      summary: 'Revisar la instalación: configuración, Redis, chat, endpoints de Proxmox y permisos',
-      act: 'Revisar la instalación',
-      args: { show: 'all: una línea por comando; summary: los comandos sin problemas en una línea' },
-      strings: {
-        pass: 'Todas las comprobaciones pasaron',
-        unknown: 'No se encontraron problemas, {unknown} comprobaciones sin resultado',
-        warn: '{warn} advertencias, {unknown} comprobaciones sin resultado',
-        fail: '{fail} problemas, {warn} advertencias, {unknown} comprobaciones sin resultado',
-        check: 'Comprobación',
-        found: 'Resultado',
-        commands: '{count} comandos',
-        allowed: 'los tokens tienen sus privilegios',
-        next: 'Siguiente paso: {what}',
-        more: 'Más',
-        moreText: '{count} pasos más. Para ver todos, en una consola: quorum doctor --all',
-      },
-    },
-  },
-  phrases: {
-    en: ['(diagnose|diagnostics|selftest)', 'check (the installation|your setup|the tokens)'],
-    es: ['diagnosticar'],
-  },
-  examples: [
-    { input: 'doctor', answers: true },
-    { input: 'doctor show:all', answers: true },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, cluster, caller, strings, services, translate, signal }) {
     const { labels, verdicts } = strings
     // `cluster` is empty if no cluster is selected, in which case all of them are checked.

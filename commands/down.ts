@@ -17,7 +17,7 @@ import { listSpareFields } from '../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { shortenList } from '../src/core/cards/name-list.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { defineTexts, type Translate } from '../src/core/language.ts'
+import type { Translate } from '../src/core/language.ts'
 import { type Action, commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import type { OwnJob } from '../src/core/work/own-work.ts'
@@ -34,93 +34,11 @@ import { describeUnseenBeginning } from '../src/features/incidents/faults/time-r
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import { describeJob, listNodeActFields } from '../src/features/incidents/own-acts.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
+import { examples, phrases, text } from './down.text.ts'
 
 const maxGuests = 20
 const maxIncidents = 5
 const maxButtons = 4
-
-const text = defineTexts({
-  en: {
-    summary: 'Which nodes and guests are down',
-    act: 'Show what is down',
-    args: {},
-    strings: {
-      allUp: 'No failure is known: {nodeCount} nodes online, {runningCount} of {guestCount} guests running',
-      quorumLost: 'no quorum',
-      offlineCount: '{count} of {nodeCount} nodes down',
-      failedCount: '{count} guests down',
-      unknownCount: '{count} guests in an unknown state',
-      incidentCount: 'no node or guest is down, but {count} incidents are open',
-      noQuorum: 'The cluster has no quorum: nothing can be started or changed.',
-      nodes: 'Nodes that are off or unreachable',
-      cutOff: 'Nodes that are on, but cut off from the cluster',
-      cutOffCount: '{count} of {nodeCount} nodes cut off',
-      runningCutOff: 'Still running on a node that is cut off',
-      failed: 'Stopped, but should be running',
-      frozen: 'Frozen by an I/O error',
-      broken: 'Listed as running, but not working',
-      silent: 'Listed as running, but their probe fails',
-      agentSilent: 'Their guest agent does not answer',
-      agentSilentCount: 'no answer from the guest agent of {count} VMs',
-      paused: 'Paused',
-      pausedCount: '{count} guests paused',
-      unfamiliar: 'In a state that Quorum does not know',
-      busy: 'Starting or busy',
-      inBackup: 'Not running, being backed up',
-      tasksUnknown: 'failed starts unknown',
-      resume: 'Resume {name}',
-      cause: 'Why',
-      unknown: 'State unknown: their node does not answer',
-      late: 'State unknown: their node did not answer in time',
-      stopped: 'Stopped, with no sign of a failure',
-      inJob: 'Not running while a job works on them',
-      requested: 'Stopped on request',
-      incidents: 'Open incidents',
-      guest: '{guest} on {node}',
-      why: 'What to do: {name}',
-    },
-  },
-  es: {
-    summary: 'Qué nodos y guests están caídos',
-    act: 'Ver qué está caído',
-    args: {},
-    strings: {
-      allUp: 'Sin fallas conocidas: {nodeCount} nodos en línea, {runningCount} de {guestCount} guests en ejecución',
-      quorumLost: 'sin quórum',
-      offlineCount: '{count} de {nodeCount} nodos sin respuesta',
-      failedCount: '{count} guests caídos',
-      unknownCount: '{count} guests en estado desconocido',
-      incidentCount: 'ningún nodo ni guest está caído, pero hay {count} incidentes abiertos',
-      noQuorum: 'El clúster no tiene quórum: no se puede iniciar ni cambiar nada.',
-      nodes: 'Nodos apagados o inalcanzables',
-      cutOff: 'Nodos encendidos, pero desconectados del clúster',
-      cutOffCount: '{count} de {nodeCount} nodos sin conexión con el clúster',
-      runningCutOff: 'Aún en ejecución en un nodo desconectado',
-      failed: 'Detenidos, pero deberían estar en ejecución',
-      frozen: 'Congelados por un error de E/S',
-      broken: 'Figuran en ejecución, pero no funcionan',
-      silent: 'Figuran en ejecución, pero su sonda falla',
-      agentSilent: 'Su agente QEMU no responde',
-      agentSilentCount: 'agente QEMU sin respuesta en {count} VM',
-      paused: 'En pausa',
-      pausedCount: '{count} guests en pausa',
-      unfamiliar: 'En un estado que Quorum no conoce',
-      busy: 'Iniciando u ocupados',
-      inBackup: 'Sin ejecutarse, con respaldo en curso',
-      tasksUnknown: 'no se sabe si hay inicios fallidos',
-      resume: 'Reanudar {name}',
-      cause: 'Por qué',
-      unknown: 'Estado desconocido: su nodo no responde',
-      late: 'Estado desconocido: su nodo no respondió a tiempo',
-      stopped: 'Detenidos, sin señales de una falla',
-      inJob: 'Sin ejecutarse, con un trabajo en curso',
-      requested: 'Detenidos a pedido',
-      incidents: 'Incidentes abiertos',
-      guest: '{guest} en {node}',
-      why: 'Qué hacer: {name}',
-    },
-  },
-})
 
 interface ReplyContext extends RenderContext {
   translate: Translate<typeof text.en.strings>
@@ -133,19 +51,10 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({}),
   text,
-  phrases: {
-    en: [
-      '(what is|is anything|which vms are|which nodes are|which servers are) (down|broken)',
-      'down (|vms|nodes|servers)',
-      'what is (wrong|failing)',
-      'outage',
-      '(something|everything) is down',
-    ],
-    es: ['qué está caído', 'qué se cayó'],
-  },
+  phrases,
   // Put a warning on top of the reply if the power is out or the UPS has a problem.
   lead: leadWithUps,
-  examples: [{ input: 'down', answers: true }],
+  examples,
   async plan(planContext) {
     const { caller, translate, services } = planContext
     const context = { ...createRenderContext(services.strings, services.access, caller), translate }

@@ -7,6 +7,7 @@ import { answer, defineCommand, type Phrase } from '../src/core/command.ts'
 import type { Language } from '../src/core/language.ts'
 import { arg } from '../src/core/values/args.ts'
 import { closestTerms, findTerm, terms } from '../src/features/course/glossary.ts'
+import { examples, text } from './glossary.text.ts'
 
 /**
  * Builds the free-text phrases that ask about each term and its synonyms, such as "what is fencing". We list them all
@@ -28,26 +29,7 @@ export default defineCommand({
   cluster: false,
   args: z.object({ term: arg.text().optional() }),
   positionals: ['term'],
-  text: {
-    en: {
-      summary: 'Explain a term, such as quorum or fencing',
-      act: 'Explain [a term]',
-      args: { term: 'Term. Default: all' },
-      strings: { title: 'Glossary', term: 'Term', meaning: 'Meaning', more: 'Try: `/pve {command}`' },
-      errors: {
-        'unknown-term': { says: 'Unknown term: "{given}".', hint: 'See {lines}' },
-      },
-    },
-    es: {
-      summary: 'Explicar un término, como quórum o fencing',
-      act: 'Explicar [un término]',
-      args: { term: 'Término. Por defecto: todos' },
-      strings: { title: 'Glosario', term: 'Término', meaning: 'Significado', more: 'Prueba: `/pve {command}`' },
-      errors: {
-        'unknown-term': { says: 'Término desconocido: «{given}».', hint: 'Mira {lines}' },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       ...questionsAbout('en', 'what is'),
@@ -56,11 +38,7 @@ export default defineCommand({
     ],
     es: questionsAbout('es', 'qué es'),
   },
-  examples: [
-    { input: 'glossary', answers: true },
-    { input: 'glossary quorum', answers: true },
-    { input: 'glossary weather', refuses: 'unknown-term' },
-  ],
+  examples,
   plan({ args, caller, translate, userError }) {
     const { language } = caller
     const sortedTerms = terms.map((term) => term[language]).sort((a, b) => a.name.localeCompare(b.name, language))

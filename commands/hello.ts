@@ -12,6 +12,7 @@ import type { ProxmoxPort } from '../src/core/ports.ts'
 import { isRoleAtLeast } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
+import { examples, phrases, text } from './hello.text.ts'
 
 export default defineCommand({
   aliases: { es: ['hola'] },
@@ -21,45 +22,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ to: arg.choice(['hello', 'thanks']).default('hello') }),
   positionals: ['to'],
-  text: {
-    en: {
-      summary: 'Say hello; shows what to try first',
-      act: 'Say hello',
-      args: { to: 'What you said: hello or thanks' },
-      strings: {
-        hello: 'Hi{name}. I run Proxmox from chat.',
-        thanks: "You're welcome{name}.",
-        tryCluster: 'Try: `/pve status` · `/pve vm list` · `/pve vm create` · `/pve help`',
-        tryHosts: 'Try: `/pve node check` · `/pve cluster create` · `/pve help`',
-        cluster: 'Cluster {cluster}: {online} of {nodes} nodes online, {running} VMs and containers running.',
-        host: '{node} is not in a cluster yet.',
-      },
-    },
-    es: {
-      summary: 'Saludar; muestra por dónde empezar',
-      act: 'Saludar',
-      args: { to: 'Lo que dijiste: hola o gracias' },
-      strings: {
-        hello: 'Hola{name}. Administro Proxmox desde el chat.',
-        thanks: 'De nada{name}.',
-        tryCluster: 'Prueba: `/pve status` · `/pve vm list` · `/pve vm create` · `/pve help`',
-        tryHosts: 'Prueba: `/pve node check` · `/pve cluster create` · `/pve help`',
-        cluster: 'Clúster {cluster}: {online} de {nodes} nodos en línea, {running} VM y contenedores en ejecución.',
-        host: '{node} todavía no está en un clúster.',
-      },
-    },
-  },
-  phrases: {
-    en: [
-      '(hello|hi there|hi quorum|who are you|where do I start|ping|test|are you there)',
-      ['(thanks|thank you)', 'to:thanks'],
-    ],
-    es: ['(hola|buenos días|quién eres|no sé qué hacer)', ['gracias', 'to:thanks']],
-  },
-  examples: [
-    { input: 'hello', answers: true },
-    { input: 'hola', answers: true },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, caller, cluster, proxmox, translate, services, signal }) {
     const userName = services.access.person(caller.identity)?.name
     const title = translate(args.to, { name: userName === undefined ? '' : `, ${userName}` })

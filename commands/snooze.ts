@@ -17,6 +17,7 @@ import { type Finding, getSubjectOwner } from '../src/features/health/check.ts'
 import { checkIds } from '../src/features/health/checks.ts'
 import { foreverMs, listFindings } from '../src/features/health/report.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
+import { examples, phrases, text } from './snooze.text.ts'
 
 /** Returns whether the finding concerns one of these guests, nodes or storages. `names` must be lowercase. */
 const isAbout = (finding: Finding, names: readonly string[]): boolean =>
@@ -37,60 +38,9 @@ export default defineCommand({
     forever: arg.boolean().optional(),
   }),
   positionals: ['check', 'about'],
-  text: {
-    en: {
-      summary: 'Hide findings of the health report for a time',
-      act: 'Hide findings',
-      args: {
-        check: 'The check that made the findings',
-        about: 'Guests, nodes or storages, with commas. Default: all',
-        for: 'Such as 12h or 30d',
-        end: 'Show them again now',
-        forever: 'Hide for good what is intended, such as a disk without backup',
-      },
-      strings: {
-        title: 'Snoozed until {time}: {check} ({subjects})',
-        hidden: 'Hidden for good: {check} ({subjects})',
-        ended: 'No longer snoozed: {check} ({subjects})',
-        undo: 'To show the findings of this check again: `/pve snooze {id} end:true`',
-      },
-      errors: {
-        'no-such-finding': { says: 'The last check had no such finding.', hint: 'health {check}' },
-        'not-for-good': { says: 'These findings can only be hidden for a time.', hint: 'health {check}' },
-      },
-    },
-    es: {
-      summary: 'Ocultar por un tiempo hallazgos del informe de salud',
-      act: 'Ocultar hallazgos',
-      args: {
-        check: 'La comprobación de los hallazgos',
-        about: 'Guests, nodos o almacenamientos, con comas. Por defecto: todos',
-        for: 'Por ejemplo 12h o 30d',
-        end: 'Mostrarlos de nuevo ahora',
-        forever: 'Ocultar para siempre lo que es a propósito, como un disco sin respaldo',
-      },
-      strings: {
-        title: 'Pospuesto hasta el {time}: {check} ({subjects})',
-        hidden: 'Oculto para siempre: {check} ({subjects})',
-        ended: 'Ya no está pospuesto: {check} ({subjects})',
-        undo: 'Para mostrar de nuevo los hallazgos de esta comprobación: `/pve snooze {id} end:true`',
-      },
-      errors: {
-        'no-such-finding': 'La última comprobación no tuvo ese hallazgo.',
-        'not-for-good': 'Estos hallazgos solo se pueden ocultar por un tiempo.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(snooze|hide|ignore) the (warning|findings)', ['(snooze|hide|ignore) the backup warning', 'check:backups']],
-    es: ['ocultar las advertencias'],
-  },
-  examples: [
-    { input: 'snooze backups web1 for:30d', answers: true },
-    { input: 'snooze backups end:true', answers: true },
-    { input: 'snooze backups web1 forever:true', refuses: 'not-for-good' },
-    { input: 'snooze disks pve1', refuses: 'no-such-finding' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, services, cluster, caller, translate, userError } = context
     const { health } = services

@@ -41,11 +41,11 @@ import {
   toField,
   troubleLines,
 } from '../src/features/health/status-lines.ts'
-import { statusTexts } from '../src/features/health/status-texts.ts'
 import { createRenderContext, type RenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { isUnderWay, listNodeActFields } from '../src/features/incidents/own-acts.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { isShuttingDown, leavesGuestOff } from '../src/features/power/planned-outage.ts'
+import { examples, phrases, text } from './status.text.ts'
 
 const maxProblemsInTitle = 2
 
@@ -55,29 +55,10 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'The cluster on one card: quorum, nodes, high availability, storage, tasks, jobs',
-      act: 'Show the status',
-      args: {},
-      strings: statusTexts.en,
-    },
-    es: {
-      summary: 'El clúster en una tarjeta: quórum, nodos, alta disponibilidad, almacenamiento, tareas, trabajos',
-      act: 'Ver el estado',
-      args: {},
-      strings: statusTexts.es,
-    },
-  },
-  phrases: {
-    en: [
-      "(status|overview|what's going on|cluster|cluster status|cluster info|pvesh get resources)",
-      '(is everything ok|is everything running|what should I do|how is everything|how is the cluster|all good)',
-    ],
-    es: ['(todo bien|cómo está todo|qué pasa|estado del clúster)'],
-  },
+  text,
+  phrases,
   lead: leadWithUps,
-  examples: [{ input: 'status', answers: true }],
+  examples,
   async plan(context) {
     const { cluster, translate, strings, services, caller } = context
     const texts: Texts = { translate, strings, language: caller.language }

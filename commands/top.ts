@@ -34,6 +34,7 @@ import { describeCluster, describeNode } from '../src/features/usage/overview-ca
 import { readGuestPast, readUsage } from '../src/features/usage/read-usage.ts'
 import { usageTexts } from '../src/features/usage/texts.ts'
 import type { Guest, UsageSample } from '../src/proxmox/port.ts'
+import { examples, text } from './top.text.ts'
 
 /** How long to wait for a chart to be drawn. On a busy machine, we reply without the chart after this time. */
 const chartTimeoutMs = 5000
@@ -53,33 +54,7 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest().optional(), period: arg.choice(periods).optional() }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'Who uses CPU, memory, disk and network now, and why a guest or node is slow',
-      act: 'Show the load',
-      args: {
-        guest: 'VM, container or node. Default: the whole cluster',
-        period: 'Show a graph of the guest over this period',
-      },
-      errors: {
-        'period-needs-guest': {
-          says: 'A graph of a period is drawn for one VM or container. Name one.',
-          hint: 'top GUEST period:{period}',
-        },
-      },
-    },
-    es: {
-      summary: 'Quién usa CPU, memoria, disco y red ahora, y por qué un guest o un nodo está lento',
-      act: 'Ver la carga',
-      args: {
-        guest: 'VM, contenedor o nodo. Por defecto: todo el clúster',
-        period: 'Mostrar un gráfico del guest en este período',
-      },
-      errors: {
-        'period-needs-guest': 'El gráfico de un período es de una VM o un contenedor. Indica cuál.',
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(|why is) {guest} slow',
@@ -125,14 +100,7 @@ export default defineCommand({
       }),
     ],
   },
-  examples: [
-    { input: 'top', answers: true },
-    { input: 'top web1', answers: true },
-    { input: 'top pve1', answers: true },
-    { input: 'top web1 period:week', answers: true },
-    { input: 'top pve1 period:week', refuses: 'period-needs-guest' },
-    { input: 'top wbe1', refuses: 'unknown-guest-near' },
-  ],
+  examples,
   async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     // Request the tasks in parallel with the guest list, which needs them too, so that both share one request.
     const [{ nodes, guests }, tasks, earlierCounters, spares] = await Promise.all([

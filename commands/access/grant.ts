@@ -10,7 +10,7 @@
  * `ours:yes`. The entry is written by workers/access/access-change.ts.
  */
 import { z } from 'zod'
-import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
+import { changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
   affectsQuorumItself,
   computeAccessDifference,
@@ -29,78 +29,15 @@ import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { createErrorFactory } from '../../src/core/errors.ts'
 import { requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
-import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { AccessRole } from '../../src/proxmox/port.ts'
 import accessChange from '../../workers/access/access-change.ts'
+import { examples, phrases, text } from './grant.text.ts'
 
 /** The names of the matching dialogs in Proxmox's web interface, for the instructions that `--explain` shows. */
 const dialogs = { user: 'User Permission', group: 'Group Permission', token: 'API Token Permission' }
-
-const text = defineTexts({
-  en: {
-    summary: 'Give a user, group or token a role on a path',
-    act: 'Grant access',
-    args: {
-      ...accessArgs.en,
-      role: 'A role of Proxmox',
-      may: 'Instead of a role: what they may do (see, power, console, snapshot, …) or a command (vm start)',
-      propagate: 'Apply it below the path too',
-      everything: 'Yes: confirm full control of the cluster',
-    },
-    strings: {
-      title: 'Give {who} the role {role} on {path}',
-      so: '{who} already has the role {role} on {path}',
-      smallest: 'Smallest role',
-      smallestText: '{role} is the smallest role with {wanted}',
-      surplus: '{role} also includes: {surplus}. To create a role with only what you need: {line}',
-      elsewhere: '{access} also needs {privileges} on {path}: {line}',
-      shadows: 'This entry replaces inherited roles: {roles} will no longer apply on {path}.',
-      gives: '{role} includes Permissions.Modify: {who} can then give permissions on {path} to anybody.',
-      token: 'A token never has more permissions than its user: {user} needs this role too.',
-      ours: "This changes Quorum's own permissions.",
-      clickFill: 'Path {path}, {who}, role {role}, propagate {propagate}; then Add',
-    },
-    errors: {
-      'access-no-role': {
-        says: 'No role includes all of {wanted}.',
-        hint: '{line}   # then: access grant … role:{name}',
-      },
-    },
-  },
-  es: {
-    summary: 'Dar a un usuario, grupo o token un rol en una ruta',
-    act: 'Dar acceso',
-    args: {
-      ...accessArgs.es,
-      role: 'Un rol de Proxmox',
-      may: 'En vez de un rol: lo que podrá hacer (see, power, console, snapshot, …) o un comando (vm start)',
-      propagate: 'Aplicarlo también debajo de la ruta',
-      everything: 'Sí: confirma el control total del clúster',
-    },
-    strings: {
-      title: 'Dar a {who} el rol {role} en {path}',
-      so: '{who} ya tiene el rol {role} en {path}',
-      smallest: 'El rol más pequeño',
-      smallestText: '{role} es el rol más pequeño con {wanted}',
-      surplus: '{role} también incluye: {surplus}. Para crear un rol solo con lo necesario: {line}',
-      elsewhere: '{access} también necesita {privileges} en {path}: {line}',
-      shadows: 'Esta entrada reemplaza los roles heredados: {roles} ya no se aplicarán en {path}.',
-      gives: '{role} incluye Permissions.Modify: {who} podrá dar permisos en {path} a cualquiera.',
-      token: 'Un token nunca tiene más permisos que su usuario: {user} también necesita este rol.',
-      ours: 'Esto cambia los permisos del propio Quorum.',
-      clickFill: 'Path {path}, {who}, rol {role}, propagate {propagate}; después Add',
-    },
-    errors: {
-      'access-no-role': {
-        says: 'Ningún rol incluye todo esto: {wanted}.',
-        hint: '{line}   # después: access grant … role:{name}',
-      },
-    },
-  },
-})
 
 const userError = createErrorFactory(text.en.errors)
 
@@ -133,26 +70,8 @@ export default defineCommand({
     return { required: [], hidden: role === undefined ? ['role'] : [] }
   },
   text,
-  phrases: {
-    en: [
-      '(give|grant) proxmox (access|permissions)',
-      [
-        'allow {grantee} (access to {scope}|to {right}|access to {right})',
-        'who:{grantee} path:{scope} may:{right} role:{role}',
-      ],
-    ],
-    es: ['dar (acceso|permisos) en proxmox'],
-  },
-  examples: [
-    { input: 'access grant ana@pve role:PVEVMUser path:/pool/web', plans: 'access-change' },
-    { input: 'access grant ana@pve may:power path:vm:100', plans: 'access-change' },
-    { input: 'access grant helpdesk may:"vm start" path:/pool/web', plans: 'access-change' },
-    { input: 'access grant ana@pve role:Administrator path:/', refuses: 'access-everything' },
-    { input: 'access grant quorum@pve!read role:PVEAdmin path:/', refuses: 'access-ours' },
-    { input: 'access grant luis@pve role:PVEVMUser path:/', refuses: 'access-who' },
-    { input: 'access grant ana@pve role:PVEVMUser path:/vms/999', refuses: 'access-absent' },
-    { input: 'access grant ana@pve path:/', asks: true },
-  ],
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const { language } = caller
     const [facts, quorumTokens, resources, version] = await Promise.all([

@@ -16,6 +16,7 @@ import { describeHiddenEntries } from '../../src/core/evidence/hidden-lists.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { AclEntry } from '../../src/proxmox/port.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 /** The most table rows to show. Longer tables are hard to read in a chat. */
 const maxRowCount = 40
@@ -27,52 +28,9 @@ export default defineCommand({
   permissions: [{ path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({ who: arg.text().optional(), path: arg.text().optional() }),
   positionals: ['who'],
-  text: {
-    en: {
-      summary: 'List who has which role on which path',
-      act: 'List permissions',
-      args: { who: 'User, group or token', path: 'Only this path' },
-      strings: {
-        title: 'Permissions: {count}',
-        titleOf: 'Permissions of {who}: {count}',
-        none: 'No entries. The token `read` may lack the privilege to see them.',
-        noneOf: '{who} has no entry.',
-        path: 'Path',
-        who: 'Who',
-        below: 'Below it too',
-        ours: '{who} (Quorum itself)',
-        more: '{count} more. To see those of one person: access list NAME',
-        holds: 'Roles on {path}',
-      },
-    },
-    es: {
-      summary: 'Listar quién tiene qué rol en qué ruta',
-      act: 'Ver los permisos',
-      args: { who: 'Usuario, grupo o token', path: 'Solo esta ruta' },
-      strings: {
-        title: 'Permisos: {count}',
-        titleOf: 'Permisos de {who}: {count}',
-        none: 'No hay entradas. Quizá al token `read` le falta el privilegio para verlas.',
-        noneOf: '{who} no tiene ninguna entrada.',
-        path: 'Ruta',
-        who: 'Quién',
-        below: 'También debajo',
-        ours: '{who} (el propio Quorum)',
-        more: '{count} más. Para ver las de una persona: access list NOMBRE',
-        holds: 'Roles en {path}',
-      },
-    },
-  },
-  phrases: {
-    en: ['who has access', 'proxmox (permissions|users)', 'pveum', 'acl'],
-    es: ['quién tiene acceso'],
-  },
-  examples: [
-    { input: 'access list', answers: true },
-    { input: 'access list ana@pve path:/pool/web', answers: true },
-    { input: 'access list nobody@pve', refuses: 'access-who' },
-    { input: 'access list path:/nowhere', refuses: 'access-path' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, strings, services, caller, signal }) {
     // `hiddenFields` holds a warning if our API token can't see all entries.
     const [facts, quorumTokens, hiddenFields] = await Promise.all([

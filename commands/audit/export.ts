@@ -9,6 +9,7 @@ import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { toJson } from '../../src/engine/audit/entry-text.ts'
+import { examples, phrases, text } from './export.text.ts'
 
 export default defineCommand({
   aliases: { es: ['exportar'] },
@@ -22,42 +23,9 @@ export default defineCommand({
     most: arg.integer({ min: 1, max: 100 }).prefault('30'),
   }),
   positionals: ['format'],
-  text: {
-    en: {
-      summary: 'Export the newest entries of the audit trail as Markdown or JSON',
-      act: 'Export the audit trail',
-      args: {
-        format: 'markdown (a table) or json (one entry per line, with its signature)',
-        who: 'A person, or an identity such as slack:U1',
-        job: 'Job id',
-        most: 'Number of entries',
-      },
-      strings: { title: 'Audit trail: {count} recent entries', none: 'No entry matches.', changed: 'MODIFIED' },
-    },
-    es: {
-      summary: 'Exportar las entradas más recientes de la auditoría en Markdown o JSON',
-      act: 'Exportar la auditoría',
-      args: {
-        format: 'markdown (una tabla) o json (una entrada por línea, con su firma)',
-        who: 'Una persona, o una identidad como slack:U1',
-        job: 'Id del trabajo',
-        most: 'Número de entradas',
-      },
-      strings: {
-        title: 'Auditoría: {count} entradas recientes',
-        none: 'Ninguna entrada coincide.',
-        changed: 'MODIFICADA',
-      },
-    },
-  },
-  phrases: {
-    en: ['export the audit log'],
-    es: ['exportar la auditoría'],
-  },
-  examples: [
-    { input: 'audit export', answers: true },
-    { input: 'audit export json most:10', answers: true },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, cluster, channel, caller, translate, services }) {
     const entries = await readTrail({ services, caller, channel }, { ...args, limit: args.most, cluster })
     if (entries.length === 0) return answer({ title: translate('title', { count: 0 }), text: translate('none') })

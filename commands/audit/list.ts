@@ -11,6 +11,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { describeEntry } from '../../src/engine/audit/entry-text.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -22,55 +23,9 @@ export default defineCommand({
     job: arg.job().optional(),
     most: arg.integer({ min: 1, max: 50 }).prefault('20'),
   }),
-  text: {
-    en: {
-      summary: 'List the newest entries of the audit trail',
-      act: 'Show the audit trail',
-      args: { who: 'A person, or an identity such as slack:U1', job: 'Job id', most: 'Number of entries' },
-      strings: {
-        title: 'Audit trail: {count} entries',
-        none: 'No entry matches.',
-        number: 'No.',
-        when: 'When',
-        who: 'Who',
-        event: 'Event',
-        about: 'Details',
-        result: 'Result',
-        changed: 'MODIFIED',
-        broken: 'Somebody has modified the marked entries. To check the whole trail: `audit verify`',
-      },
-    },
-    es: {
-      summary: 'Listar las entradas más recientes de la auditoría',
-      act: 'Ver la auditoría',
-      args: {
-        who: 'Una persona, o una identidad como slack:U1',
-        job: 'Id del trabajo',
-        most: 'Número de entradas',
-      },
-      strings: {
-        title: 'Auditoría: {count} entradas',
-        none: 'Ninguna entrada coincide.',
-        number: 'N.º',
-        when: 'Cuándo',
-        who: 'Quién',
-        event: 'Evento',
-        about: 'Detalles',
-        result: 'Resultado',
-        changed: 'MODIFICADA',
-        broken: 'Alguien modificó las entradas marcadas. Para revisar toda la auditoría: `audit verify`',
-      },
-    },
-  },
-  phrases: {
-    en: ['audit (|log|trail)', 'who (did what|changed what)', 'change (log|history)', 'who did'],
-    es: ['auditoría', 'quién hizo qué'],
-  },
-  examples: [
-    { input: 'audit list', answers: true },
-    { input: 'audit list who:ana most:5', answers: true },
-    { input: 'audit list job:j-4f2a9c', answers: true },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, cluster, channel, caller, translate, strings, services }) {
     const { audit } = strings
     const entries = await readTrail({ services, caller, channel }, { ...args, limit: args.most, cluster })

@@ -10,6 +10,7 @@ import { z } from 'zod'
 import { describeAuditVerdict } from '../../src/core/cards/audit-verdict.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { examples, text } from './verify.text.ts'
 
 export default defineCommand({
   aliases: { es: ['verificar'] },
@@ -20,22 +21,8 @@ export default defineCommand({
   everything: true,
   args: z.object({ head: arg.text().optional() }),
   positionals: ['head'],
-  text: {
-    en: {
-      summary: 'Check that nobody has modified the audit trail',
-      act: 'Verify the audit trail',
-      args: { head: 'A head hash that was posted earlier. Default: those stored on this machine' },
-    },
-    es: {
-      summary: 'Revisar que nadie haya modificado la auditoría',
-      act: 'Verificar la auditoría',
-      args: { head: 'Un hash publicado antes. Por defecto: los guardados en esta máquina' },
-    },
-  },
-  examples: [
-    { input: 'audit verify', answers: true },
-    { input: 'audit verify head:41.abc', refuses: 'bad-head' },
-  ],
+  text,
+  examples,
   async plan({ args, strings, services }) {
     const verdict = await services.trail.verify(args.head === undefined ? [] : [args.head])
     const { title, lines } = describeAuditVerdict(verdict, strings)

@@ -19,7 +19,7 @@ import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { answer, defineCommand, type Plan, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { readResources } from '../../src/core/guests/find.ts'
-import { defineTexts, interpolate } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { type Field, optionalField, type Table } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
@@ -30,50 +30,10 @@ import { findTestOfBackup } from '../../src/features/restore-tests/history.ts'
 import type { TestHistory } from '../../src/features/restore-tests/restore-tests.ts'
 import { datedResultCell, restoreTestTexts } from '../../src/features/restore-tests/texts.ts'
 import type { Guest, Resources } from '../../src/proxmox/port.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 const maxRows = 100
 const maxNamedBackups = 10
-
-const text = defineTexts({
-  en: {
-    summary: 'List the backups of a guest, or the newest of each',
-    act: 'List backups',
-    args: { guest: 'Name or VMID; for a deleted guest its VMID' },
-    strings: {
-      ofGuest: '{count} backups of {guest}, the newest from {time}',
-      onlyDamaged: 'No backup of {guest} has passed verification',
-      noneOfGuest: 'No backup of {guest} was found',
-      ofAll: '{count} of {guestCount} guests in {cluster} with a backup',
-      partly: '{title}; some storages could not be read',
-      made: 'Made',
-      without: 'No backup found',
-      earlier: 'Of deleted guests with the same VMID',
-      unchecked: 'Not checked for a reused VMID',
-      damaged: 'Verification failed',
-      next: 'To restore one as a copy: `/pve backup restore {vmid} {id}`',
-      more: 'Showing the newest {count}.',
-    },
-  },
-  es: {
-    summary: 'Listar los respaldos de un guest, o el más reciente de cada uno',
-    act: 'Ver los respaldos',
-    args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
-    strings: {
-      ofGuest: '{count} respaldos de {guest}, el más reciente del {time}',
-      onlyDamaged: 'Ningún respaldo de {guest} pasó la verificación',
-      noneOfGuest: 'No se encontró ningún respaldo de {guest}',
-      ofAll: '{count} de {guestCount} guests de {cluster} con respaldo',
-      partly: '{title}; algunos almacenamientos no se pudieron leer',
-      made: 'Creado',
-      without: 'Sin respaldo encontrado',
-      earlier: 'De guests eliminados con el mismo VMID',
-      unchecked: 'Sin comprobar si su VMID se reutilizó',
-      damaged: 'Verificación fallida',
-      next: 'Para restaurar uno como copia: `/pve backup restore {vmid} {id}`',
-      more: 'Se muestran los {count} más recientes.',
-    },
-  },
-})
 
 type Context = PlanContext<unknown, typeof text.en>
 
@@ -85,23 +45,8 @@ export default defineCommand({
   args: z.object({ guest: arg.guest().optional() }),
   positionals: ['guest'],
   text,
-  phrases: {
-    en: [
-      'backups (|of {guest})',
-      '(list|show|check) backup (|{guest})',
-      'when (|was the backup) backup {guest}',
-      'when backup',
-      'do we have any backups',
-      'backup (done|ok) {guest}',
-      'backup (done|ok|status)',
-      'was {guest} backup',
-    ],
-    es: ['respaldos (|de {guest})', 'cuándo fue el respaldo de {guest}'],
-  },
-  examples: [
-    { input: 'backup list', answers: true },
-    { input: 'backup list app1', answers: true },
-  ],
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, cluster, signal } = context
     const [resources, spares] = await Promise.all([readResources(proxmox, signal), readSpareNodes(context)])

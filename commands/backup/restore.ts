@@ -36,7 +36,7 @@ import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { defineCommand, type Plan, type PlanContext, planJob, type RunPlan } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { defineTexts, interpolate } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
@@ -44,6 +44,7 @@ import { arg } from '../../src/core/values/args.ts'
 import { newGuest } from '../../src/core/work/subjects.ts'
 import backupOverwrite from '../../workers/backups/backup-overwrite.ts'
 import backupRestore from '../../workers/backups/backup-restore.ts'
+import { examples, phrases, text } from './restore.text.ts'
 
 const Args = z.object({
   ...restoreArgs,
@@ -52,71 +53,6 @@ const Args = z.object({
   overwrite: arg.boolean().prefault('false'),
   root: arg.boolean().prefault('true'),
   day: arg.day().optional(),
-})
-
-const text = defineTexts({
-  en: {
-    summary: 'Restore a backup as a new guest, or over the original',
-    act: 'Restore a backup',
-    args: {
-      guest: 'Name or VMID; for a deleted guest its VMID',
-      backup: 'As in the list of backups. Default: the newest',
-      node: 'Default: the node of the original',
-      storage: 'For its disks. Default: that of the original',
-      name: 'Name of the copy. Default: NAME-restored',
-      vmid: 'VMID of the copy. Default: the next free one',
-      overwrite: 'Replace the original; needs an approval',
-      root: 'Use root@pam if the backup has bind mounts, devices or lxc.* lines',
-      day: 'The newest backup of that day: yesterday, monday, 3d or 2026-12-24',
-    },
-    strings: {
-      title: 'Overwrite {guest} with its backup',
-      running: 'Restoring {guest}',
-      click: 'Under "Backup" select the backup, then "Restore"',
-      copyTitle: 'Restore {guest} as {name}',
-      copyRunning: 'Restoring {guest} as {name}',
-      copyClick: 'Select the storage, then "Backups", the backup and "Restore"; tick "Unique"',
-      lost: 'Its disks and snapshots are deleted: everything since {time} is lost, also if the restore fails.',
-      mounts: 'Volumes that are not in the backup are deleted too. Bind mounts keep their files.',
-    },
-    errors: {
-      'not-the-original': {
-        says: 'A backup can overwrite only its own guest, with the same VMID, name and node.',
-        hint: 'backup restore {vmid} backup:{id}   # as a copy',
-      },
-    },
-  },
-  es: {
-    summary: 'Restaurar un respaldo como un guest nuevo, o sobre el original',
-    act: 'Restaurar un respaldo',
-    args: {
-      guest: 'Nombre o VMID; de un guest eliminado, su VMID',
-      backup: 'Como en la lista de respaldos. Por defecto: el más reciente',
-      node: 'Por defecto: el nodo del original',
-      storage: 'Para sus discos. Por defecto: el del original',
-      name: 'Nombre de la copia. Por defecto: NOMBRE-restored',
-      vmid: 'VMID de la copia. Por defecto: el siguiente libre',
-      overwrite: 'Reemplazar el original; necesita una aprobación',
-      root: 'Usar root@pam si el respaldo tiene bind mounts, dispositivos o líneas lxc.*',
-      day: 'El respaldo más reciente de ese día: ayer, lunes, 3d o 2026-12-24',
-    },
-    strings: {
-      title: 'Sobrescribir {guest} con su respaldo',
-      running: 'Restaurando {guest}',
-      click: 'En «Backup» selecciona el respaldo, luego «Restore»',
-      copyTitle: 'Restaurar {guest} como {name}',
-      copyRunning: 'Restaurando {guest} como {name}',
-      copyClick: 'Selecciona el almacenamiento, luego «Backups», el respaldo y «Restore»; marca «Unique»',
-      lost: 'Se eliminan sus discos y snapshots: se pierde todo desde el {time}, incluso si la restauración falla.',
-      mounts: 'También se eliminan los volúmenes que no están en el respaldo. Los bind mounts conservan sus archivos.',
-    },
-    errors: {
-      'not-the-original': {
-        says: 'Un respaldo solo puede sobrescribir su propio guest, con el mismo VMID, nombre y nodo.',
-        hint: 'backup restore {vmid} backup:{id}   # como copia',
-      },
-    },
-  },
 })
 
 type Context = PlanContext<z.output<typeof Args>, typeof text.en>
@@ -132,27 +68,8 @@ export default defineCommand({
   args: Args,
   positionals: ['guest', 'backup'],
   text,
-  phrases: {
-    en: [
-      'restore {guest} (|from backup|from backups)',
-      '(recover|get|bring back) {guest} from backup',
-      'restore (|a) (backup|vm)',
-      'restore a vm from backup',
-      'undelete {guest}',
-      ['restore {guest} (|from backup) (overwriting|overwriting the original|over the original)', 'overwrite:true'],
-    ],
-    es: [
-      'restaurar {guest} del respaldo',
-      'recuperar {guest} del último respaldo',
-      ['restaurar {guest} (|del respaldo) (sobrescribiendo|encima) (|del original)', 'overwrite:true'],
-    ],
-  },
-  examples: [
-    { input: 'backup restore app1', plans: 'backup-restore' },
-    { input: 'backup restore app1 overwrite:true', plans: 'backup-overwrite' },
-    { input: 'backup restore app1 day:2020-12-24', refuses: 'no-backup-of-day' },
-    { input: 'backup restore web1', refuses: 'no-backup' },
-  ],
+  phrases,
+  examples,
   async plan(context) {
     const { args, strings } = context
     // `planRestore` picks the backup, node and storages. `plan.archived` is the guest configuration in the backup, and

@@ -6,6 +6,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import backupUnschedule from '../../workers/backups/backup-unschedule.ts'
+import { examples, phrases, text } from './unschedule.text.ts'
 
 export default defineCommand({
   aliases: { es: ['desprogramar'] },
@@ -17,38 +18,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ id: arg.word() }),
   positionals: ['id'],
-  text: {
-    en: {
-      summary: 'Remove a backup job and keep its backups',
-      act: 'Remove a backup job',
-      args: { id: 'Id of the backup job' },
-      strings: {
-        title: 'Remove backup job {id} ({schedule}, {storage})',
-        click: 'Datacenter, "Backup": select the job, then "Remove"',
-        ends: 'Its guests get no new backups from it. Existing backups stay.',
-      },
-      errors: { 'unknown-backup-job': { says: 'There is no backup job "{given}".', hint: 'backup schedule' } },
-    },
-    es: {
-      summary: 'Quitar un trabajo de respaldo y conservar sus respaldos',
-      act: 'Desprogramar respaldos',
-      args: { id: 'Id del trabajo de respaldo' },
-      strings: {
-        title: 'Quitar el trabajo de respaldo {id} ({schedule}, {storage})',
-        click: 'Datacenter, «Backup»: selecciona el trabajo, luego «Remove»',
-        ends: 'Sus guests dejan de recibir estos respaldos. Los existentes se conservan.',
-      },
-      errors: { 'unknown-backup-job': 'No hay un trabajo de respaldo «{given}».' },
-    },
-  },
-  phrases: {
-    en: ['(delete|cancel|stop|disable) (the backup schedule|the nightly backup)'],
-    es: ['eliminar el respaldo diario'],
-  },
-  examples: [
-    { input: 'backup unschedule nightly', plans: 'backup-unschedule' },
-    { input: 'backup unschedule other', refuses: 'unknown-backup-job' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, translate, signal, userError } = context
     const [jobs, resources] = await Promise.all([proxmox.backupJobs({ signal }), proxmox.resources({ signal })])

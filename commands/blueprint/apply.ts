@@ -26,6 +26,7 @@ import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { type ApplyStep, type Job, sections } from '../../src/features/blueprints/step.ts'
 import { describeWarnings } from '../../src/features/blueprints/warnings.ts'
 import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
+import { examples, phrases, text } from './apply.text.ts'
 
 export default defineCommand({
   aliases: { es: ['aplicar'] },
@@ -38,45 +39,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text(), until: arg.choice(sections).optional() }),
   positionals: ['file'],
-  text: {
-    en: {
-      summary: 'Apply a blueprint: make all changes that are missing on this cluster',
-      act: 'Apply a blueprint',
-      args: { file: 'Name of the blueprint, such as azuay', until: 'Last section to apply' },
-      strings: {
-        title: 'Apply blueprint {file}: {count} steps',
-        nothing: 'Blueprint {file}: nothing to do',
-        click: '{step}: in the web interface',
-        wipes: 'Proxmox will overwrite the first sector of the LUN {lun}. Data on it will be lost.',
-      },
-      errors: {
-        'blueprint-cannot': { says: '{step}: {reason}. Nothing was changed.', hint: 'blueprint plan {file}' },
-      },
-    },
-    es: {
-      summary: 'Aplicar un plano: hacer todos los cambios que faltan en este clúster',
-      act: 'Aplicar un plano',
-      args: { file: 'Nombre del plano, por ejemplo azuay', until: 'Última sección que se aplica' },
-      strings: {
-        title: 'Aplicar el plano {file}: {count} pasos',
-        nothing: 'Plano {file}: nada que hacer',
-        click: '{step}: en la interfaz web',
-        wipes: 'Proxmox sobrescribirá el primer sector de la LUN {lun}. Se perderán los datos que contenga.',
-      },
-      errors: {
-        'blueprint-cannot': '{step}: {reason}. No se cambió nada.',
-      },
-    },
-  },
-  phrases: {
-    en: ['apply a blueprint'],
-    es: ['aplicar un plano'],
-  },
-  examples: [
-    { input: 'blueprint apply lab', plans: 'blueprint-apply' },
-    { input: 'blueprint apply lab until:storage', answers: true },
-    { input: 'blueprint apply nowhere', refuses: 'blueprint-unknown' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ translate, userError, ...context }) {
     const { cluster, services } = context
     // `current` is the cluster's present state. `todo` and `impossible` are the `steps` that are still to do or can't

@@ -10,6 +10,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { describeBlueprintFault, readBlueprint, shortName, stepsTable } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
+import { examples, text } from './check.text.ts'
 
 export default defineCommand({
   aliases: { es: ['revisar'] },
@@ -18,34 +19,8 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text() }),
   positionals: ['file'],
-  text: {
-    en: {
-      summary: 'Check a blueprint for errors, and whether this cluster can run it',
-      act: 'Check a blueprint',
-      args: { file: 'Name of the blueprint, such as azuay' },
-      strings: {
-        faulty: 'Blueprint {file}: {count} errors',
-        good: 'Blueprint {file} is valid',
-        goodText: '{todo} steps to do, {done} done. To see them: `blueprint plan {file}`',
-        cannot: 'Blueprint {file} is valid, but {count} steps are not possible on this cluster',
-      },
-    },
-    es: {
-      summary: 'Revisar si un plano tiene errores y si este clúster puede aplicarlo',
-      act: 'Revisar un plano',
-      args: { file: 'Nombre del plano, por ejemplo azuay' },
-      strings: {
-        faulty: 'Plano {file}: {count} errores',
-        good: 'El plano {file} es válido',
-        goodText: '{todo} pasos por hacer, {done} hechos. Para verlos: `blueprint plan {file}`',
-        cannot: 'El plano {file} es válido, pero {count} pasos no son posibles en este clúster',
-      },
-    },
-  },
-  examples: [
-    { input: 'blueprint check azuay', answers: true },
-    { input: 'blueprint check nowhere', refuses: 'blueprint-unknown' },
-  ],
+  text,
+  examples,
   async plan({ translate, ...context }) {
     const { args, strings, services } = context
     const file = shortName(args.file)

@@ -11,6 +11,7 @@ import { stepsTable } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { sections } from '../../src/features/blueprints/step.ts'
 import { describeWarnings } from '../../src/features/blueprints/warnings.ts'
+import { examples, text } from './plan.text.ts'
 
 export default defineCommand({
   role: 'viewer',
@@ -18,33 +19,8 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text(), until: arg.choice(sections).optional() }),
   positionals: ['file'],
-  text: {
-    en: {
-      summary: 'Show what a blueprint would change on this cluster',
-      act: 'Preview a blueprint',
-      args: { file: 'Name of the blueprint, such as azuay', until: 'Last section to show' },
-      strings: {
-        title: 'Blueprint {file}: {todo} steps to do, {done} done, {impossible} not possible',
-        nothing: 'Blueprint {file}: nothing to do',
-        next: 'To apply it: `blueprint apply {file}{until}`',
-      },
-    },
-    es: {
-      summary: 'Mostrar qué cambiaría un plano en este clúster',
-      act: 'Ver cambios de un plano',
-      args: { file: 'Nombre del plano, por ejemplo azuay', until: 'Última sección que se muestra' },
-      strings: {
-        title: 'Plano {file}: {todo} pasos por hacer, {done} hechos, {impossible} no son posibles',
-        nothing: 'Plano {file}: nada que hacer',
-        next: 'Para aplicarlo: `blueprint apply {file}{until}`',
-      },
-    },
-  },
-  examples: [
-    { input: 'blueprint plan azuay', answers: true },
-    { input: 'blueprint plan azuay until:storage', answers: true },
-    { input: 'blueprint plan nowhere', refuses: 'blueprint-unknown' },
-  ],
+  text,
+  examples,
   async plan({ translate, ...context }) {
     const { file, strings, blueprint, current, steps, todo, counts } = await planBlueprint(context)
 

@@ -2,7 +2,8 @@
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { requireTeacher, teacherErrors } from '../../src/features/course/classroom/teaching.ts'
+import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
+import { examples, text } from './say.text.ts'
 
 export default defineCommand({
   aliases: { es: ['decir', 'avisar'] },
@@ -11,31 +12,8 @@ export default defineCommand({
   cluster: false,
   args: z.object({ text: arg.text({ longest: 500 }) }),
   positionals: ['text'],
-  text: {
-    en: {
-      summary: 'Send a message to every student',
-      act: 'Message the class',
-      args: { text: 'The message, up to 500 characters' },
-      strings: {
-        will: 'Send a message to every student',
-        sent: 'Message sent to {count} students',
-        nobody: 'Not sent: nobody has started the course yet',
-      },
-      errors: teacherErrors.en,
-    },
-    es: {
-      summary: 'Enviar un mensaje a todos los estudiantes',
-      act: 'Escribir a la clase',
-      args: { text: 'El mensaje, de hasta 500 caracteres' },
-      strings: {
-        will: 'Enviar un mensaje a todos los estudiantes',
-        sent: 'Mensaje enviado a {count} estudiantes',
-        nobody: 'No se envió: nadie ha empezado el curso todavía',
-      },
-      errors: teacherErrors.es,
-    },
-  },
-  examples: [{ input: 'class say Five minutes left', refuses: 'no-class' }],
+  text,
+  examples,
   async plan({ args: { text }, caller, translate, services }) {
     const teaching = await requireTeacher(services, caller)
     return planAction({

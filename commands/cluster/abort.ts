@@ -8,35 +8,18 @@
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { abortShortcut } from '../../src/features/power/answers/countdown-words.ts'
+import { examples, phrases, text } from './abort.text.ts'
 
 export default defineCommand({
   aliases: { es: ['abortar'] },
   role: 'operator',
   risk: 'changes',
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Abort the countdown to the shutdown in a power cut',
-      act: 'Abort the shutdown',
-      args: {},
-      strings: { title: 'Abort the shutdown of {cluster}', click: 'Press Abort on the card of the power failure' },
-      errors: { 'no-countdown': { says: 'No countdown to a shutdown is running.', hint: 'ups' } },
-    },
-    es: {
-      summary: 'Abortar la cuenta regresiva del apagado en un corte de energía',
-      act: 'Cancelar el apagado',
-      args: {},
-      strings: { title: 'Abortar el apagado de {cluster}', click: 'Pulsa Abortar en la tarjeta del corte de energía' },
-      errors: { 'no-countdown': 'No hay ninguna cuenta regresiva para un apagado.' },
-    },
-  },
-  phrases: {
-    en: ['(abort|stop) the countdown'],
-    es: ['(abortar|detener) la cuenta regresiva'],
-  },
+  text,
+  phrases,
   // During a power cut, a short message such as "abort" runs this command directly.
   shortcut: abortShortcut,
-  examples: [{ input: 'cluster abort', refuses: 'no-countdown' }],
+  examples,
   async plan({ cluster, channel, caller, translate, services, userError }) {
     const { upsCountdowns } = services
     // The start time identifies the current outage. It is `undefined` unless an ongoing outage has led to a countdown.

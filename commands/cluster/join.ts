@@ -39,7 +39,6 @@ import { withSummary } from '../../src/core/cards/plan-summary.ts'
 import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -49,6 +48,7 @@ import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
 import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'
 import clusterJoin from '../../workers/cluster/cluster-join.ts'
 import clusterJoinAddress from '../../workers/cluster/cluster-join-address.ts'
+import { examples, phrases, text } from './join.text.ts'
 
 const argsSchema = z.object({
   host: arg.text({ longest: 255, names: 'host' }),
@@ -59,105 +59,6 @@ const argsSchema = z.object({
 
 /** The host's address on each corosync link. An entry is `undefined` if that address isn't known yet. */
 type LinkAddresses = readonly (string | undefined)[]
-
-const text = defineTexts({
-  en: {
-    summary: 'Join a host to the cluster',
-    act: 'Join [a host]',
-    args: {
-      host: 'Its address, such as 10.0.0.4, or the name of a host that `cluster info` lists',
-      ...forEachLink(
-        (number) => `Address for link ${number}, if the cluster has it. Default: its address in that network`,
-      ),
-      lose: 'yes: users, tokens and storages that only this host has may be lost',
-      fingerprint: 'With an address: SHA-256 of its certificate. Needed if the certificate is your own',
-    },
-    strings: {
-      title: 'Join {host} to cluster {cluster}',
-      repair: 'Complete the join of {host} to cluster {cluster}',
-      noCertificate:
-        '{host} has a vote but no certificate, because its join ended with an error. The job restarts pveproxy on {host}, which creates the certificate.',
-      clickRestart: 'On {host}: {host} → System → pveproxy → "Restart"',
-      there: '{host} is already a member of {cluster}',
-      member: 'Joins through',
-      fingerprint: 'Fingerprint of {member}',
-      hostFingerprint: 'Fingerprint of {host} before the join',
-      endpoint: 'Address of the host',
-      nodes: 'Nodes',
-      links: 'Links',
-      grows: 'The cluster will have {count} nodes. If {host} fails its checks, nothing changes.',
-      mayLose: 'Users, tokens and storages that only {host} has will be lost.',
-      inNetwork: 'its address in the network of {range}',
-      loses:
-        'A join replaces the users, tokens and storages of {host} with those of the cluster. If {host} has others, the job stops and lists them, unless you give lose:yes.',
-      looks:
-        "The job checks {host} first: guests, version, clock, addresses and names. If it cannot join, nothing is changed and the cluster's root password is not used.",
-      qdevice:
-        'Proxmox requires that you remove the QDevice before a node joins. On a node: `pvecm qdevice remove`. Set it up again only for an even number of nodes.',
-      routed:
-        '{link}: {address} is not in the network {range}. Without a route between them, {host} stays half joined and must be repaired in a shell.',
-      readOnly: 'The cluster is read-only for some seconds while {host} joins.',
-      clickInfo: 'On {member}: Datacenter → Cluster → "Join Information" → "Copy Information"',
-      clickJoin: 'On {host}: Datacenter → Cluster → "Join Cluster", paste it, type the password, then "Join"',
-      compare: 'Compare the fingerprint of {host} before you agree. On its console: `pvenode cert info`',
-      receives:
-        "{host} receives root's password of one member, and with it control of the whole cluster. The requester enters that password and the host's own outside of the chat.",
-    },
-    errors: {
-      'fingerprint-of-listed-host': {
-        says: 'The certificate of {host} is set in quorum.yaml. fingerprint: works only with an address.',
-        hint: 'cluster join {host}',
-      },
-    },
-  },
-  es: {
-    summary: 'Unir un equipo al clúster',
-    act: 'Unir [un equipo]',
-    args: {
-      host: 'Su dirección, como 10.0.0.4, o el nombre de un equipo que muestra `cluster info`',
-      ...forEachLink(
-        (number) => `Dirección para el enlace ${number}, si el clúster lo tiene. Por defecto: la que tiene en esa red`,
-      ),
-      lose: 'yes: se pueden perder usuarios, tokens y almacenamientos que solo tiene este equipo',
-      fingerprint: 'Con una dirección: SHA-256 de su certificado. Necesario si el certificado es propio',
-    },
-    strings: {
-      title: 'Unir {host} al clúster {cluster}',
-      repair: 'Completar la unión de {host} al clúster {cluster}',
-      noCertificate:
-        '{host} tiene voto pero no certificado, porque su unión terminó con un error. El trabajo reinicia pveproxy en {host}, y eso crea el certificado.',
-      clickRestart: 'En {host}: {host} → System → pveproxy → «Restart»',
-      there: '{host} ya es miembro de {cluster}',
-      member: 'Se une a través de',
-      fingerprint: 'Huella digital de {member}',
-      hostFingerprint: 'Huella digital de {host} antes de unirse',
-      endpoint: 'Dirección del equipo',
-      nodes: 'Nodos',
-      links: 'Enlaces',
-      grows: 'El clúster tendrá {count} nodos. Si {host} no pasa las revisiones, nada cambia.',
-      mayLose: 'Se perderán los usuarios, tokens y almacenamientos que solo tiene {host}.',
-      inNetwork: 'su dirección en la red de {range}',
-      loses:
-        'Al unirse, los usuarios, tokens y almacenamientos de {host} se reemplazan por los del clúster. Si {host} tiene otros, el trabajo se detiene y los muestra, salvo que indiques lose:yes.',
-      looks:
-        'El trabajo revisa {host} primero: guests, versión, reloj, direcciones y nombres. Si no puede unirse, no se cambia nada y no se usa la contraseña de root del clúster.',
-      qdevice:
-        'Proxmox exige que quites el QDevice antes de unir un nodo. En un nodo: `pvecm qdevice remove`. Configúralo de nuevo solo con un número par de nodos.',
-      routed:
-        '{link}: {address} no está en la red {range}. Sin una ruta entre ambas, {host} queda unido a medias y hay que repararlo en una shell.',
-      readOnly: 'El clúster queda en solo lectura unos segundos mientras {host} se une.',
-      clickInfo: 'En {member}: Datacenter → Cluster → «Join Information» → «Copy Information»',
-      clickJoin: 'En {host}: Datacenter → Cluster → «Join Cluster», pégala, escribe la contraseña y luego «Join»',
-      compare: 'Compara la huella digital de {host} antes de aceptar. En su consola: `pvenode cert info`',
-      receives:
-        '{host} recibe la contraseña de root de un miembro, y con ella el control de todo el clúster. Quien lo solicita ingresa esa contraseña y la del equipo fuera del chat.',
-    },
-    errors: {
-      'fingerprint-of-listed-host':
-        'El certificado de {host} se define en quorum.yaml. fingerprint: solo funciona con una dirección.',
-    },
-  },
-})
 
 type Context = PlanContext<z.output<typeof argsSchema>, typeof text.en>
 
@@ -178,39 +79,8 @@ export default defineCommand({
   args: argsSchema,
   positionals: ['host'],
   text,
-  phrases: {
-    en: [
-      '(add|join|add a new|add another) (node|server) (|to the cluster)',
-      '(add|join|get|put) {name} to the cluster',
-      '(add|join) {address}',
-      'join {name}',
-      '(|add|join|put|get|pull|attach|make|run|use|cluster|I want) {host} (|to the cluster)',
-      'is {host} (|ready to) join?',
-      ['(add|join) all (nodes|servers) (|to the cluster)', 'host:all'],
-      'put a (node|server) in the cluster',
-      'pvecm add',
-      ['(add|join) (|node) {node}', 'host:{node}'],
-      '(grow|expand) the cluster',
-    ],
-    es: ['(agregar|unir) un nodo al clúster'],
-    fillers: {
-      en: '{node}, part, ready, both, become, pending, back, go, next, out, start',
-      es: 'parte, forme, entre, dentro, sea, sean, formen',
-    },
-    // Corosync accepts one new member at a time, so turn a request such as "join all nodes" into one command per host.
-    settle(values, { inventory }) {
-      const unjoined = inventory.listed?.host ?? []
-      const meansAll = values.host === 'all' || (values.host === undefined && unjoined.length === 1)
-      const [host, ...others] = meansAll ? unjoined : [...new Set(values.host?.split(','))]
-      if (host === undefined) return { values: {} }
-      return { values: { ...values, host }, next: others.map((other) => ({ host: other })) }
-    },
-  },
-  examples: [
-    { input: 'cluster join pve2', answers: true },
-    { input: 'cluster join pve9', refuses: 'unknown-host' },
-    { input: 'cluster join https://10.0.0.4:8006/api2', refuses: 'join-bad-address' },
-  ],
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, services, signal } = context
     const host = spellNodeName(services.hosts, args.host)

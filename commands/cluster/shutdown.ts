@@ -30,7 +30,7 @@ import type { UpsReading } from '../../src/features/power/power.ts'
 import { findForceAfterSeconds, isPowerEnding, nodeReserveSeconds } from '../../src/features/power/shutdown/battery.ts'
 import { shutdownFlags } from '../../src/features/power/shutdown/ceph-flags.ts'
 import { describeOwnShutdown } from '../../src/features/power/shutdown/own-place.ts'
-import { planStrings, type TranslateInPlan } from '../../src/features/power/shutdown/plan-texts.ts'
+import type { TranslateInPlan } from '../../src/features/power/shutdown/plan-texts.ts'
 import {
   classifyHaForShutdown,
   type HaCase,
@@ -40,6 +40,7 @@ import { isStillOwed } from '../../src/features/power/shutdown/remember.ts'
 import { shutdownTexts } from '../../src/features/power/shutdown/texts.ts'
 import type { MeasuredShutdown } from '../../src/features/power/shutdown-record.ts'
 import clusterShutdown from '../../workers/cluster/cluster-shutdown.ts'
+import { examples, phrases, text } from './shutdown.text.ts'
 
 const upsTimeoutMs = 2000
 /** How many HA resources get their own shell command in `--explain`. */
@@ -54,38 +55,9 @@ export default defineCommand({
   overtakes: ['cluster start', 'cluster shutdown', 'blueprint apply', 'drill run'],
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Shut down all guests and nodes in order, and remember what ran',
-      act: 'Shut down the cluster',
-      args: {},
-      strings: planStrings.en,
-      errors: shutdownTexts.en.errors,
-    },
-    es: {
-      summary: 'Apagar en orden todos los guests y nodos, y recordar qué estaba en ejecución',
-      act: 'Apagar el clúster',
-      args: {},
-      strings: planStrings.es,
-      errors: shutdownTexts.es.errors,
-    },
-  },
-  phrases: {
-    en: [
-      '(shut down|stop) the cluster',
-      '(shut down|stop) the (whole|entire) cluster',
-      'shut down all nodes',
-      'shut down everything',
-    ],
-    es: [
-      'apagar el clúster',
-      'apagar todo el clúster',
-      'apagar el clúster (entero|completo)',
-      'apagar todos los nodos',
-      'apagar todo',
-    ],
-  },
-  examples: [{ input: 'cluster shutdown', plans: 'cluster-shutdown' }],
+  text,
+  phrases,
+  examples,
   async plan({ proxmox, cluster, services, caller, translate, signal }) {
     const { power, powerDevices } = services
     const labels = shutdownTexts[caller.language].strings

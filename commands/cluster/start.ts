@@ -30,6 +30,7 @@ import type { ShutdownRecord } from '../../src/features/power/shutdown-record.ts
 import { waitForOthersMinutes } from '../../src/features/power/start/nodes.ts'
 import { Unreachable } from '../../src/proxmox/errors/errors.ts'
 import clusterStart from '../../workers/cluster/cluster-start.ts'
+import { examples, phrases } from './start.text.ts'
 
 const maxWakeButtons = 3
 /** How many guests get their own shell command in `--explain`. */
@@ -116,23 +117,8 @@ export default defineCommand({
       },
     },
   },
-  phrases: {
-    en: [
-      '(start|power on|turn on|boot|wake up) the cluster',
-      '(start|power on) the whole cluster',
-      'power on all nodes',
-      'start everything',
-      'bring (everything|the cluster) back up',
-      'undo the cluster shutdown',
-    ],
-    es: [
-      '(encender|iniciar|arrancar|levantar|prender) el clúster',
-      'encender todo el clúster',
-      'encender todos los nodos',
-      '(encender|volver a encender) todo',
-    ],
-  },
-  examples: [{ input: 'cluster start', answers: true }],
+  phrases,
+  examples,
   async plan(context) {
     const { cluster, services, translate, isForLater } = context
     const job = clusterStart.job({ orderedBy: 'person' })

@@ -14,13 +14,13 @@ import { newGuestArgs, planNewGuest } from '../../src/cluster/guests/create/new-
 import { findTemplate, planProvisioning } from '../../src/cluster/guests/create/provision.ts'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { addressOptions, chooseFirewall } from '../../src/cluster/guests/network.ts'
-import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { quoteForShell, shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { newGuest } from '../../src/core/work/subjects.ts'
 import guestProvision from '../../workers/guests/guest-provision.ts'
+import { examples, phrases, text } from './create.text.ts'
 
 export default defineCommand({
   aliases: { es: ['crear'] },
@@ -45,72 +45,9 @@ export default defineCommand({
   }),
   positionals: ['name', 'template'],
   mainArguments: ['template', 'memory', 'disk', 'key'],
-  text: {
-    en: {
-      summary: 'Create a container',
-      act: 'Create a container',
-      args: {
-        name: 'Name',
-        template: 'Template, such as debian-13; the newest that matches',
-        node: 'Default: the node with the most free memory',
-        storage: 'For its disk. Default: a shared one, if possible with snapshots',
-        cores: 'CPU cores',
-        memory: 'Memory',
-        disk: 'Disk size',
-        ...guestsEn.newGuestArgs,
-        ...guestsEn.nicArgs,
-        privileged: 'Privileged; needs the role admin',
-      },
-      strings: {
-        title: 'Create container {name} on {node}',
-        running: 'Creating container {name} on {node}',
-        clickCreate: 'Click "Create CT" at the top right',
-        clickGeneral: 'General: node {node}, hostname {name}, and a password or an SSH key',
-        clickPrivileged: 'General: untick "Unprivileged container"',
-        clickTemplate: 'Template: {template}; Disks: storage {storage}, {diskGiB} GiB',
-        clickResources: 'CPU: {cores} cores; Memory: {memoryMiB} MiB; Network: bridge {bridge}, IPv4 {ip}',
-        unprivileged: 'Unprivileged',
-        privileged: 'Root in a privileged container can become root on the node.',
-      },
-    },
-    es: {
-      summary: 'Crear un contenedor',
-      act: 'Crear un contenedor',
-      args: {
-        name: 'Nombre',
-        template: 'Plantilla, como debian-13; la más reciente que coincida',
-        node: 'Por defecto: el nodo con más memoria libre',
-        storage: 'Para su disco. Por defecto: uno compartido, si es posible con snapshots',
-        cores: 'Núcleos de CPU',
-        memory: 'Memoria',
-        disk: 'Tamaño del disco',
-        ...guestsEs.newGuestArgs,
-        ...guestsEs.nicArgs,
-        privileged: 'Privilegiado; necesita el rol admin',
-      },
-      strings: {
-        title: 'Crear el contenedor {name} en {node}',
-        running: 'Creando el contenedor {name} en {node}',
-        clickCreate: 'Clic en «Create CT», arriba a la derecha',
-        clickGeneral: 'General: nodo {node}, hostname {name}, y una contraseña o una clave SSH',
-        clickPrivileged: 'General: desmarca «Unprivileged container»',
-        clickTemplate: 'Template: {template}; Disks: almacenamiento {storage}, {diskGiB} GiB',
-        clickResources: 'CPU: {cores} núcleos; Memory: {memoryMiB} MiB; Network: bridge {bridge}, IPv4 {ip}',
-        unprivileged: 'Sin privilegios',
-        privileged: 'El root de un contenedor privilegiado puede llegar a ser root en el nodo.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(create|make a|make a new|new|add a|set up a|i need a|i need a new|start a new) container', 'docker run'],
-    es: ['(crear|nuevo|necesito un) contenedor'],
-  },
-  examples: [
-    { input: 'ct create proxy1', plans: 'guest-provision' },
-    { input: 'ct create wiki ubuntu-24.04 memory:1G ip:10.0.0.8/24 gateway:10.0.0.1 for:3d', plans: 'guest-provision' },
-    { input: 'ct create proxy1 windows', refuses: 'unknown-template' },
-    { input: 'ct create', asks: true },
-  ],
+  text,
+  phrases,
+  examples,
   describeExisting: (context, typed) => describeExistingGuest(context, typed, 'lxc'),
   async plan(context) {
     const { args, proxmox, translate, strings } = context

@@ -15,6 +15,7 @@ import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { describeProof, groupName, readProvenGroups } from '../../src/features/drills/overdue.ts'
 import { formatLongestDowntime } from '../../src/features/drills/report/report-card.ts'
 import { describeTrend, drillTrend } from '../../src/features/drills/report/report-picture.ts'
+import { examples, phrases, text } from './history.text.ts'
 
 const maxRows = 20
 const resultTones = { passed: 'good', failed: 'bad', stopped: 'warning' } as const
@@ -25,37 +26,9 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Past drills, their trend, and when each HA group was last tested',
-      act: 'List past drills',
-      args: {},
-      strings: {
-        title: '{count} drills',
-        withNewest: '{title}, the newest {result}',
-        none: 'None yet. To plan one: drill plan NODE',
-        tested: 'Last tested',
-        result: 'Result',
-      },
-    },
-    es: {
-      summary: 'Simulacros anteriores, su tendencia, y cuándo se probó por última vez cada grupo de HA',
-      act: 'Ver simulacros pasados',
-      args: {},
-      strings: {
-        title: '{count} simulacros',
-        withNewest: '{title}, el más reciente: {result}',
-        none: 'Ninguno todavía. Para planear uno: drill plan NODO',
-        tested: 'Última prueba',
-        result: 'Resultado',
-      },
-    },
-  },
-  phrases: {
-    en: ['(|past|list) drills', 'when (|did we) (test failover|drill|test ha)', '(was|did) failover tested'],
-    es: ['simulacros', 'cuándo fue el último simulacro'],
-  },
-  examples: [{ input: 'drill history', answers: true }],
+  text,
+  phrases,
+  examples,
   async plan({ cluster, proxmox, translate, strings, services, caller, signal }) {
     const { labels, results, trend: texts } = strings.ha.drill
     const { kinds } = strings.ha.impact

@@ -6,6 +6,7 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { overdueCard, readObstacles, readProvenGroups } from '../../src/features/drills/overdue.ts'
+import { examples, phrases, text } from './overdue.text.ts'
 
 export default defineCommand({
   aliases: { es: ['vencidos'] },
@@ -13,19 +14,9 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
-  text: {
-    en: { summary: 'HA groups and rules that no drill has tested for long', act: 'List overdue drills', args: {} },
-    es: {
-      summary: 'Grupos y reglas de HA que ningún simulacro probó hace tiempo',
-      act: 'Ver simulacros atrasados',
-      args: {},
-    },
-  },
-  phrases: {
-    en: ['(overdue|untested) drills'],
-    es: ['simulacros vencidos'],
-  },
-  examples: [{ input: 'drill overdue', answers: true }],
+  text,
+  phrases,
+  examples,
   async plan({ proxmox, cluster, strings, services, caller, signal }) {
     const { drills } = services
     const [groups, obstacles] = await Promise.all([

@@ -8,6 +8,7 @@ import { arg } from '../../src/core/values/args.ts'
 import { reportCard, reportFiles } from '../../src/features/drills/report/report-card.ts'
 import { describePicture, drillPicture } from '../../src/features/drills/report/report-picture.ts'
 import { chooseById } from '../../src/orders/job.ts'
+import { examples, phrases, text } from './report.text.ts'
 
 export default defineCommand({
   aliases: { es: ['informe'] },
@@ -15,34 +16,9 @@ export default defineCommand({
   risk: 'reads',
   args: z.object({ drill: arg.job().optional() }),
   positionals: ['drill'],
-  text: {
-    en: {
-      summary: 'The report of a drill: predicted and actual downtime of each guest, and the timeline',
-      act: "Show a drill's report",
-      args: { drill: 'Id of the drill. Default: the newest' },
-      errors: {
-        'no-report': { says: 'There are no drill reports in {cluster} yet.', hint: 'drill overdue' },
-        'unknown-drill': { says: 'Unknown drill: {given}', hint: 'drill history' },
-      },
-    },
-    es: {
-      summary: 'El informe de un simulacro: caída prevista y real de cada guest, y la cronología',
-      act: 'Ver informe de simulacro',
-      args: { drill: 'Id del simulacro. Por defecto: el último' },
-      errors: {
-        'no-report': 'En {cluster} todavía no hay informes de simulacros.',
-        'unknown-drill': 'Simulacro desconocido: {given}',
-      },
-    },
-  },
-  phrases: {
-    en: ['drill (report|result|status)', 'did the drill (|pass)', 'failover test result'],
-    es: ['resultado del simulacro'],
-  },
-  examples: [
-    { input: 'drill report', refuses: 'no-report' },
-    { input: 'drill report j-0000', refuses: 'unknown-drill' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, cluster, strings, services, caller, userError }) {
     const reports = await services.drills.list(cluster)
     const report = args.drill === undefined ? reports[0] : chooseById(reports, args.drill, 'drill history')

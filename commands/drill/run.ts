@@ -16,7 +16,6 @@ import { formatDuration } from '../../src/core/time.ts'
 import { everything, wholeNode } from '../../src/core/work/subjects.ts'
 import {
   drillArguments,
-  drillArgumentTexts,
   maxGuestsToAccept,
   planTypedDrill,
   requiredArguments,
@@ -26,6 +25,7 @@ import { describeChecks, drillFields, findCheckError, summarizePlan } from '../.
 import { listDrillTargets, selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
+import { examples, text } from './run.text.ts'
 
 export default defineCommand({
   aliases: { es: ['ejecutar'] },
@@ -42,62 +42,7 @@ export default defineCommand({
   mainArguments: ['kind', 'accept'],
   // Make the form require `storage` for `kind:storage`, and hide that field for the other kinds.
   dependentArguments: requiredArguments,
-  text: {
-    en: {
-      summary: 'Break a node on purpose, measure how its guests recover, and put everything back',
-      act: 'Run a drill',
-      args: drillArgumentTexts.en,
-      strings: {
-        'title-shutdown': 'Shut down {node} as a drill?',
-        'title-reboot': 'Reboot {node} as a drill?',
-        'title-power': 'Cut the power of {node} as a drill?',
-        'title-network': 'Cut the network of {node} as a drill?',
-        'title-storage': 'Cut {node} off from {storage} as a drill?',
-        running: 'Drill on {node}',
-        within: 'Guests must recover within',
-        'click-shutdown': 'Select node {node}, then Shutdown. Watch Datacenter → HA. Power the node on again by hand.',
-        'click-reboot': 'Select node {node}, then Reboot. Watch Datacenter → HA.',
-        'click-power':
-          'Not possible in the web interface. Unplug {node}, watch Datacenter → HA on another node, then plug it in again.',
-        'click-network':
-          'Not possible in the web interface. Unplug the network cables of {node}, watch Datacenter → HA on another node, then plug them in again.',
-        'click-storage':
-          'Not possible in the web interface. Unplug the cable from {node} to the storage network, watch Datacenter → HA and the console of the guest, then plug it in again.',
-      },
-      errors: {
-        'checks-failed': {
-          says: 'The drill on {node} cannot run yet:\n{checks}',
-          hint: 'drill plan {node} kind:{options}',
-        },
-      },
-    },
-    es: {
-      summary: 'Hacer fallar un nodo a propósito, medir cómo se recuperan sus guests y dejar todo como estaba',
-      act: 'Hacer un simulacro',
-      args: drillArgumentTexts.es,
-      strings: {
-        'title-shutdown': '¿Apagar {node} como simulacro?',
-        'title-reboot': '¿Reiniciar {node} como simulacro?',
-        'title-power': '¿Cortar la energía de {node} como simulacro?',
-        'title-network': '¿Cortar la red de {node} como simulacro?',
-        'title-storage': '¿Desconectar {node} de {storage} como simulacro?',
-        running: 'Simulacro en {node}',
-        within: 'Los guests deben recuperarse en',
-        'click-shutdown':
-          'Selecciona el nodo {node}, luego Shutdown. Mira Datacenter → HA. Enciende el nodo otra vez a mano.',
-        'click-reboot': 'Selecciona el nodo {node}, luego Reboot. Mira Datacenter → HA.',
-        'click-power':
-          'No es posible en la interfaz web. Desenchufa {node}, mira Datacenter → HA en otro nodo y enchúfalo otra vez.',
-        'click-network':
-          'No es posible en la interfaz web. Desconecta los cables de red de {node}, mira Datacenter → HA en otro nodo y conéctalos otra vez.',
-        'click-storage':
-          'No es posible en la interfaz web. Desconecta el cable de {node} a la red de almacenamiento, mira Datacenter → HA y la consola del guest, y conéctalo otra vez.',
-      },
-      errors: {
-        'checks-failed': 'El simulacro en {node} todavía no se puede ejecutar:\n{checks}',
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(|run a|start a|make a) drill {node}',
@@ -126,12 +71,7 @@ export default defineCommand({
     },
     settle: completeSentence,
   },
-  examples: [
-    { input: 'drill run pve1 kind:shutdown accept:web1', plans: 'drill' },
-    { input: 'drill run pve1 kind:shutdown', refuses: 'checks-failed' },
-    { input: 'drill run pve1 kind:reboot accept:web1', refuses: 'checks-failed' },
-    { input: 'drill run pve9', refuses: 'unknown-node' },
-  ],
+  examples,
   async plan(context) {
     const { args, translate, strings, caller } = context
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)

@@ -10,6 +10,7 @@ import { findSchedule } from '../../src/features/drills/find.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { formatRunTime } from '../../src/features/schedules/describe-run.ts'
 import { nextOpenRun, nextRunAfter } from '../../src/features/schedules/schedule.ts'
+import { examples, phrases, text } from './skip.text.ts'
 
 export default defineCommand({
   aliases: { es: ['omitir'] },
@@ -17,41 +18,9 @@ export default defineCommand({
   risk: 'changes',
   args: z.object({ schedule: arg.text().optional() }),
   positionals: ['schedule'],
-  text: {
-    en: {
-      summary: 'Cancel the next drill of a schedule',
-      act: 'Skip the next drill',
-      args: { schedule: 'Id of the schedule. Default: the only one' },
-      strings: {
-        title: 'Cancel the next drill on {node}',
-        done: 'Drill on {node} cancelled ({time})',
-        after: 'Next drill: {next}',
-        never: 'none',
-      },
-      errors: {
-        'nothing-next': { says: 'Schedule {id} has no more drills.', hint: 'drill schedule' },
-      },
-    },
-    es: {
-      summary: 'Cancelar el próximo simulacro de un programa',
-      act: 'Omitir próximo simulacro',
-      args: { schedule: 'Id del programa. Por defecto: el único' },
-      strings: {
-        title: 'Cancelar el próximo simulacro en {node}',
-        done: 'Simulacro en {node} cancelado ({time})',
-        after: 'Próximo simulacro: {next}',
-        never: 'ninguno',
-      },
-      errors: {
-        'nothing-next': 'El programa {id} no tiene más simulacros.',
-      },
-    },
-  },
-  phrases: {
-    en: ['skip the (|next) drill'],
-    es: ['saltar el próximo simulacro'],
-  },
-  examples: [{ input: 'drill skip zz0000', refuses: 'no-schedule' }],
+  text,
+  phrases,
+  examples,
   async plan({ args, cluster, translate, services, caller, userError }) {
     const schedule = await findSchedule(services, { cluster, given: args.schedule, path: 'drill skip' })
     // Find the next run that hasn't been decided yet. This may be a run that is already due and waiting to start.

@@ -19,6 +19,7 @@ import { isPowerJob } from '../../src/features/power/planned-outage.ts'
 import { findGoneGuests } from '../../src/features/power/start/guests.ts'
 import type { HaEntry } from '../../src/proxmox/port.ts'
 import haArm from '../../workers/ha/ha-arm.ts'
+import { examples, phrases, text } from './arm.text.ts'
 
 export default defineCommand({
   aliases: { es: ['activar'] },
@@ -28,49 +29,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   workers: [haArm],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Arm HA again after ha disarm',
-      act: 'Arm HA',
-      args: {},
-      strings: {
-        title: 'Arm HA',
-        running: 'Arming HA',
-        returned: 'Out of HA since the shutdown',
-        starts: '{count} guests: ignored → started',
-        means: 'HA fences failed nodes and recovers their guests again, also those that failed while it was disarmed.',
-      },
-      errors: {
-        'cannot-disarm': {
-          says: 'HA is always armed in this version. It can be disarmed from pve-ha-manager 5.1.3.',
-          hint: 'ha status',
-        },
-        'is-armed': { says: 'HA is already armed.', hint: 'ha status' },
-      },
-    },
-    es: {
-      summary: 'Volver a armar HA después de ha disarm',
-      act: 'Armar HA',
-      args: {},
-      strings: {
-        title: 'Armar HA',
-        running: 'Armando HA',
-        returned: 'Fuera de HA desde el apagado',
-        starts: '{count} guests: ignored → started',
-        means:
-          'HA vuelve a aislar (fencing) los nodos que fallan y a recuperar sus guests, también los que fallaron mientras estaba desarmada.',
-      },
-      errors: {
-        'cannot-disarm': 'En esta versión HA siempre está armada. Se puede desarmar desde pve-ha-manager 5.1.3.',
-        'is-armed': 'HA ya está armada.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(arm|rearm|resume|turn on) ha'],
-    es: ['activar ha'],
-  },
-  examples: [{ input: 'ha arm', refuses: 'is-armed' }],
+  text,
+  phrases,
+  examples,
   async plan({ proxmox, cluster, translate, strings, services, signal, userError }) {
     const { ha } = strings
     const snapshot = await readHa(proxmox, signal)

@@ -24,6 +24,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { awaitGuests, type HaConfigPayload } from '../../workers/ha/ha-config.ts'
+import { examples, phrases, text } from './remove.text.ts'
 
 export default defineCommand({
   aliases: { es: ['quitar'] },
@@ -35,57 +36,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest(), guests: arg.text().optional() }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'Remove a VM or container from HA',
-      act: 'Remove [a guest] from HA',
-      args: { guest: 'Name or VMID', guests: 'Up to 10 further guests: db1,mail' },
-      strings: {
-        title: 'Remove {guest} from HA',
-        running: 'Removing {guest} from HA',
-        stays: 'If its node fails, it stays down.',
-        allStay: 'If their node fails, they stay down.',
-        rule: 'Affinity rule {rule} is deleted too: it would have too few guests left.',
-        emptied: 'Proxmox deletes the rule {rule} with its last guest. Quorum keeps it as an empty group.',
-        disarmed: 'HA is disarmed and releases no guest until: ha arm',
-      },
-    },
-    es: {
-      summary: 'Quitar una VM o un contenedor de HA',
-      act: 'Quitar [un guest] de HA',
-      args: { guest: 'Nombre o VMID', guests: 'Hasta 10 guests más: db1,mail' },
-      strings: {
-        title: 'Quitar {guest} de HA',
-        running: 'Quitando {guest} de HA',
-        stays: 'Si falla su nodo, deja de funcionar.',
-        allStay: 'Si falla su nodo, dejan de funcionar.',
-        rule: 'También se elimina la regla de afinidad {rule}: le quedarían muy pocos guests.',
-        emptied: 'Proxmox elimina la regla {rule} con su último guest. Quorum la conserva como grupo vacío.',
-        disarmed: 'HA está desarmada y no deja de administrar ningún guest hasta: ha arm',
-      },
-    },
-  },
-  phrases: {
-    en: [
-      'remove {guest} from ha',
-      'take {guest} out of ha',
-      '(disable|turn off|stop) ha for {guest}',
-      'unprotect {guest}',
-      'stop protecting {guest}',
-      'ha off for {guest}',
-      '(take|get) {guest} (off|out of) ha',
-      "{guest} doesn't need (ha|failover)",
-      '(remove|disable|turn off) (failover|protection) for {guest}',
-      'remove a vm from ha',
-    ],
-    es: ['(quitar|sacar) {guest} de ha'],
-    fillers: { en: 'management, manage, managing, resource, both, keep, running', es: 'del todo, déjala' },
-  },
-  examples: [
-    { input: 'ha remove ha1', plans: 'ha-config' },
-    { input: 'ha remove ha1 guests:ha2', plans: 'ha-config' },
-    { input: 'ha remove web1', refuses: 'ha-not-under' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, strings, services, signal }) {
     const snapshot = await readHa(proxmox, signal)
     refuseWithoutQuorum(snapshot, cluster)

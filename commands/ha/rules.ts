@@ -15,6 +15,7 @@ import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { tableOf } from '../../src/core/table.ts'
+import { examples, phrases, text } from './rules.text.ts'
 
 export default defineCommand({
   aliases: { es: ['reglas'] },
@@ -22,39 +23,9 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'List the affinity rules of HA',
-      act: 'List HA rules',
-      args: {},
-      strings: {
-        title: 'HA rules of {cluster}: {count}',
-        none: 'There are none. To create one: ha prefer NAME {order}',
-        does: 'Effect',
-        draft: 'draft without guests. To add one: ha add GUEST prefer:{rule}',
-        disabled: 'disabled',
-        ignored: 'Proxmox ignores rule {rule}: {raw}',
-      },
-    },
-    es: {
-      summary: 'Listar las reglas de afinidad de HA',
-      act: 'Ver las reglas de HA',
-      args: {},
-      strings: {
-        title: 'Reglas de HA de {cluster}: {count}',
-        none: 'No hay ninguna. Para crear una: ha prefer NAME {order}',
-        does: 'Efecto',
-        draft: 'borrador sin guests. Para agregar uno: ha add GUEST prefer:{rule}',
-        disabled: 'desactivada',
-        ignored: 'Proxmox ignora la regla {rule}: {raw}',
-      },
-    },
-  },
-  phrases: {
-    en: ['(|ha|affinity) rules', 'affinity'],
-    es: ['reglas de ha'],
-  },
-  examples: [{ input: 'ha rules', answers: true }],
+  text,
+  phrases,
+  examples,
   async plan({ proxmox, cluster, translate, strings, services, signal }) {
     const { ha, labels, common } = strings
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])

@@ -28,59 +28,15 @@ import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { withHaStartGuard } from '../../src/cluster/ha/guard-starts.ts'
-import { failbackErrors, refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'
+import { refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
-import { settleLeavingGroup } from '../../src/cluster/ha/settle-request.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { anyNode } from '../../src/core/work/subjects.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
-
-const text = defineTexts({
-  en: {
-    summary: 'Change the HA settings of a guest, or clear its HA state "error"',
-    act: 'Change HA of [a guest]',
-    args: {
-      guest: 'Name or VMID',
-      state: 'started, stopped (recovered but not started), disabled, ignored',
-      restart: 'How often HA retries a failed start on the same node',
-      relocate: 'How many other nodes HA tries after that',
-      failback: 'From Proxmox VE 9: migrate it back when its preferred node is online again',
-      group: 'Name of an HA group, or none',
-      prefer: 'The same as group',
-      comment: 'Comment; none removes it',
-    },
-    strings: {
-      title: 'Change the HA settings of {guest}',
-      running: 'Changing the HA settings of {guest}',
-      out: 'This clears the state "error". When its state is "disabled": ha set {vmid} state:started',
-    },
-    errors: failbackErrors.en,
-  },
-  es: {
-    summary: 'Cambiar los ajustes de HA de un guest, o quitar su estado «error» de HA',
-    act: 'Cambiar HA de [un guest]',
-    args: {
-      guest: 'Nombre o VMID',
-      state: 'started, stopped (se recupera, pero no se inicia), disabled, ignored',
-      restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
-      relocate: 'Cuántos otros nodos prueba HA después',
-      failback: 'Desde Proxmox VE 9: vuelve a su nodo preferido cuando está otra vez en línea',
-      group: 'Nombre de un grupo de HA, o none',
-      prefer: 'Lo mismo que group',
-      comment: 'Comentario; none lo quita',
-    },
-    strings: {
-      title: 'Cambiar los ajustes de HA de {guest}',
-      running: 'Cambiando los ajustes de HA de {guest}',
-      out: 'Esto quita el estado «error». Cuando su estado sea «disabled»: ha set {vmid} state:started',
-    },
-    errors: failbackErrors.es,
-  },
-})
+import { examples, phrases, text } from './set.text.ts'
 
 export default defineCommand({
   aliases: { es: ['ajustar'] },
@@ -104,24 +60,8 @@ export default defineCommand({
   positionals: ['guest'],
   mainArguments: ['state', 'group'],
   text,
-  phrases: {
-    en: [
-      ['(|make) {guest} prefer {node}', 'prefer:{node}'],
-      ['keep {guest} on {node}', 'prefer:{node}'],
-      ['(clear|fix|reset) the ha error of {guest}', 'state:disabled'],
-      ['(remove|exclude) {guest} from {group}', 'from:{group} group:none'],
-      ['(remove|exclude) {guest} from its group', 'group:none'],
-    ],
-    es: [['que {guest} prefiera {node}', 'prefer:{node}']],
-    fillers: { en: 'keep, ha', es: 'siga, mantenla' },
-    settle: settleLeavingGroup,
-  },
-  examples: [
-    { input: 'ha set ha1 restart:3', plans: 'ha-config' },
-    { input: 'ha set ha1 group:ha-rule', plans: 'ha-config' },
-    { input: 'ha set ha1', refuses: 'ha-nothing-to-change' },
-    { input: 'ha set db1 state:stopped', refuses: 'ha-not-under' },
-  ],
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, signal } = context
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])

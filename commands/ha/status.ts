@@ -42,6 +42,7 @@ import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { warnOfLeftIgnored } from '../../src/features/power/left-ignored.ts'
 import type { Guest, HaEntry } from '../../src/proxmox/port.ts'
+import { examples, phrases } from './status.text.ts'
 
 /** The tones (status colors) of the guest states that need no attention. */
 const harmlessTones: readonly (Tone | undefined)[] = ['good', 'off', 'busy']
@@ -175,15 +176,8 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
   text: commandText,
-  phrases: {
-    en: [
-      'ha (|ok|health|running|vms|resources|master|services)',
-      'which vms are (in ha|protected)',
-      '(fencing|watchdog|failover) (|status)',
-    ],
-    es: ['alta disponibilidad', 'qué máquinas tienen ha'],
-  },
-  examples: [{ input: 'ha status', answers: true }],
+  phrases,
+  examples,
   async plan({ proxmox, cluster, translate, strings, services, caller, signal }) {
     const [snapshot, spares, options] = await Promise.all([
       readHa(proxmox, signal),

@@ -17,6 +17,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
+import { examples, text } from './unrule.text.ts'
 
 export default defineCommand({
   aliases: { es: ['quitar-regla'] },
@@ -28,32 +29,8 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ rule: arg.text() }),
   positionals: ['rule'],
-  text: {
-    en: {
-      summary: 'Delete an affinity rule of HA',
-      act: 'Delete an HA rule',
-      args: { rule: 'Name of the rule: see ha rules' },
-      strings: {
-        title: 'Delete affinity rule {rule}',
-        running: 'Deleting affinity rule {rule}',
-        stays: 'Its guests stay in HA. From now on HA may run them on any node.',
-      },
-    },
-    es: {
-      summary: 'Eliminar una regla de afinidad de HA',
-      act: 'Eliminar una regla de HA',
-      args: { rule: 'Nombre de la regla: mira ha rules' },
-      strings: {
-        title: 'Eliminar la regla de afinidad {rule}',
-        running: 'Eliminando la regla de afinidad {rule}',
-        stays: 'Sus guests siguen en HA. Desde ahora HA puede ejecutarlos en cualquier nodo.',
-      },
-    },
-  },
-  examples: [
-    { input: 'ha unrule ha-rule', plans: 'ha-config' },
-    { input: 'ha unrule nothing', refuses: 'ha-no-rule' },
-  ],
+  text,
+  examples,
   async plan(context) {
     const { args, cluster, translate } = context
     const typedName = parseRuleName(args.rule)

@@ -10,6 +10,7 @@ import { createRenderContext } from '../../src/features/incidents/cards/incident
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 import { ackShortcut } from '../../src/features/power/answers/countdown-words.ts'
+import { examples, phrases, text } from './ack.text.ts'
 
 const hoursByChoice = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
 
@@ -23,46 +24,11 @@ export default defineCommand({
     for: arg.choice(['15m', '1h', '4h', '8h', '24h']).prefault('1h'),
   }),
   positionals: ['incident'],
-  text: {
-    en: {
-      summary: 'Acknowledge an incident: alerts stop while you work on it',
-      act: 'Acknowledge [an incident]',
-      args: {
-        incident: 'Id. Default: the only open incident',
-        for: 'How long before it alerts again',
-      },
-      strings: { title: 'Acknowledge: {title}', for: 'Duration' },
-    },
-    es: {
-      summary: 'Reconocer un incidente: las alertas se detienen mientras lo atiendes',
-      act: 'Reconocer [un incidente]',
-      args: {
-        incident: 'Id. Por defecto: el único incidente abierto',
-        for: 'Después de cuánto tiempo se alerta otra vez',
-      },
-      strings: { title: 'Reconocer: {title}', for: 'Duración' },
-    },
-  },
-  phrases: {
-    en: [
-      "(ack|got it|I'm on it|looking into it) (|the alert|{incident})",
-      '(mute|stop) the alerts',
-      '(stop paging|stop spamming|snooze|shut up)',
-      'take the incident',
-    ],
-    es: ['(enterado|yo me encargo|estoy en eso)', 'silenciar las alertas', 'confirmar la alerta'],
-    fillers: {
-      en: '{node}, mark, assign, looking, checking, down, page, know, awake, up, was',
-      es: 'marca, dar, despierto, voy',
-    },
-  },
+  text,
+  phrases,
   // During a power cut's countdown, a few words are enough to acknowledge that incident.
   shortcut: ackShortcut,
-  examples: [
-    { input: 'incident ack', refuses: 'which-incident' },
-    { input: 'incident ack i-4f2a9c for:4h', answers: true },
-    { input: 'incident ack i-0ver00', refuses: 'incident-over' },
-  ],
+  examples,
   async plan(context) {
     const { args, channel, caller, translate, services } = context
     const incident = await findIncidentToChange(context, args.incident)

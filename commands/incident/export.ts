@@ -17,6 +17,7 @@ import {
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
+import { examples, phrases, text } from './export.text.ts'
 
 export default defineCommand({
   aliases: { es: ['exportar'] },
@@ -28,28 +29,9 @@ export default defineCommand({
     format: arg.choice(['markdown', 'json']).prefault('markdown'),
   }),
   positionals: ['incident', 'format'],
-  text: {
-    en: {
-      summary: 'Export an incident with its timeline as Markdown or JSON',
-      act: 'Export [an incident]',
-      args: { incident: 'Id. Default: the newest incident', format: 'markdown (a table) or json' },
-      strings: { title: 'Export of incident {incident}' },
-    },
-    es: {
-      summary: 'Exportar un incidente con su historia en Markdown o JSON',
-      act: 'Exportar [un incidente]',
-      args: { incident: 'Id. Por defecto: el incidente más reciente', format: 'markdown (una tabla) o json' },
-      strings: { title: 'Exportación del incidente {incident}' },
-    },
-  },
-  phrases: {
-    en: ['(postmortem|post mortem|incident report)'],
-    es: ['informe del incidente'],
-  },
-  examples: [
-    { input: 'incident export i-4f2a9c', answers: true },
-    { input: 'incident export i-4f2a9c json', answers: true },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, caller, translate, services } = context
     const incident = await findIncident(context, args.incident)

@@ -13,6 +13,7 @@ import { createRenderContext } from '../../src/features/incidents/cards/incident
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import { type Incident, isUnresolved } from '../../src/features/incidents/incidents.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -20,48 +21,9 @@ export default defineCommand({
   risk: 'reads',
   cluster: false,
   args: z.object({ all: arg.boolean().prefault('false'), most: arg.integer({ min: 1, max: 50 }).prefault('20') }),
-  text: {
-    en: {
-      summary: 'List the open incidents',
-      act: 'List incidents',
-      args: { all: 'Also the resolved ones', most: 'Number of incidents' },
-      strings: {
-        title: 'Incidents: {count}',
-        none: 'No open incidents.',
-        moreOpen: 'Open incidents shown: the newest {shown} of {count}.',
-        id: 'Id',
-        what: 'Incident',
-        began: 'Started',
-        showResolved: 'Show resolved',
-      },
-    },
-    es: {
-      summary: 'Listar los incidentes abiertos',
-      act: 'Ver los incidentes',
-      args: { all: 'También los resueltos', most: 'Número de incidentes' },
-      strings: {
-        title: 'Incidentes: {count}',
-        none: 'No hay incidentes abiertos.',
-        moreOpen: 'Incidentes abiertos que se muestran: {shown} de {count}, desde el más reciente.',
-        id: 'Id',
-        what: 'Incidente',
-        began: 'Inicio',
-        showResolved: 'Ver los resueltos',
-      },
-    },
-  },
-  phrases: {
-    en: [
-      '(|open|any|running) incidents',
-      ['(past|resolved|closed) incidents', 'all:true'],
-      ['incidents (yesterday|last week)', 'all:true'],
-    ],
-    es: ['(alertas|incidentes abiertos)'],
-  },
-  examples: [
-    { input: 'incident list', answers: true },
-    { input: 'incident list all:true most:5', answers: true },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, caller, translate, services } = context
     const newest = await visibleIncidents(context)

@@ -5,6 +5,7 @@ import { arg } from '../../src/core/values/args.ts'
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
+import { examples, phrases, text } from './note.text.ts'
 
 export default defineCommand({
   aliases: { es: ['nota'] },
@@ -13,30 +14,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ incident: arg.incident().optional(), text: arg.text() }),
   positionals: ['incident', 'text'],
-  text: {
-    en: {
-      summary: 'Add a note to the timeline of an incident',
-      act: 'Add a note',
-      args: { incident: 'Id. Default: the only open incident', text: 'The note' },
-      strings: { title: 'Note: {title}', done: 'Note added to incident {id}' },
-    },
-    es: {
-      summary: 'Agregar una nota a la historia de un incidente',
-      act: 'Agregar una nota',
-      args: { incident: 'Id. Por defecto: el único incidente abierto', text: 'La nota' },
-      strings: { title: 'Nota: {title}', done: 'Nota agregada al incidente {id}' },
-    },
-  },
-  phrases: {
-    en: [['(|add a|incident|add an incident) note {text}', 'text:{text}']],
-    es: [['anota {text}', 'text:{text}']],
-  },
-  examples: [
-    { input: 'incident note i-4f2a9c the switch in rack 2 was off', answers: true },
-    { input: 'incident note i-4f2a9c', asks: true },
-    { input: 'incident note the switch in rack 2 was off', refuses: 'which-incident' },
-    { input: 'incident note i-nothing text:"no such"', refuses: 'unknown-incident' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, channel, caller, translate, services } = context
     const incident = await findIncidentToChange(context, args.incident)

@@ -13,6 +13,7 @@ import { createRenderContext } from '../../src/features/incidents/cards/incident
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 import { isOngoing } from '../../src/features/incidents/incidents.ts'
+import { examples, phrases, text } from './resolve.text.ts'
 
 export default defineCommand({
   aliases: { es: ['resolver'] },
@@ -21,34 +22,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ incident: arg.incident().optional(), why: arg.text().optional() }),
   positionals: ['incident', 'why'],
-  text: {
-    en: {
-      summary: 'Resolve an incident',
-      act: 'Resolve [an incident]',
-      args: { incident: 'Id. Default: the only open incident', why: 'Why, for the timeline' },
-      strings: { title: 'Resolve: {title}' },
-    },
-    es: {
-      summary: 'Resolver un incidente',
-      act: 'Resolver [un incidente]',
-      args: { incident: 'Id. Por defecto: el único incidente abierto', why: 'Por qué, para la historia' },
-      strings: { title: 'Resolver: {title}' },
-    },
-  },
-  phrases: {
-    en: [
-      '(resolve|close|end) the incident',
-      'resolve {incident}',
-      "(it's fixed|false alarm) (|, close the incident)",
-      '(resolve|close) it',
-      '(mark|set) (|the incident) resolved',
-    ],
-    es: ['(cierra el incidente|ya quedó|falsa alarma)'],
-  },
-  examples: [
-    { input: 'incident resolve i-77b1e0 the disk was replaced', answers: true },
-    { input: 'incident resolve i-0ver00', refuses: 'incident-over' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, channel, caller, translate, services } = context
     const incident = await findIncidentToChange(context, args.incident)

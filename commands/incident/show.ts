@@ -11,6 +11,7 @@ import { arg } from '../../src/core/values/args.ts'
 import { wholeIncidentCard } from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, entryText } from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
+import { examples, phrases, text } from './show.text.ts'
 
 export default defineCommand({
   aliases: { es: ['ver', 'mostrar'] },
@@ -19,27 +20,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ incident: arg.incident().optional() }),
   positionals: ['incident'],
-  text: {
-    en: {
-      summary: 'Show an incident and its timeline',
-      act: 'Show the incident',
-      args: { incident: 'Id. Default: the newest open incident' },
-    },
-    es: {
-      summary: 'Mostrar un incidente y su historia',
-      act: 'Ver el incidente',
-      args: { incident: 'Id. Por defecto: el incidente abierto más reciente' },
-    },
-  },
-  phrases: {
-    en: ['{incident}', '(why|what is) (this alert|was I paged)', 'incident (details|timeline)'],
-    es: ['por qué me llegó esta alerta'],
-  },
-  examples: [
-    { input: 'incident show', answers: true },
-    { input: 'incident show i-4f2a9c', answers: true },
-    { input: 'incident show i-nothing', refuses: 'unknown-incident' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, caller, services } = context
     const incident = await findIncident(context, args.incident)

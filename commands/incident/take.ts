@@ -10,6 +10,7 @@ import { acknowledgedAnswer, describeState } from '../../src/features/incidents/
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
+import { examples, phrases, text } from './take.text.ts'
 
 export default defineCommand({
   aliases: { en: ['takeover'], es: ['asumir', 'tomar'] },
@@ -18,28 +19,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ incident: arg.incident().optional() }),
   positionals: ['incident'],
-  text: {
-    en: {
-      summary: 'Take over an incident that a colleague has acknowledged',
-      act: 'Take over [an incident]',
-      args: { incident: 'Id. Default: the only open incident' },
-      strings: { title: 'Take over: {title}' },
-    },
-    es: {
-      summary: 'Asumir un incidente que otra persona reconoció',
-      act: 'Asumir [un incidente]',
-      args: { incident: 'Id. Por defecto: el único incidente abierto' },
-      strings: { title: 'Asumir: {title}' },
-    },
-  },
-  phrases: {
-    en: ['take over (|the incident)', "I'll take this over"],
-    es: ['asumir el incidente'],
-  },
-  examples: [
-    { input: 'incident take i-4f2a9c', answers: true },
-    { input: 'incident take i-0ver00', refuses: 'incident-over' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, channel, caller, translate, services } = context
     const incident = await findIncidentToChange(context, args.incident)

@@ -11,6 +11,7 @@ import { type Cell, tableOf } from '../../src/core/table.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { listScheduledJobs, listVisibleJobs, visibleJobs } from '../../src/orders/job.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 const maxJobs = 20
 /** How many scheduled jobs to show above the other jobs. The limit leaves room for those. */
@@ -23,73 +24,9 @@ export default defineCommand({
   pools: 'shown',
   cluster: false,
   args: z.object({ live: arg.boolean().prefault('false'), scheduled: arg.boolean().prefault('false') }),
-  text: {
-    en: {
-      summary: 'List the jobs, newest first',
-      act: 'List jobs',
-      args: { live: 'Only jobs that are queued or running', scheduled: 'Only jobs that wait for their time' },
-      strings: {
-        title: '{count} jobs',
-        live: '{count} not finished',
-        failed: '{count} failed',
-        scheduled: '{count} scheduled',
-        scheduledFor: 'scheduled for {time}',
-        moreScheduled: 'The next {shown} of {count} scheduled jobs are shown.',
-        seeScheduled: 'To see more: `job list scheduled:true`',
-        noneScheduled: 'No job is scheduled. To schedule one, add a time to its command, such as `at:02:00`.',
-        noneFailed: 'none failed',
-        none: 'No jobs yet. A command such as `vm create NAME` starts one.',
-        noneLive: 'No job is queued or running. To see all: `job list`.',
-        what: 'Task',
-        when: 'Requested',
-        who: 'By',
-        place: 'position {position}',
-      },
-    },
-    es: {
-      summary: 'Listar los trabajos, los más recientes primero',
-      act: 'Ver los trabajos',
-      args: { live: 'Solo los trabajos en cola o en ejecución', scheduled: 'Solo los trabajos que esperan su hora' },
-      strings: {
-        title: '{count} trabajos',
-        live: '{count} sin terminar',
-        failed: '{count} fallidos',
-        scheduled: '{count} con hora programada',
-        scheduledFor: 'programado para el {time}',
-        moreScheduled: 'Se muestran los próximos {shown} de {count} trabajos programados.',
-        seeScheduled: 'Para ver más: `job list scheduled:true`',
-        noneScheduled:
-          'No hay trabajos programados. Para programar uno, agrega una hora a su comando, como `at:02:00`.',
-        noneFailed: 'sin fallas',
-        none: 'Todavía no hay trabajos. Un comando como `vm create NAME` inicia uno.',
-        noneLive: 'Ningún trabajo está en cola ni en ejecución. Para ver todos: `job list`.',
-        what: 'Tarea',
-        when: 'Solicitado',
-        who: 'Por',
-        place: 'posición {position}',
-      },
-    },
-  },
-  phrases: {
-    en: [
-      'jobs',
-      ['(running|pending) jobs', 'live:true'],
-      ['(scheduled jobs|what is scheduled)', 'scheduled:true'],
-      '(is it done|progress|are you done)',
-      '(migration|backup|clone|download|restore|update) (progress|running)',
-      '(migration|clone|download|restore) (status|failed|stuck)',
-    ],
-    es: [
-      '(trabajos|ya terminó|cuánto falta)',
-      'cómo va la migración',
-      ['(trabajos programados|qué hay programado)', 'scheduled:true'],
-    ],
-  },
-  examples: [
-    { input: 'job list', answers: true },
-    { input: 'job list live:true', answers: true },
-    { input: 'job list scheduled:true', answers: true },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, cluster, channel, caller, translate, strings, services }) {
     const { labels, jobStates, common } = strings
     const lookup = { services, caller, channel }

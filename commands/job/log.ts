@@ -6,6 +6,7 @@ import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { checkLogAccess, findJob } from '../../src/orders/job.ts'
+import { examples, phrases, text } from './log.text.ts'
 
 export default defineCommand({
   aliases: { es: ['registro'] },
@@ -16,23 +17,9 @@ export default defineCommand({
   permissions: [readPermissions.nodes],
   args: z.object({ job: arg.job().optional(), lines: arg.integer({ min: 1, max: 1000 }).prefault('50') }),
   positionals: ['job'],
-  text: {
-    en: {
-      summary: 'Show the Proxmox task log of a job',
-      act: "Show the job's log",
-      args: { job: 'Job id. Default: the newest job', lines: 'Number of lines' },
-    },
-    es: {
-      summary: 'Mostrar el registro de las tareas de Proxmox de un trabajo',
-      act: 'Ver registro del trabajo',
-      args: { job: 'Id del trabajo. Por defecto: el más reciente', lines: 'Número de líneas' },
-    },
-  },
-  phrases: {
-    en: ['job (log|output)', 'log {job}'],
-    es: ['registro del trabajo'],
-  },
-  examples: [{ input: 'job log j-4f2a9c', refuses: 'unknown-job' }],
+  text,
+  phrases,
+  examples,
   async plan({ args, channel, caller, strings, services }) {
     const { common } = strings
     const lookup = { services, caller, channel }

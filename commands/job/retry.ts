@@ -8,6 +8,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findJob, requireJobOperator } from '../../src/orders/job.ts'
+import { examples, phrases, text } from './retry.text.ts'
 
 export default defineCommand({
   aliases: { es: ['reintentar'] },
@@ -17,43 +18,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ job: arg.job() }),
   positionals: ['job'],
-  text: {
-    en: {
-      summary: 'Retry a job that failed or was cancelled',
-      act: 'Retry a job',
-      args: { job: 'Job id' },
-      strings: {
-        title: 'Retry: {title}',
-        again: 'Started again as {id}. Its card shows the progress.',
-      },
-      errors: {
-        'ended-with-warning': {
-          says: 'Job {job} ended with a warning. Read it, and type the command again if needed.',
-          hint: 'job show {job}',
-        },
-        'went-well': { says: 'Job {job} succeeded, so there is nothing to retry.', hint: 'job show {job}' },
-      },
-    },
-    es: {
-      summary: 'Reintentar un trabajo que falló o se canceló',
-      act: 'Reintentar un trabajo',
-      args: { job: 'Id del trabajo' },
-      strings: {
-        title: 'Reintentar: {title}',
-        again: 'Se inició otra vez como {id}. Su tarjeta muestra el avance.',
-      },
-      errors: {
-        'ended-with-warning':
-          'El trabajo {job} terminó con una advertencia. Léela y, si hace falta, escribe el comando otra vez.',
-        'went-well': 'El trabajo {job} terminó bien, así que no hay nada que reintentar.',
-      },
-    },
-  },
-  phrases: {
-    en: ['retry (|the job|the failed job|{job})'],
-    es: ['reintenta el trabajo'],
-  },
-  examples: [{ input: 'job retry j-4f2a9c', refuses: 'unknown-job' }],
+  text,
+  phrases,
+  examples,
   async plan({ args, channel, caller, translate, strings, services, path, userError }) {
     const lookup = { services, caller, channel }
     const job = await findJob(lookup, args.job)

@@ -16,6 +16,7 @@ import { formatDueTime } from '../../src/orders/schedule.ts'
 import { shownTaskId } from '../../src/proxmox/tasks/task-history.ts'
 import { toMessageError } from '../../src/syntax/error-message.ts'
 import { repairHint, toRefusedLine } from '../../src/syntax/repair-hint.ts'
+import { examples, phrases, text } from './show.text.ts'
 
 /** Maps a job's state to the state of the message, which sets its color. */
 const messageStateByJobState: Record<JobView['state'], State> = {
@@ -38,52 +39,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ job: arg.job().optional() }),
   positionals: ['job'],
-  text: {
-    en: {
-      summary: 'Show the progress of a job, or why it failed',
-      act: 'Show the job',
-      args: { job: 'Job id. Default: the newest job' },
-      strings: {
-        at: 'Requested',
-        scheduled: 'scheduled',
-        due: 'Scheduled for',
-        took: 'Ended',
-        tookValue: '{at}, after {duration}',
-        place: 'Position in the queue',
-        waits: 'Waits for',
-        waitsFor: 'job {owner}, which has locked {lock}',
-        holds: 'Locks',
-        tasks: 'Proxmox tasks',
-        log: 'Log',
-      },
-    },
-    es: {
-      summary: 'Mostrar el avance de un trabajo, o por qué falló',
-      act: 'Ver el trabajo',
-      args: { job: 'Id del trabajo. Por defecto: el más reciente' },
-      strings: {
-        at: 'Solicitado',
-        scheduled: 'programado',
-        due: 'Programado para',
-        took: 'Terminó',
-        tookValue: '{at}, después de {duration}',
-        place: 'Posición en la cola',
-        waits: 'Espera',
-        waitsFor: 'al trabajo {owner}, que bloquea {lock}',
-        holds: 'Bloqueos',
-        tasks: 'Tareas de Proxmox',
-        log: 'Registro',
-      },
-    },
-  },
-  phrases: {
-    en: ['{job}', 'why did (it|the job) fail', 'job (status|failed)'],
-    es: ['por qué falló el trabajo'],
-  },
-  examples: [
-    { input: 'job show j-4f2a9c', refuses: 'unknown-job' },
-    { input: 'job show', refuses: 'unknown-job' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, channel, caller, translate, strings, services }) {
     const job = await findJob({ services, caller, channel }, args.job)
 

@@ -10,6 +10,7 @@ import { answerLetters, maxLessons } from '../../src/features/course/lesson.ts'
 import { planChallengeAnswer } from '../../src/features/course/parts/challenge.ts'
 import { planGuidedAnswer } from '../../src/features/course/parts/guided.ts'
 import { requireLesson, requireStudent } from '../../src/features/course/progress.ts'
+import { examples, phrases, text } from './answer.text.ts'
 
 export default defineCommand({
   aliases: { es: ['responder', 'respuesta'] },
@@ -22,29 +23,9 @@ export default defineCommand({
     part: arg.choice(['guided', 'challenge']).optional(),
   }),
   positionals: ['letter', 'lesson', 'part'],
-  text: {
-    en: {
-      summary: 'Answer the question that ends a lesson',
-      act: 'Answer [the question]',
-      args: {
-        letter: 'Your answer',
-        lesson: 'Number of the lesson. Default: the open one',
-        part: 'Default: the open part, or guided if you name a lesson',
-      },
-    },
-    es: {
-      summary: 'Responder la pregunta que cierra una lección',
-      act: 'Responder [la pregunta]',
-      args: {
-        letter: 'Tu respuesta',
-        lesson: 'Número de la lección. Por defecto: la abierta',
-        part: 'Por defecto: la parte abierta, o la guiada si indicas la lección',
-      },
-    },
-  },
-  // Answering changes the student's progress, so `isChange` makes a free-text request wait for a click.
-  phrases: { en: ['the answer of the lesson'], es: ['respuesta de la lección'], isChange: true },
-  examples: [{ input: 'learn answer b', refuses: 'course-off' }],
+  text,
+  phrases,
+  examples,
   plan(context) {
     const { args, services } = context
     const student = requireStudent(services)

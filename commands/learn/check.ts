@@ -5,6 +5,7 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'
+import { examples, phrases, text } from './check.text.ts'
 
 export default defineCommand({
   aliases: { es: ['comprobar', 'revisar', 'verificar'] },
@@ -12,22 +13,8 @@ export default defineCommand({
   risk: 'reads',
   cluster: false,
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Check your task; says what is still missing',
-      act: 'Check my task',
-      args: {},
-    },
-    es: {
-      summary: 'Comprobar tu tarea; dice qué falta',
-      act: 'Revisar mi tarea',
-      args: {},
-    },
-  },
-  phrases: {
-    en: ['check my (exercise|answer|homework)', 'did I pass the exercise'],
-    es: ['revisa mi ejercicio'],
-  },
-  examples: [{ input: 'learn check', refuses: 'course-off' }],
+  text,
+  phrases,
+  examples,
   plan: (context) => requireOpenPart(context.services).check(context),
 })

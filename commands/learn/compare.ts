@@ -13,6 +13,7 @@ import { draw } from '../../src/features/charts/draw.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { criteria, findWinners, hypervisors, totalOf } from '../../src/features/course/platforms.ts'
 import { toDataUrl } from '../../src/features/png/data-url.ts'
+import { examples } from './compare.text.ts'
 
 const weight = arg.integer({ min: 0, max: 5 }).prefault('1')
 const maxStoredTries = 50
@@ -85,7 +86,7 @@ export default defineCommand({
       },
     },
   },
-  examples: [{ input: 'learn compare installation:5 scalability:0', answers: true }],
+  examples,
   plan({ args: weights, caller: { language }, translate, services: { student }, userError }) {
     if (criteria.every((criterion) => weights[criterion] === 0)) throw userError('no-weights')
 

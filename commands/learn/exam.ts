@@ -11,6 +11,7 @@ import { examPart } from '../../src/features/course/exam/exam-part.ts'
 import { planFinish, planStart } from '../../src/features/course/exam/plans.ts'
 import { findResultCard } from '../../src/features/course/exam/result-card.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'
+import { examples, phrases, text } from './exam.text.ts'
 
 export default defineCommand({
   aliases: { es: ['examen'] },
@@ -19,51 +20,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ what: arg.choice(['finish', 'result', 'practice']).optional() }),
   positionals: ['what'],
-  text: {
-    en: {
-      summary: 'Take the exam: find and repair three faults in a night on call',
-      act: 'Exam',
-      args: { what: 'Hand in (finish), or see your grade (result) or last practice. Default: start, or show the exam' },
-      errors: {
-        'no-result': {
-          says: 'You have not handed in an exam, and none is open.',
-          hint: 'learn exam',
-          button: 'Start the exam',
-        },
-        'exam-not-handed-in': {
-          says: 'The result comes when you hand in.',
-          hint: 'learn exam finish',
-          button: 'Hand in',
-        },
-      },
-    },
-    es: {
-      summary: 'Dar el examen: encontrar y reparar tres fallas en una noche de guardia',
-      act: 'Examen',
-      args: { what: 'Entregar (finish), ver tu nota (result) o tu práctica (practice). Por defecto: empezar' },
-      errors: {
-        'no-result': {
-          says: 'No has entregado ningún examen ni tienes uno abierto.',
-          hint: 'learn exam',
-          button: 'Empezar el examen',
-        },
-        'exam-not-handed-in': {
-          says: 'El resultado llega cuando entregas.',
-          hint: 'learn exam finish',
-          button: 'Entregar',
-        },
-      },
-    },
-  },
-  phrases: {
-    en: ['(take|start) the exam', ['hand in the exam', 'what:finish']],
-    es: ['(dar|empezar) el examen', ['entregar el examen', 'what:finish']],
-    isChange: true,
-  },
-  examples: [
-    { input: 'learn exam', refuses: 'course-off' },
-    { input: 'learn exam finish', refuses: 'course-off' },
-  ],
+  text,
+  phrases,
+  examples,
   plan(context) {
     const { args, caller, services, userError } = context
     const progress = requireStudent(services).progress()

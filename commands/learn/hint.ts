@@ -5,6 +5,7 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'
+import { examples, phrases, text } from './hint.text.ts'
 
 export default defineCommand({
   aliases: { es: ['pista'] },
@@ -12,22 +13,8 @@ export default defineCommand({
   risk: 'reads',
   cluster: false,
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Get a hint for your task; each one reveals more',
-      act: 'Get a hint',
-      args: {},
-    },
-    es: {
-      summary: 'Pedir una pista para tu tarea; cada una revela más',
-      act: 'Pedir una pista',
-      args: {},
-    },
-  },
-  phrases: {
-    en: ['(|give me a|another) hint', 'stuck on the lesson'],
-    es: ['(|dame una|otra) pista'],
-  },
-  examples: [{ input: 'learn hint', refuses: 'course-off' }],
+  text,
+  phrases,
+  examples,
   plan: (context) => requireOpenPart(context.services).hint(context),
 })

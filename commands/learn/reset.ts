@@ -5,6 +5,7 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'
+import { examples, phrases, text } from './reset.text.ts'
 
 export default defineCommand({
   aliases: { es: ['reiniciar', 'restablecer'] },
@@ -13,23 +14,8 @@ export default defineCommand({
   risk: 'reads',
   cluster: false,
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Put your simulated cluster back to the start of the lesson; your progress stays',
-      act: 'Reset the lesson',
-      args: {},
-    },
-    es: {
-      summary: 'Devolver tu clúster simulado al inicio de la lección; tu progreso se conserva',
-      act: 'Reiniciar la lección',
-      args: {},
-    },
-  },
-  phrases: {
-    en: ['(reset|restart) the lesson'],
-    es: ['reiniciar la lección'],
-    isChange: true,
-  },
-  examples: [{ input: 'learn reset', refuses: 'course-off' }],
+  text,
+  phrases,
+  examples,
   plan: (context) => requireOpenPart(context.services).reset(context),
 })

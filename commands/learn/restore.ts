@@ -11,6 +11,7 @@ import { practiceCluster } from '../../src/features/course/classroom/student.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'
 import { isDisconnected } from '../../src/features/course/run-check.ts'
+import { examples, phrases, text } from './restore.text.ts'
 
 export default defineCommand({
   aliases: { es: ['reconectar', 'enchufar'] },
@@ -19,38 +20,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
-  text: {
-    en: {
-      summary: 'Give a node of your simulated cluster its power, network and disk back',
-      act: 'Restore [the nodes]',
-      args: { node: 'Node. Default: all' },
-      strings: {
-        title: 'Reconnected: {nodes}',
-        nothing: 'Nothing to reconnect on {nodes}',
-        inserted: 'A new, empty disk is in {node}',
-        goesOn: 'The job that replaces the OSD takes it by itself.',
-        watch: 'A node needs about a minute to boot. Watch it with `/pve status`.',
-      },
-    },
-    es: {
-      summary: 'Devolver la energía, la red y el disco a un nodo de tu clúster simulado',
-      act: 'Restablecer [los nodos]',
-      args: { node: 'Nodo. Por defecto: todos' },
-      strings: {
-        title: 'Reconectaste {nodes}',
-        nothing: 'No hay nada que reconectar en {nodes}',
-        inserted: 'Pusiste un disco nuevo y vacío en {node}',
-        goesOn: 'El trabajo que reemplaza el OSD lo toma por sí solo.',
-        watch: 'Un nodo tarda cerca de un minuto en arrancar. Obsérvalo con `/pve estado`.',
-      },
-    },
-  },
-  phrases: {
-    en: ['reconnect {node} in the lesson'],
-    es: ['reconectar {node} en la lección'],
-    isChange: true,
-  },
-  examples: [{ input: 'learn restore pve3', refuses: 'course-off' }],
+  text,
+  phrases,
+  examples,
   async plan({ args, translate, services }) {
     const { cluster } = requireStudent(services)
     const selectedNodes =

@@ -9,6 +9,7 @@ import { maxLessons } from '../../src/features/course/lesson.ts'
 import { planLesson } from '../../src/features/course/parts/guided.ts'
 import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'
 import { requireLesson, requireStudent } from '../../src/features/course/progress.ts'
+import { examples, phrases, text } from './start.text.ts'
 
 export default defineCommand({
   aliases: { es: ['empezar', 'iniciar', 'comenzar'] },
@@ -17,26 +18,9 @@ export default defineCommand({
   cluster: false,
   args: z.object({ lesson: arg.integer({ min: 1, max: maxLessons }).optional() }),
   positionals: ['lesson'],
-  text: {
-    en: {
-      summary: 'Start the course, show your lesson again, or open another one',
-      act: 'Open the lesson',
-      args: { lesson: 'Number. Another lesson replaces your simulated cluster. Default: the open one' },
-    },
-    es: {
-      summary: 'Empezar el curso, volver a ver tu lección o abrir otra',
-      act: 'Abrir la lección',
-      args: { lesson: 'Número. Otra lección reemplaza tu clúster simulado. Por defecto: la abierta' },
-    },
-  },
-  phrases: {
-    en: ['(tutorial|teach me|I want to learn proxmox|start the course)', 'lesson {number}'],
-    es: ['(quiero aprender|empezar el curso|enséñame)', 'lección {number}'],
-  },
-  examples: [
-    { input: 'learn start', refuses: 'course-off' },
-    { input: 'learn start 1', refuses: 'course-off' },
-  ],
+  text,
+  phrases,
+  examples,
   plan(context) {
     const { args, services } = context
     if (args.lesson === undefined) return requireOpenPart(services).show(context)

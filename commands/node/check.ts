@@ -32,6 +32,7 @@ import type { HostMeasurements } from '../../src/core/services.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Node } from '../../src/proxmox/port.ts'
+import { examples, phrases, text } from './check.text.ts'
 
 export default defineCommand({
   aliases: { es: ['revisar'] },
@@ -40,37 +41,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
-  text: {
-    en: {
-      summary: 'Check whether the nodes meet the requirements of Proxmox VE',
-      act: 'Check [the nodes]',
-      args: { node: 'One node, with the health of its disks. Default: all nodes' },
-      strings: {
-        title: 'Nodes of {cluster}: {fail} failed, {warn} warnings, {unknown} unknown',
-        titleOne: 'Node {node}: {fail} failed, {warn} warnings, {unknown} unknown',
-        outside: 'In no cluster: {names}.',
-      },
-    },
-    es: {
-      summary: 'Revisar si los nodos cumplen los requisitos de Proxmox VE',
-      act: 'Revisar [los nodos]',
-      args: { node: 'Un nodo, con la salud de sus discos. Por defecto: todos los nodos' },
-      strings: {
-        title: 'Nodos de {cluster}: {fail} fallas, {warn} advertencias, {unknown} desconocidos',
-        titleOne: 'Nodo {node}: {fail} fallas, {warn} advertencias, {unknown} desconocidos',
-        outside: 'En ningún clúster: {names}.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(check|verify) the (requirements|hardware) (|{node})', 'requirements'],
-    es: ['revisar los requisitos'],
-  },
-  examples: [
-    { input: 'node check', answers: true },
-    { input: 'node check pve1', answers: true },
-    { input: 'node check pve9', refuses: 'unknown-node' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, strings, services, signal }) {
     const { nodes } = await proxmox.resources({ signal })
     const configuredNames = services.hosts.map(({ name }) => name)

@@ -28,6 +28,7 @@ import { arg } from '../../src/core/values/args.ts'
 import { wholeNode } from '../../src/core/work/subjects.ts'
 import type { Version } from '../../src/proxmox/port.ts'
 import nodeDrain from '../../workers/nodes/node-drain.ts'
+import { examples, phrases, text } from './drain.text.ts'
 
 export default defineCommand({
   aliases: { es: ['vaciar'] },
@@ -37,79 +38,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node(), local: arg.boolean().prefault('false') }),
   positionals: ['node'],
-  text: {
-    en: {
-      summary: 'Migrate all guests off a node',
-      act: 'Drain [a node]',
-      args: { node: 'The node', local: 'Also migrate guests with disks on local storage; their disks are copied' },
-      strings: {
-        title: 'Drain node {node}: {moves} guests migrate, {stays} stay',
-        empty: 'Node {node} has no guests to migrate',
-        failbacks: 'Failback disabled',
-        failbacksAre: '{ids}. To enable it again: node undrain {node}',
-        groups:
-          'Before Proxmox VE 9, failback is a setting of the HA group, so it is disabled for all guests of {ids}.',
-        rebalances:
-          'HA rebalances guests (crs), so it may put some on {node} again. Only the maintenance mode prevents that.',
-        afterwards: 'Afterwards',
-        afterwardsIs:
-          'Quorum chooses other nodes for new guests. To end that and migrate the guests back: node undrain {node}',
-        maintenance: 'For a longer maintenance',
-        maintenanceIs:
-          'Maintenance mode is not available in the API. On any node: ha-manager crm-command node-maintenance enable {node}',
-        click: 'Right-click node {node} in the tree on the left, then "Bulk Migrate"',
-      },
-      errors: {
-        'nothing-moves': { says: 'No guest on {node} can be migrated: {stays}.', hint: '{next}' },
-      },
-    },
-    es: {
-      summary: 'Migrar todos los guests de un nodo a otros',
-      act: 'Vaciar [un nodo]',
-      args: {
-        node: 'El nodo',
-        local: 'Migrar también los guests con discos en almacenamiento local; sus discos se copian',
-      },
-      strings: {
-        title: 'Vaciar el nodo {node}: {moves} guests migran, {stays} se quedan',
-        empty: 'El nodo {node} no tiene guests que migrar',
-        failbacks: 'Failback desactivado',
-        failbacksAre: '{ids}. Para activarlo otra vez: node undrain {node}',
-        groups:
-          'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que se desactiva para todos los guests de {ids}.',
-        rebalances:
-          'HA reequilibra los guests (crs), así que puede volver a poner algunos en {node}. Solo el modo de mantenimiento lo impide.',
-        afterwards: 'Después',
-        afterwardsIs:
-          'Quorum elige otros nodos para los guests nuevos. Para terminar y traer de vuelta los guests: node undrain {node}',
-        maintenance: 'Para un mantenimiento más largo',
-        maintenanceIs:
-          'El modo de mantenimiento no está en la API. En cualquier nodo: ha-manager crm-command node-maintenance enable {node}',
-        click: 'Clic derecho en el nodo {node} en el árbol de la izquierda, luego «Bulk Migrate»',
-      },
-      errors: {
-        'nothing-moves': 'No se puede migrar ningún guest de {node}: {stays}.',
-      },
-    },
-  },
-  phrases: {
-    en: [
-      'drain {node}',
-      '(move|get|take) (everything|the vms|all vms) (off|from|out of) {node}',
-      'put {node} in maintenance (|mode)',
-      'maintenance mode {node}',
-      'take {node} down for maintenance',
-      '(drain|empty) a node',
-      'node-maintenance enable {node}',
-      'prepare {node} for maintenance',
-    ],
-    es: ['vaciar {node}', '(sacar|mover) todo de {node}', 'poner {node} en mantenimiento'],
-  },
-  examples: [
-    { input: 'node drain pve3', plans: 'node-drain' },
-    { input: 'node drain pve1 local:true', plans: 'node-drain' },
-    { input: 'node drain pve9', refuses: 'unknown-node' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, signal, userError } = context
     // Start fetching the data that `readMigrationFacts` needs below.

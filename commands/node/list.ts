@@ -11,6 +11,7 @@ import { hasStatistics, isUp, listAbsentNodes } from '../../src/core/evidence/no
 import { readResources } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { tableOf } from '../../src/core/table.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -18,32 +19,9 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'List the nodes with their load',
-      act: 'List nodes',
-      args: {},
-      strings: { title: 'Nodes of {cluster}: {online} of {count} online' },
-    },
-    es: {
-      summary: 'Listar los nodos con su carga',
-      act: 'Ver los nodos',
-      args: {},
-      strings: { title: 'Nodos de {cluster}: {online} de {count} en línea' },
-    },
-  },
-  phrases: {
-    en: [
-      '(nodes|servers|pvecm nodes|who is in the cluster|uptime|load|versions)',
-      '(nodes|servers) (status|online|busy|ok|uptime|version)',
-      '(memory|cpu) (|usage|free)',
-      '(nodes|servers) (memory|cpu) (|free|usage)',
-      '(which node has the most free|how much free) (memory|cpu)',
-      '(proxmox|cluster) version',
-    ],
-    es: ['(nodos|servidores)', 'qué nodo tiene más memoria libre'],
-  },
-  examples: [{ input: 'node list', answers: true }],
+  text,
+  phrases,
+  examples,
   async plan({ proxmox, cluster, translate, strings, services, signal }) {
     const { labels } = strings
     const [{ nodes, guests }, drains, spares] = await Promise.all([

@@ -11,6 +11,7 @@ import { findNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import certificateRenew, { readProxyCertificateEnd } from '../../workers/nodes/certificate-renew.ts'
+import { examples, phrases, text } from './renew-certificate.text.ts'
 
 export default defineCommand({
   aliases: { es: ['renovar-certificado'] },
@@ -20,48 +21,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
-  text: {
-    en: {
-      summary: "Renew the ACME (Let's Encrypt) certificate of a node",
-      act: 'Renew a certificate',
-      args: { node: 'The node' },
-      strings: {
-        title: 'Renew the certificate of {node}',
-        pinned: 'Its fingerprint changes. If quorum.yaml or another client pins it, enter the new one there.',
-        click: 'Select node {node}, then System → Certificates, and click "Order Certificates Now"',
-      },
-      errors: {
-        'no-acme': {
-          says: '{node} has no ACME certificate.',
-          hint: "pvecm updatecerts --force   # on {node}, renews the cluster's own certificate",
-        },
-      },
-    },
-    es: {
-      summary: "Renovar el certificado ACME (Let's Encrypt) de un nodo",
-      act: 'Renovar un certificado',
-      args: { node: 'El nodo' },
-      strings: {
-        title: 'Renovar el certificado de {node}',
-        pinned: 'Su huella cambia. Si quorum.yaml u otro cliente la tiene fijada, pon allí la nueva.',
-        click: 'Selecciona el nodo {node}, luego Sistema → Certificados, y haz clic en «Ordenar certificados ahora»',
-      },
-      errors: {
-        'no-acme': {
-          says: '{node} no tiene un certificado ACME.',
-          hint: 'pvecm updatecerts --force   # en {node}, renueva el certificado propio del clúster',
-        },
-      },
-    },
-  },
-  phrases: {
-    en: ['renew the certificate (|of {node})'],
-    es: ['renovar el certificado de {node}'],
-  },
-  examples: [
-    { input: 'node renew-certificate pve2', plans: 'certificate-renew' },
-    { input: 'node renew-certificate pve1', refuses: 'no-acme' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, signal, userError }) {
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name

@@ -11,6 +11,7 @@ import { findNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeRevertNetwork from '../../workers/nodes/node-revert-network.ts'
+import { examples, text } from './revert-network.text.ts'
 
 export default defineCommand({
   aliases: { es: ['revertir-red'] },
@@ -20,36 +21,8 @@ export default defineCommand({
   permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
-  text: {
-    en: {
-      summary: 'Discard the network changes of a node that are not applied yet',
-      act: 'Discard network changes',
-      args: { node: 'The node' },
-      strings: {
-        title: 'Discard the pending network changes of {node}',
-        click: 'Select node {node}, then "Network", then click "Revert"',
-      },
-      errors: {
-        'nothing-pending': { says: 'Node {node} has no pending network changes.', hint: 'node network {node}' },
-      },
-    },
-    es: {
-      summary: 'Descartar los cambios de red de un nodo que todavía no se aplicaron',
-      act: 'Descartar cambios de red',
-      args: { node: 'El nodo' },
-      strings: {
-        title: 'Descartar los cambios de red pendientes de {node}',
-        click: 'Selecciona el nodo {node}, luego «Network» y haz clic en «Revert»',
-      },
-      errors: {
-        'nothing-pending': 'El nodo {node} no tiene cambios de red pendientes.',
-      },
-    },
-  },
-  examples: [
-    { input: 'node revert-network pve2', plans: 'node-revert-network' },
-    { input: 'node revert-network pve3', refuses: 'nothing-pending' },
-  ],
+  text,
+  examples,
   async plan({ args, proxmox, cluster, translate, signal, userError }) {
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name

@@ -36,6 +36,7 @@ import { formatDuration } from '../../src/core/time.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Guest, HaEntry, Node, StorageOnNode } from '../../src/proxmox/port.ts'
 import list from './list.ts'
+import { examples, phrases } from './status.text.ts'
 
 const commandText = defineTexts({
   en: {
@@ -84,19 +85,8 @@ export default defineCommand({
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
   text: commandText,
-  phrases: {
-    en: [
-      '{node}',
-      '{node} (up|ok|health|load|memory|cpu|free memory|version|uptime|ip|temperature|disks)',
-      'how long has {node} been up',
-    ],
-    es: ['cómo está {node}', 'cuánta memoria tiene {node}'],
-  },
-  examples: [
-    { input: 'node status pve1', answers: true },
-    { input: 'node status', answers: true },
-    { input: 'node status pve9', refuses: 'unknown-node' },
-  ],
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, caller, signal } = context
     if (args.node === undefined) {

@@ -8,6 +8,7 @@ import { findNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeSyncTime from '../../workers/nodes/node-sync-time.ts'
+import { examples, phrases, text } from './sync-time.text.ts'
 
 export default defineCommand({
   aliases: { es: ['sincronizar-hora'] },
@@ -17,33 +18,9 @@ export default defineCommand({
   permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
-  text: {
-    en: {
-      summary: 'Restart chrony on a node, so that it corrects the clock',
-      act: 'Correct the clock',
-      args: { node: 'The node' },
-      strings: {
-        title: 'Restart chrony on {node}',
-        jumps: 'The clock of the node and of its containers may jump.',
-        click: 'Select node {node}, then "System"; select chrony and click "Restart"',
-      },
-    },
-    es: {
-      summary: 'Reiniciar chrony en un nodo, para que corrija el reloj',
-      act: 'Corregir el reloj',
-      args: { node: 'El nodo' },
-      strings: {
-        title: 'Reiniciar chrony en {node}',
-        jumps: 'El reloj del nodo y de sus contenedores puede saltar.',
-        click: 'Selecciona el nodo {node}, luego «System»; selecciona chrony y haz clic en «Restart»',
-      },
-    },
-  },
-  phrases: {
-    en: ['(sync|fix|set) the clock of {node}'],
-    es: ['sincronizar la hora de {node}'],
-  },
-  examples: [{ input: 'node sync-time pve3', plans: 'node-sync-time' }],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, signal }) {
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name

@@ -12,6 +12,7 @@ import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeUpdates from '../../workers/nodes/node-updates.ts'
+import { examples, phrases, text } from './update-check.text.ts'
 
 export default defineCommand({
   aliases: { es: ['actualizaciones'] },
@@ -21,39 +22,9 @@ export default defineCommand({
   permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
-  text: {
-    en: {
-      summary: 'Check the nodes for package updates; nothing is installed',
-      act: 'Check for updates',
-      args: { node: 'One node. Default: all that are online' },
-      strings: {
-        title: 'Check {nodes} for updates',
-        after: 'node update',
-        afterwards: 'To install',
-        click: 'Select node {node}, then "Updates", and click "Refresh"',
-      },
-    },
-    es: {
-      summary: 'Buscar actualizaciones de paquetes en los nodos; no se instala nada',
-      act: 'Buscar actualizaciones',
-      args: { node: 'Un nodo. Por defecto: todos los que están en línea' },
-      strings: {
-        title: 'Buscar actualizaciones en {nodes}',
-        after: 'node update',
-        afterwards: 'Para instalar',
-        click: 'Selecciona el nodo {node}, luego «Updates», y haz clic en «Refresh»',
-      },
-    },
-  },
-  phrases: {
-    en: ['(|any|check for|pending|node) updates (|{node})?', 'apt update?'],
-    es: ['hay actualizaciones pendientes?'],
-  },
-  examples: [
-    { input: 'node update-check', plans: 'node-updates' },
-    { input: 'node update-check pve1', plans: 'node-updates' },
-    { input: 'node update-check pve9', refuses: 'unknown-node' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, signal }) {
     const { nodes: allNodes } = await readResources(proxmox, signal)
     const nodes = args.node === undefined ? listUpNodes(allNodes) : [findNode(allNodes, args.node, cluster).name]

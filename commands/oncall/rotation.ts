@@ -8,19 +8,14 @@
  */
 import { z } from 'zod'
 import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
-import { personErrors } from '../../src/cluster/access/team-errors.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import type { Field, Message } from '../../src/core/message.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import {
-  coverageErrors,
-  describeOnCall,
-  describeUncovered,
-  listChains,
-} from '../../src/features/incidents/oncall/coverage.ts'
+import { describeOnCall, describeUncovered, listChains } from '../../src/features/incidents/oncall/coverage.ts'
 import { listEscalationOrder, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
-import { describeHandoff, readRotation, rotationErrors } from '../../src/features/incidents/oncall/typed-rotation.ts'
+import { describeHandoff, readRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
+import { examples, phrases, text } from './rotation.text.ts'
 
 export default defineCommand({
   aliases: { es: ['rotación', 'turnos'] },
@@ -35,72 +30,9 @@ export default defineCommand({
     reset: arg.boolean().optional(),
   }),
   positionals: ['people'],
-  text: {
-    en: {
-      summary: 'Show or set the weekly on-call rotation',
-      act: 'On-call rotation',
-      args: {
-        people: 'Mentions or names, in the order of their turns. The first is on call now',
-        handoff: 'Weekday and time at which the next person takes over. Default: as it is, or mon 09:00',
-        reset: 'Return to the rotation of quorum.yaml',
-      },
-      strings: {
-        shown: 'Rotation: {people}',
-        none: 'There is no rotation',
-        howToSet: 'To set it: `oncall rotation NAME NAME`. The first person is on call at once.',
-        set: 'Set the rotation: {people}',
-        backToFile: 'Return to the rotation of quorum.yaml',
-        onCall: 'On call now',
-        next: 'Next',
-        nextValue: '{name}, from {time}',
-        handoff: 'Handoff',
-        source: 'Set by',
-      },
-      errors: {
-        ...personErrors.en,
-        ...rotationErrors.en,
-        ...coverageErrors.en,
-        'reset-alone': { says: 'reset takes neither people nor a handoff.', hint: 'oncall rotation reset:true' },
-      },
-    },
-    es: {
-      summary: 'Mostrar o definir la rotación semanal de guardia',
-      act: 'Rotación de guardias',
-      args: {
-        people: 'Menciones o nombres, en el orden de sus turnos. El primero queda de guardia ahora',
-        handoff: 'Día y hora del relevo. Por defecto: el actual, o lunes 09:00',
-        reset: 'Volver a la rotación de quorum.yaml',
-      },
-      strings: {
-        shown: 'Rotación: {people}',
-        none: 'No hay rotación',
-        howToSet: 'Para definirla: `oncall rotation NOMBRE NOMBRE`. La primera persona queda de guardia de inmediato.',
-        set: 'Definir la rotación: {people}',
-        backToFile: 'Volver a la rotación de quorum.yaml',
-        onCall: 'De guardia ahora',
-        next: 'Sigue',
-        nextValue: '{name}, desde {time}',
-        handoff: 'Relevo',
-        source: 'Definida por',
-      },
-      errors: {
-        ...personErrors.es,
-        ...rotationErrors.es,
-        ...coverageErrors.es,
-        'reset-alone': 'reset no admite personas ni relevo.',
-      },
-    },
-  },
-  phrases: {
-    en: ['show the (|on call) rotation?', 'on call schedule?', '(set|create|set up) the (|on call) rotation'],
-    es: ['ver la rotación de guardias?'],
-  },
-  examples: [
-    { input: 'oncall rotation', answers: true },
-    { input: 'oncall rotation ana web:operator handoff:"fri 17:00"', answers: true },
-    { input: 'oncall rotation ana pedro', refuses: 'not-in-team' },
-    { input: 'oncall rotation ana web:viewer', refuses: 'cannot-respond' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, caller, channel, translate, services, userError }) {
     const { access, clusterNames, oncall, team } = services
     const { tz, rotation: current } = team.oncall

@@ -7,7 +7,6 @@ import { defineCommand, planAction } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import {
-  coverageErrors,
   describeOnCall,
   describeUncovered,
   listChains,
@@ -16,6 +15,7 @@ import {
 import { listEscalationOrder } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 import { quoteArg } from '../../src/syntax/write-line.ts'
+import { examples, phrases, text } from './set.text.ts'
 
 const hoursByChoice = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
 
@@ -28,54 +28,9 @@ export default defineCommand({
   everything: true,
   args: z.object({ person: arg.text(), for: arg.choice(['1h', '4h', '8h', '12h', '24h', '7d']).prefault('8h') }),
   positionals: ['person'],
-  text: {
-    en: {
-      summary: 'Put a person on call from now on',
-      act: 'Put [a person] on call',
-      args: { person: 'Mention or name of somebody in the rotation', for: 'Duration' },
-      strings: {
-        title: 'Put {person} on call',
-        before: 'On call until now',
-        until: 'Until',
-        done: '{person} is on call',
-        doneFor: '{person} is on call for {clusters}',
-        none: 'nobody',
-      },
-      errors: {
-        ...coverageErrors.en,
-        'not-in-rotation': {
-          says: '{given} is not in the rotation: {people}. An admin changes it with `oncall rotation`.',
-          hint: '{next}',
-        },
-      },
-    },
-    es: {
-      summary: 'Poner a una persona de guardia desde ahora',
-      act: 'Poner de guardia',
-      args: { person: 'Mención o nombre de alguien de la rotación', for: 'Duración' },
-      strings: {
-        title: 'Poner a {person} de guardia',
-        before: 'De guardia hasta ahora',
-        until: 'Hasta',
-        done: '{person} está de guardia',
-        doneFor: '{person} está de guardia para {clusters}',
-        none: 'nadie',
-      },
-      errors: {
-        ...coverageErrors.es,
-        'not-in-rotation':
-          '{given} no está en la rotación: {people}. Un administrador la cambia con `oncall rotation`.',
-      },
-    },
-  },
-  phrases: {
-    en: [['(put|make|set) {person} on call', 'person:{person}'], 'put me on call'],
-    es: [['poner a {person} de guardia', 'person:{person}']],
-  },
-  examples: [
-    { input: 'oncall set luis for:8h', answers: true },
-    { input: 'oncall set pedro', refuses: 'not-in-rotation' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, caller, channel, translate, services, userError }) {
     const { clusterNames, oncall } = services
     const { plan } = oncall

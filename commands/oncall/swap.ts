@@ -7,14 +7,10 @@ import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import {
-  coverageErrors,
-  describeUncovered,
-  listChains,
-  requireCoverage,
-} from '../../src/features/incidents/oncall/coverage.ts'
+import { describeUncovered, listChains, requireCoverage } from '../../src/features/incidents/oncall/coverage.ts'
 import { turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
+import { examples, phrases, text } from './swap.text.ts'
 
 export default defineCommand({
   aliases: { es: ['cambiar'] },
@@ -24,44 +20,9 @@ export default defineCommand({
   everything: true,
   args: z.object({ one: arg.text(), other: arg.text() }),
   positionals: ['one', 'other'],
-  text: {
-    en: {
-      summary: 'Swap the next on-call turns of two people',
-      act: 'Swap on-call turns',
-      args: { one: 'Name in the rotation', other: 'Another name in the rotation' },
-      strings: {
-        title: 'Swap the turns of {one} and {other}',
-        turn: '{from} to {until}',
-        done: 'Turns of {one} and {other} swapped',
-      },
-      errors: {
-        ...coverageErrors.en,
-        'no-such-pair': { says: 'Give two different people of the rotation: {people}.', hint: 'oncall who' },
-      },
-    },
-    es: {
-      summary: 'Intercambiar los próximos turnos de guardia de dos personas',
-      act: 'Intercambiar guardias',
-      args: { one: 'Nombre en la rotación', other: 'Otro nombre en la rotación' },
-      strings: {
-        title: 'Intercambiar los turnos de {one} y {other}',
-        turn: '{from} a {until}',
-        done: 'Turnos de {one} y {other} intercambiados',
-      },
-      errors: {
-        ...coverageErrors.es,
-        'no-such-pair': 'Indica dos personas distintas de la rotación: {people}.',
-      },
-    },
-  },
-  phrases: {
-    en: [['(swap|change) the shifts of {person} and {person}', 'one:{person} other:{person}'], 'swap shifts'],
-    es: [['cambiar el turno de {person} con {person}', 'one:{person} other:{person}']],
-  },
-  examples: [
-    { input: 'oncall swap ana luis', answers: true },
-    { input: 'oncall swap ana ana', refuses: 'no-such-pair' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, caller, channel, translate, services, userError }) {
     const { oncall } = services
     const { plan } = oncall

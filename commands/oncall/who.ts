@@ -13,6 +13,7 @@ import {
   listChains,
 } from '../../src/features/incidents/oncall/coverage.ts'
 import { findTurnEnd, listEscalationOrder, quietUntil } from '../../src/features/incidents/oncall/rotation.ts'
+import { examples, phrases, text } from './who.text.ts'
 
 export default defineCommand({
   aliases: { es: ['quién'] },
@@ -20,54 +21,9 @@ export default defineCommand({
   risk: 'reads',
   cluster: false,
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Show who is on call and who is next',
-      act: 'Show who is on call',
-      args: {},
-      strings: {
-        title: '{person} is on call',
-        titleByCluster: 'On call: {people}',
-        nobody: 'Nobody is on call',
-        configure: 'An admin sets the rotation with `oncall rotation NAME NAME`.',
-        chain: 'Alerted in this order',
-        until: 'Turn ends',
-        swaps: 'Swaps',
-        swap: '{person}: {from} to {until}',
-        windows: 'Maintenance windows',
-        window: '{id}: {what} until {until}',
-        quiet: 'until {until}: only critical incidents alert',
-        hours: 'Quiet hours',
-      },
-    },
-    es: {
-      summary: 'Mostrar quién está de guardia y quién sigue',
-      act: 'Quién está de guardia',
-      args: {},
-      strings: {
-        title: '{person} está de guardia',
-        titleByCluster: 'De guardia: {people}',
-        nobody: 'Nadie está de guardia',
-        configure: 'Un administrador define la rotación con `oncall rotation NOMBRE NOMBRE`.',
-        chain: 'Se alerta en este orden',
-        until: 'El turno termina',
-        swaps: 'Cambios',
-        swap: '{person}: {from} a {until}',
-        windows: 'Ventanas de mantenimiento',
-        window: '{id}: {what} hasta {until}',
-        quiet: 'hasta {until}: solo alertan los incidentes críticos',
-        hours: 'Horas de silencio',
-      },
-    },
-  },
-  phrases: {
-    en: [
-      '(|who is|who is next) on call',
-      'who (gets paged|has the pager|do I call|do I wake up|do I notify|do I escalate to)',
-    ],
-    es: ['a quién (despierto|le aviso)', 'quién está de guardia'],
-  },
-  examples: [{ input: 'oncall who', answers: true }],
+  text,
+  phrases,
+  examples,
   async plan({ caller, channel, translate, strings, services }) {
     const { access, clusterNames, oncall } = services
     const { plan } = oncall

@@ -16,6 +16,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -23,47 +24,9 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.guests, readPermissions.cluster],
   args: z.object({ node: arg.node().optional() }),
-  text: {
-    en: {
-      summary: 'List the storages with their usage and nodes',
-      act: 'List storages',
-      args: { node: 'Only storages of this node' },
-      strings: {
-        title: '{count} storages in {cluster}',
-        full: '{storage} is {percent} % full',
-        unknown: '{count} not available on every node',
-        fine: 'the fullest is at {percent} %',
-        shared: 'Shared',
-        nodes: 'Nodes',
-        cannotRead: '{node} (unknown)',
-        text: '{storages}: some nodes cannot use it now, so their values are unknown.',
-      },
-    },
-    es: {
-      summary: 'Listar los almacenamientos con su uso y sus nodos',
-      act: 'Ver los almacenamientos',
-      args: { node: 'Solo los almacenamientos de este nodo' },
-      strings: {
-        title: '{count} almacenamientos en {cluster}',
-        full: '{storage} está al {percent} %',
-        unknown: '{count} sin acceso desde algún nodo',
-        fine: 'el más lleno está al {percent} %',
-        shared: 'Compartido',
-        nodes: 'Nodos',
-        cannotRead: '{node} (desconocido)',
-        text: '{storages}: algunos nodos no pueden usarlo ahora, así que sus valores son desconocidos.',
-      },
-    },
-  },
-  phrases: {
-    en: ['storage (|space|usage|pools|health)', '(disk|storage) (full|space|usage)', '(space|disks)', 'what is full'],
-    es: ['(almacenamiento|disco lleno|cuánto espacio queda)'],
-  },
-  examples: [
-    { input: 'storage list', answers: true },
-    { input: 'storage list node:pve1', answers: true },
-    { input: 'storage list node:pve9', refuses: 'unknown-node' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, signal } = context
     const { labels } = strings

@@ -16,6 +16,7 @@ import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import storageRemove from '../../workers/storage/storage-remove.ts'
+import { examples, phrases, text } from './remove.text.ts'
 
 export default defineCommand({
   aliases: { es: ['quitar'] },
@@ -27,46 +28,9 @@ export default defineCommand({
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
   args: z.object({ storage: arg.storage() }),
   positionals: ['storage'],
-  text: {
-    en: {
-      summary: 'Remove a storage from the cluster; its data is kept',
-      act: 'Remove a storage',
-      args: { storage: 'Name of the storage' },
-      strings: {
-        title: 'Remove storage {storage} from the cluster',
-        stays: 'The data on it is not deleted. Nodes may keep it mounted until they reboot.',
-        clickMenu: 'Datacenter → Storage → select {storage} → Remove',
-      },
-      errors: {
-        'is-base': {
-          says: 'Storage {used} uses {storage} as its base. Remove {used} first.',
-          hint: 'storage remove {used}',
-        },
-      },
-    },
-    es: {
-      summary: 'Quitar un almacenamiento del clúster; sus datos se conservan',
-      act: 'Quitar almacenamiento',
-      args: { storage: 'Nombre del almacenamiento' },
-      strings: {
-        title: 'Quitar el almacenamiento {storage} del clúster',
-        stays: 'Los datos que contiene no se borran. Los nodos pueden tenerlo montado hasta que se reinicien.',
-        clickMenu: 'Datacenter → Storage → selecciona {storage} → Remove',
-      },
-      errors: {
-        'is-base': 'El almacenamiento {used} usa {storage} como base. Quita primero {used}.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(remove|detach) the storage {storage}'],
-    es: ['quitar el almacenamiento {storage}'],
-  },
-  examples: [
-    { input: 'storage remove NASAccess', plans: 'storage-remove' },
-    { input: 'storage remove NASAcess', refuses: 'no-storage-near' },
-    { input: 'storage remove local-lvm', refuses: 'storage-used' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, strings, caller, signal, userError }) {
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
     const section = findStorage(sections, args.storage, cluster)

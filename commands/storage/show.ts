@@ -13,6 +13,7 @@ import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { examples, phrases, text } from './show.text.ts'
 
 /** Storage options that are of no interest to users. */
 const hiddenOptions = new Set(['priority', 'encryption-key', 'master-pubkey'])
@@ -24,45 +25,9 @@ export default defineCommand({
   permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.guests, readPermissions.cluster],
   args: z.object({ storage: arg.storage() }),
   positionals: ['storage'],
-  text: {
-    en: {
-      summary: 'Show a storage: its settings, the nodes that can use it, and its guests',
-      act: 'Show [a storage]',
-      args: { storage: 'Name of the storage' },
-      strings: {
-        title: 'Storage {storage} ({type}): {nodes}',
-        offText: 'No guest can use it. To enable it: storage update {storage} disabled:false',
-        shared: 'Shared',
-        users: 'Used by',
-        nobody: 'no guest',
-        nobodyKnown: 'none of the guests that could be read',
-        unread: 'These guests could not be read, because their node does not answer, and may use it too. {guests}.',
-      },
-    },
-    es: {
-      summary: 'Mostrar un almacenamiento: sus ajustes, los nodos que pueden usarlo y sus guests',
-      act: 'Ver [un almacenamiento]',
-      args: { storage: 'Nombre del almacenamiento' },
-      strings: {
-        title: 'Almacenamiento {storage} ({type}): {nodes}',
-        offText: 'Ningún guest puede usarlo. Para activarlo: storage update {storage} disabled:false',
-        shared: 'Compartido',
-        users: 'Usado por',
-        nobody: 'ningún guest',
-        nobodyKnown: 'ninguno de los guests que se pudieron leer',
-        unread: 'Estos guests no se pudieron leer porque su nodo no responde, y también podrían usarlo. {guests}.',
-      },
-    },
-  },
-  phrases: {
-    en: ['{storage}', '(how full is|space on|usage of) {storage}'],
-    es: ['cuánto espacio queda en {storage}'],
-  },
-  examples: [
-    { input: 'storage show NASAccess', answers: true },
-    { input: 'storage show local-lvm', answers: true },
-    { input: 'storage show NASAcess', refuses: 'no-storage-near' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, strings, services, signal }) {
     const [snapshot, sections, spares] = await Promise.all([
       readHa(proxmox, signal),

@@ -10,6 +10,7 @@ import { pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { examples, phrases, text } from './templates.text.ts'
 
 const maxRows = 60
 
@@ -20,47 +21,9 @@ export default defineCommand({
   permissions: [readPermissions.storages, readPermissions.nodes],
   args: z.object({ search: arg.text().optional(), node: arg.node().optional() }),
   positionals: ['search'],
-  text: {
-    en: {
-      summary: 'List the container templates that Proxmox offers for download',
-      act: 'List container templates',
-      args: { search: 'Text in the name', node: 'Node that reads the list' },
-      strings: {
-        title: 'Container templates: {count}',
-        template: 'Template',
-        about: 'Description',
-        here: 'Downloaded to',
-        text: 'To download one: storage download {first}',
-        none: 'No template contains "{search}".',
-        more: 'Showing {shown} of {count}. To see fewer, search for a name.',
-        partly: 'Some storages cannot be read now, so some downloaded templates may be missing here.',
-      },
-    },
-    es: {
-      summary: 'Listar las plantillas de contenedor que Proxmox ofrece para descargar',
-      act: 'Ver plantillas de CT',
-      args: { search: 'Texto en el nombre', node: 'Nodo que lee la lista' },
-      strings: {
-        title: 'Plantillas de contenedor: {count}',
-        template: 'Plantilla',
-        about: 'Descripción',
-        here: 'Descargada en',
-        text: 'Para descargar una: storage download {first}',
-        none: 'Ninguna plantilla contiene «{search}».',
-        more: 'Se muestran {shown} de {count}. Para ver menos, busca un nombre.',
-        partly: 'Algunos almacenamientos no se pueden leer ahora, así que aquí pueden faltar plantillas descargadas.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(container templates|pveam|pveam available)'],
-    es: ['plantillas de contenedor'],
-  },
-  examples: [
-    { input: 'storage templates', answers: true },
-    { input: 'storage templates debian node:pve1', answers: true },
-    { input: 'storage templates node:pve9', refuses: 'unknown-node' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, signal }) {
     const { nodes, storages } = await proxmox.resources({ signal })
     const node = args.node === undefined ? pickOnlineNode(nodes) : findNode(nodes, args.node, cluster).name

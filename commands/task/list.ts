@@ -24,6 +24,7 @@ import {
   toShortTaskId,
 } from '../../src/proxmox/tasks/task-history.ts'
 import { describeTask, guestsAtTimeOf } from '../../src/proxmox/tasks/task-titles.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -39,80 +40,9 @@ export default defineCommand({
     limit: arg.integer({ min: 1, max: 200 }).prefault('20'),
   }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'List the newest tasks of Proxmox',
-      act: 'List tasks',
-      args: {
-        guest: 'Only those of this guest',
-        node: 'Only those on this node',
-        type: 'Only this type, such as vzdump; vncproxy also shows vm screen',
-        failed: 'Only those with errors or warnings',
-        running: 'Only those that are running',
-        limit: 'How many to show',
-      },
-      strings: {
-        title: '{count} recent tasks in {cluster}',
-        failedCount: '{count} failed',
-        warningCount: '{count} with warnings',
-        runningCount: '{count} running',
-        noneFailed: 'none failed',
-        unreadCount: 'those of {count} nodes unknown',
-        none: 'No task was found.',
-        showLog: 'To read a log: `task log {id}`',
-        unread: 'The tasks of {nodes} are unknown: no answer came.',
-        started: 'Started',
-        task: 'Task',
-        user: 'User',
-        result: 'Result',
-      },
-    },
-    es: {
-      summary: 'Listar las tareas más recientes de Proxmox',
-      act: 'Ver las tareas',
-      args: {
-        guest: 'Solo las de este guest',
-        node: 'Solo las de este nodo',
-        type: 'Solo este tipo, como vzdump; vncproxy muestra también vm screen',
-        failed: 'Solo las que tienen errores o advertencias',
-        running: 'Solo las que están en curso',
-        limit: 'Cuántas mostrar',
-      },
-      strings: {
-        title: '{count} tareas recientes en {cluster}',
-        failedCount: '{count} fallidas',
-        warningCount: '{count} con advertencias',
-        runningCount: '{count} en curso',
-        noneFailed: 'sin fallas',
-        unreadCount: 'faltan las de {count} nodos',
-        none: 'No se encontró ninguna tarea.',
-        showLog: 'Para leer un registro: `task log {id}`',
-        unread: 'Se desconocen las tareas de {nodes}: no llegó respuesta.',
-        started: 'Inicio',
-        task: 'Tarea',
-        user: 'Usuario',
-        result: 'Resultado',
-      },
-    },
-  },
-  phrases: {
-    en: [
-      'tasks (|of {guest}|on {node})',
-      '(logs|history) (|of {guest})',
-      'history of {node}',
-      'did ({guest}|{node})',
-      'when was {guest} (migrated|rebooted|started|stopped)',
-      ['(what failed|failed tasks|error logs)', 'failed:true'],
-      'what is the cluster doing tasks',
-    ],
-    es: ['(tareas|historial)'],
-  },
-  examples: [
-    { input: 'task list', answers: true },
-    { input: 'task list web1', answers: true },
-    { input: 'task list node:pve2 type:vzdump failed:true', answers: true },
-    { input: 'task list node:pve9', refuses: 'unknown-node' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, translate, strings, services, caller, signal }) {
     const [resources, spares] = await Promise.all([
       readResources(proxmox, signal),

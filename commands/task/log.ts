@@ -23,13 +23,13 @@ import {
   readTasksWithoutScreenshots,
   shownTaskId,
   taskError,
-  taskErrors,
   taskResult,
   taskTone,
   taskUser,
   toShortTaskId,
 } from '../../src/proxmox/tasks/task-history.ts'
 import { describeTask } from '../../src/proxmox/tasks/task-titles.ts'
+import { examples, phrases, text } from './log.text.ts'
 
 export default defineCommand({
   aliases: { es: ['registro'] },
@@ -41,62 +41,9 @@ export default defineCommand({
     lines: arg.integer({ min: 1, max: 1000 }).prefault('50'),
   }),
   positionals: ['task'],
-  text: {
-    en: {
-      summary: 'Show the log of a Proxmox task',
-      act: "Show the task's log",
-      args: {
-        task: 'ID from task list, UPID, or a guest for its newest task. Default: the newest task',
-        lines: 'Number of lines, from the end',
-      },
-      strings: {
-        title: '{task} on {node}: {result}',
-        good: 'done',
-        warning: 'done, with warnings',
-        bad: 'failed',
-        busy: 'running',
-        started: 'Started',
-        duration: 'Duration',
-        user: 'User',
-        result: 'Result',
-        lines: 'Lines',
-        lastLines: 'the last {count} of {total}',
-        failedParts: 'Proxmox ended the task with OK, but its log reports a failure.',
-      },
-      errors: taskErrors.en,
-    },
-    es: {
-      summary: 'Mostrar el registro de una tarea de Proxmox',
-      act: 'Ver registro de la tarea',
-      args: {
-        task: 'ID de task list, UPID, o un guest para su última tarea. Por defecto: la más reciente',
-        lines: 'Número de líneas, desde el final',
-      },
-      strings: {
-        title: '{task} en {node}: {result}',
-        good: 'terminó bien',
-        warning: 'terminó con advertencias',
-        bad: 'falló',
-        busy: 'en curso',
-        started: 'Inicio',
-        duration: 'Duración',
-        user: 'Usuario',
-        result: 'Resultado',
-        lines: 'Líneas',
-        lastLines: 'las últimas {count} de {total}',
-        failedParts: 'Proxmox terminó la tarea con OK, pero su registro informa de una falla.',
-      },
-      errors: taskErrors.es,
-    },
-  },
-  phrases: {
-    en: ['task (log|output)'],
-    es: ['registro de la tarea'],
-  },
-  examples: [
-    { input: 'task log web1', answers: true },
-    { input: 'task log pve1-6b2e238d-107b', refuses: 'unknown-task' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, proxmox, cluster, channel, translate, strings, caller, services, signal }) {
     const resources = await readResources(proxmox, signal)
     const task = await chooseTask(proxmox, resources, args.task)

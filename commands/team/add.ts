@@ -11,11 +11,11 @@
 import { z } from 'zod'
 import { findColleague } from '../../src/cluster/access/find-colleague.ts'
 import { planMember } from '../../src/cluster/access/plan-member.ts'
-import { memberErrors, nameErrors } from '../../src/cluster/access/team-errors.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
 import { isRoleAtLeast, roles } from '../../src/core/roles.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { examples, phrases, text } from './add.text.ts'
 
 export default defineCommand({
   aliases: { es: ['agregar', 'añadir'] },
@@ -31,78 +31,9 @@ export default defineCommand({
     name: arg.text({ longest: 64 }).optional(),
   }),
   positionals: ['person', 'role'],
-  text: {
-    en: {
-      summary: 'Give a colleague a role, or change it',
-      act: 'Give [a colleague] a role',
-      args: {
-        person: 'A mention, a name, or an identity such as web:luis',
-        role: 'Above viewer it needs an approval. Default: viewer for somebody new',
-        name: 'Name on cards. With the name of a team member, this becomes their second account',
-      },
-      strings: {
-        giveRole: 'Give {name} the role {role}',
-        addAccount: 'Add the account {account} to {name}',
-        giveName: 'Name the account {account} {name}',
-        hasRole: '{name} now has the role {role}',
-        hasAccount: '{account} now belongs to {name}',
-        unchanged: '{name} already has the role {role}',
-        unchangedLimited: '{name} already has a limited role in quorum.yaml',
-        accounts: 'Accounts',
-        roleBefore: 'Role until now',
-        approver: '{name} can change things on every cluster and approve the requests of others.',
-        sharesRole: 'Anybody who uses {account} acts as {name}, with the same role.',
-        signIn: 'For a link to the web chat, run this where Quorum runs: `quorum web-login {login}`',
-      },
-      errors: { ...memberErrors.en, ...nameErrors.en },
-    },
-    es: {
-      summary: 'Dar un rol a una persona, o cambiarlo',
-      act: 'Dar un rol a [un colega]',
-      args: {
-        person: 'Una mención, un nombre o una identidad como web:luis',
-        role: 'Por encima de viewer necesita aprobación. Por defecto: viewer para alguien nuevo',
-        name: 'Nombre en las tarjetas. Con el de alguien del equipo, esta será su segunda cuenta',
-      },
-      strings: {
-        giveRole: 'Dar a {name} el rol {role}',
-        addAccount: 'Agregar la cuenta {account} a {name}',
-        giveName: 'Poner el nombre {name} a la cuenta {account}',
-        hasRole: '{name} ahora tiene el rol {role}',
-        hasAccount: '{account} ahora es de {name}',
-        unchanged: '{name} ya tiene el rol {role}',
-        unchangedLimited: '{name} ya tiene un rol limitado en quorum.yaml',
-        accounts: 'Cuentas',
-        roleBefore: 'Rol hasta ahora',
-        approver: '{name} podrá hacer cambios en todos los clústeres y aprobar solicitudes de otras personas.',
-        sharesRole: 'Quien use {account} actúa como {name}, con el mismo rol.',
-        signIn: 'Para obtener un enlace al chat web, ejecuta esto donde corre Quorum: `quorum web-login {login}`',
-      },
-      errors: { ...memberErrors.es, ...nameErrors.es },
-    },
-  },
-  phrases: {
-    en: [
-      ['(add|invite) {person} to the team', 'person:{person}'],
-      '(add|invite) a (|new) colleague',
-      '(give|add) (|a colleague) (access|permissions)',
-      ['give {person} (access|permissions)', 'person:{person}'],
-      ['(make|add|give) {person} (admin|administrator)', 'person:{person} role:admin'],
-      ['(make|add|give) {person} operator', 'person:{person} role:operator'],
-      ['(make|add|give) {person} (viewer|read only)', 'person:{person} role:viewer'],
-    ],
-    es: [
-      ['agregar a {person} al equipo', 'person:{person}'],
-      'dar permisos a un compañero',
-      ['(hacer|agregar) a {person} administrador', 'person:{person} role:admin'],
-      ['(hacer|agregar) a {person} operador', 'person:{person} role:operator'],
-    ],
-  },
-  examples: [
-    { input: 'team add web:rosa', answers: true },
-    { input: 'team add web:marta operator', answers: true },
-    { input: 'team add web:admin viewer', refuses: 'granted-in-file' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan({ args, caller, channel, translate, strings, services }) {
     const colleague = await findColleague(args.person, channel, services)
     const request = { colleague, role: args.role, name: args.name, by: caller.identity }

@@ -5,6 +5,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { type Grant, isUnlimited, roles } from '../../src/core/roles.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
   aliases: { es: ['listar', 'lista'] },
@@ -13,46 +14,9 @@ export default defineCommand({
   cluster: false,
   everything: true,
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'Show who has which role',
-      act: 'Show the team',
-      args: {},
-      strings: {
-        title: 'Team',
-        howToAdd: 'To add a colleague or change a role: `team add NAME operator`',
-        person: 'Person',
-        accounts: 'Accounts',
-        source: 'Set by',
-        limited: '{role}, only in {places}',
-        group: 'a group',
-        noRole: 'none of their own',
-      },
-    },
-    es: {
-      summary: 'Mostrar quién tiene cada rol',
-      act: 'Ver el equipo',
-      args: {},
-      strings: {
-        title: 'Equipo',
-        howToAdd: 'Para agregar a alguien o cambiar un rol: `team add NOMBRE operator`',
-        person: 'Persona',
-        accounts: 'Cuentas',
-        source: 'Definido por',
-        limited: '{role}, solo en {places}',
-        group: 'un grupo',
-        noRole: 'ninguno propio',
-      },
-    },
-  },
-  phrases: {
-    en: [
-      '(team|admins|operators|team roles)',
-      'who (is on the team|is admin|can approve|has access to this bot|can use this bot)',
-    ],
-    es: ['quién está en el equipo', 'quiénes pueden usar el bot'],
-  },
-  examples: [{ input: 'team list', answers: true }],
+  text,
+  phrases,
+  examples,
   plan({ translate, strings, services: { access, team } }) {
     const describeRole = (grant: Grant): string => {
       const { role, clusters = [], channels = [], pools = [] } = grant

@@ -12,6 +12,7 @@ import { createTranslate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
+import { examples, phrases, text } from './console.text.ts'
 import show, { guestPageUrl, showGuest } from './show.ts'
 
 /**
@@ -32,40 +33,9 @@ export default defineCommand({
   permissions: show.permissions ?? [],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'Get a link to the console of a VM or container',
-      act: 'Open a console',
-      args: { guest: 'Name or VMID' },
-      strings: {
-        open: 'Open the console of {guest}',
-        signIn: 'If it says 401',
-        signInFirst: 'Sign in to Proxmox, then open the console again',
-        simulated: 'A simulation has no consoles. On a real cluster, this card links to the console.',
-        template: 'A template does not run, so it has no console. Clone it first.',
-      },
-    },
-    es: {
-      summary: 'Obtener un enlace a la consola de una VM o un contenedor',
-      act: 'Abrir una consola',
-      args: { guest: 'Nombre o VMID' },
-      strings: {
-        open: 'Abrir la consola de {guest}',
-        signIn: 'Si dice 401',
-        signInFirst: 'Inicia sesión en Proxmox y abre la consola otra vez',
-        simulated: 'Una simulación no tiene consolas. En un clúster real, esta tarjeta enlaza a la consola.',
-        template: 'Una plantilla no se ejecuta, así que no tiene consola. Clónala primero.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(|open the) (console|vnc|novnc|xterm|terminal) of {guest}', 'link to the console of {guest}'],
-    es: ['(|abrir la) consola de {guest}'],
-  },
-  examples: [
-    { input: 'vm console web1', answers: true },
-    { input: 'vm console wbe1', refuses: 'unknown-guest-near' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { proxmox, services, caller, translate } = context
     const { card, guest } = await showGuest({

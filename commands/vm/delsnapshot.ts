@@ -14,12 +14,12 @@ import {
   singleGuest,
 } from '../../src/cluster/guests/selection.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import snapshotDelete from '../../workers/guests/snapshot-delete.ts'
+import { examples, phrases, text } from './delsnapshot.text.ts'
 
 export default defineCommand({
   ...bulkCommandDefaults,
@@ -29,38 +29,9 @@ export default defineCommand({
   absentErrors: ['no-snapshots', 'unknown-snapshot'],
   args: z.object({ ...selectionArgs, name: arg.snapshot() }),
   positionals: ['guest', 'name'],
-  text: {
-    en: {
-      summary: 'Delete a snapshot',
-      act: 'Delete a snapshot',
-      args: { ...guestsEn.selectionArgs, name: 'Name of the snapshot' },
-      strings: {
-        title: 'Delete snapshot {snapshot} of {guest}',
-        running: 'Deleting snapshot {snapshot} of {guest}',
-        click: 'Under "Snapshots" select {snapshot}, then "Remove"',
-        final: 'A rollback to it is no longer possible. The present data stays.',
-      },
-    },
-    es: {
-      summary: 'Eliminar un snapshot',
-      act: 'Eliminar un snapshot',
-      args: { ...guestsEs.selectionArgs, name: 'Nombre del snapshot' },
-      strings: {
-        title: 'Eliminar el snapshot {snapshot} de {guest}',
-        running: 'Eliminando el snapshot {snapshot} de {guest}',
-        click: 'En «Snapshots» selecciona {snapshot}, luego «Remove»',
-        final: 'Ya no se podrá revertir a él. Los datos actuales se conservan.',
-      },
-    },
-  },
-  phrases: {
-    en: ['delete the (|old) (snapshot|snapshots) of {guest}', 'delsnapshot {guest}'],
-    es: ['borrar el snapshot de {guest}'],
-  },
-  examples: [
-    { input: 'vm delsnapshot app1 clean', plans: 'snapshot-delete' },
-    { input: 'vm delsnapshot tag:lab name:clean', plans: 'guest-bulk' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, translate, signal } = context
     const options = { snapshot: args.name }

@@ -17,58 +17,21 @@ import {
   singleGuest,
 } from '../../src/cluster/guests/selection.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import guestKeep from '../../workers/guests/guest-keep.ts'
+import { examples, phrases, text } from './keep.text.ts'
 
 export default defineCommand({
   ...bulkCommandDefaults,
   aliases: { es: ['conservar'] },
   args: z.object({ ...selectionArgs, snapshot: arg.snapshot().optional(), for: arg.lifetime().optional() }),
   positionals: ['guest', 'snapshot'],
-  text: {
-    en: {
-      summary: 'Change when a guest or snapshot expires',
-      act: 'Keep [a guest]',
-      args: { ...guestsEn.selectionArgs, snapshot: 'Default: the guest itself', for: 'From now. Default: no expiry' },
-      strings: {
-        title: 'Change the expiry of {what}{guest}',
-        running: 'Changing the expiry of {what}{guest}',
-        click: 'To remove an expiry date, delete the line "Quorum expiry" from the notes',
-        snapshotOf: 'snapshot {snapshot} of ',
-        never: 'never',
-        shutsDown: 'A guest is shut down when it expires.',
-      },
-    },
-    es: {
-      summary: 'Cambiar cuándo vence un guest o un snapshot',
-      act: 'Conservar [un guest]',
-      args: {
-        ...guestsEs.selectionArgs,
-        snapshot: 'Por defecto: el propio guest',
-        for: 'Desde ahora. Por defecto: no vence',
-      },
-      strings: {
-        title: 'Cambiar el vencimiento de {what}{guest}',
-        running: 'Cambiando el vencimiento de {what}{guest}',
-        click: 'Para quitar un vencimiento, borra la línea «Quorum expiry» de las notas',
-        snapshotOf: '{snapshot}, snapshot de ',
-        never: 'nunca',
-        shutsDown: 'Un guest se apaga cuando vence.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(expire|expiry of) {guest}'],
-    es: ['vencimiento de {guest}'],
-  },
-  examples: [
-    { input: 'vm keep app1 snapshot:clean for:2w', plans: 'guest-keep' },
-    { input: 'vm keep web1 for:3d', plans: 'guest-keep' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, translate, strings, signal } = context
     const { snapshot, for: lifetime } = args

@@ -13,13 +13,13 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { subjectOf } from '../../src/features/screen/console-visit.ts'
-import { screenErrors } from '../../src/features/screen/errors.ts'
 import {
   listConsoleClicks,
   readVmWithScreen,
   screenTexts,
   visitAndShow,
 } from '../../src/features/screen/screen-card.ts'
+import { examples, phrases, text } from './screen.text.ts'
 
 export default defineCommand({
   also: ['ct'],
@@ -33,53 +33,9 @@ export default defineCommand({
   positionals: ['guest'],
   // Only the Share button knows a picture's ID, so don't ask for it in the form.
   dependentArguments: () => ({ required: [], hidden: ['publish'] }),
-  text: {
-    en: {
-      summary: "See a picture of a VM's screen, in private",
-      act: 'See the screen of [a VM]',
-      args: { guest: 'Name or VMID', publish: 'The picture to show to the channel; the button Share fills it in' },
-      strings: { share: 'Share the screen of {guest}', taken: 'Taken' },
-      errors: {
-        ...screenErrors.en,
-        'no-such-picture': {
-          says: 'You have no such picture of VM {vmid}. Quorum keeps one for an hour. Take a new one, then press Share.',
-          hint: 'vm screen {vmid}',
-          button: 'Screen',
-        },
-      },
-    },
-    es: {
-      summary: 'Ver en privado una imagen de la pantalla de una VM',
-      act: 'Ver pantalla de [una VM]',
-      args: { guest: 'Nombre o VMID', publish: 'La imagen que verá el canal; el botón Compartir la indica' },
-      strings: { share: 'Compartir la pantalla de {guest}', taken: 'Tomada' },
-      errors: {
-        ...screenErrors.es,
-        'no-such-picture': {
-          says: 'No tienes esa imagen de la VM {vmid}. Quorum la guarda una hora. Toma otra y presiona Compartir.',
-          hint: 'vm screen {vmid}',
-          button: 'Pantalla',
-        },
-      },
-    },
-  },
-  phrases: {
-    en: [
-      '(|show|see|take a) (screen|screenshot|picture) of {guest}',
-      'what is on the screen of {guest}?',
-      'did {guest} boot?',
-    ],
-    es: [
-      '(|ver|mostrar) la pantalla de {guest}',
-      '(captura|pantallazo) de {guest}',
-      'captura de pantalla de {guest}',
-      'qué (hay|sale) en la pantalla de {guest}?',
-    ],
-  },
-  examples: [
-    { input: 'vm screen web1', answers: true },
-    { input: 'vm screen db1', refuses: 'screen-stopped' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, services, cluster, caller, signal, translate, userError } = context
     const describeScreen = (guest: string): string => interpolate(screenTexts[caller.language].title, { guest })

@@ -34,7 +34,7 @@ import { type Answer, answer, defineCommand, type PlanContext } from '../../src/
 import { UserError } from '../../src/core/errors.ts'
 import { isSwitchedOff, isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { findGuest, readResources } from '../../src/core/guests/find.ts'
-import { defineTexts, interpolate } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { type Field, optionalField, withField } from '../../src/core/message.ts'
 import { bestEffort, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -52,60 +52,12 @@ import { listNotesButton, planNotes } from '../../src/features/screen/notes.ts'
 import { describeAnswers } from '../../src/features/watch/signals/describe.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
+import { examples, phrases, text } from './show.text.ts'
 
 const maxAddresses = 6
 /** The longest value, in characters, that can share a line with other details on a phone. */
 const maxShortDetailLength = 16
 const chartTimeoutMs = 2500
-
-const text = defineTexts({
-  en: {
-    summary: 'Show a VM or container: state, hardware, disks, network',
-    act: 'Show [a guest]',
-    args: { guest: 'Name or VMID', notes: 'Its Notes, in private (operator)' },
-    strings: {
-      title: '{guest}: {state} on {node}',
-      titleUnknown: '{guest} on {node}: state unknown',
-      stoppedVm: 'stopped',
-      stoppedContainer: 'stopped',
-      cpuUsage: 'CPU usage',
-      memoryUsage: 'Memory usage',
-      noHa: 'not managed by HA',
-      lock: 'Lock',
-      lastBackup: 'Last backup',
-      pending: 'After a reboot',
-      needsAgent: 'unknown: no guest agent answers',
-      addressLate: 'unknown: no answer in time',
-      console: 'Console',
-      open: 'Open in Proxmox, then "Console"',
-      noConsole: 'none in a simulation',
-      picture: 'CPU, memory, disk and network of {guest} in the last 24 hours',
-    },
-  },
-  es: {
-    summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
-    act: 'Ver [un guest]',
-    args: { guest: 'Nombre o VMID', notes: 'Sus notas, en privado (operator)' },
-    strings: {
-      title: '{guest}: {state} en {node}',
-      titleUnknown: '{guest} en {node}: estado desconocido',
-      stoppedVm: 'detenida',
-      stoppedContainer: 'detenido',
-      cpuUsage: 'Uso de CPU',
-      memoryUsage: 'Uso de memoria',
-      noHa: 'sin HA',
-      lock: 'Bloqueo',
-      lastBackup: 'Último respaldo',
-      pending: 'Después de reiniciar',
-      needsAgent: 'desconocida: no responde ningún guest agent',
-      addressLate: 'desconocida: sin respuesta a tiempo',
-      console: 'Consola',
-      open: 'Abrir en Proxmox, luego «Console»',
-      noConsole: 'no hay en una simulación',
-      picture: 'CPU, memoria, disco y red de {guest} en las últimas 24 horas',
-    },
-  },
-})
 
 type Context = PlanContext<{ guest: string }, typeof text.en>
 type Translate = Context['translate']
@@ -126,19 +78,8 @@ export default defineCommand({
   args: z.object({ guest: arg.guest(), notes: arg.boolean().optional() }),
   positionals: ['guest'],
   text,
-  phrases: {
-    en: [
-      '{guest}',
-      'was {guest} muted',
-      '(status of|where is|is running|ip of|memory of|cores of|disks of|disk space of|load of|uptime of|network of|ok|stopped|ha of|protected|ssh|os of|connect to|open) {guest}',
-    ],
-    es: ['(dónde corre|cuánta memoria tiene|está encendida) {guest}'],
-  },
-  examples: [
-    { input: 'vm show web1', answers: true },
-    { input: 'vm show 9000', answers: true },
-    { input: 'vm show wbe1', refuses: 'unknown-guest-near' },
-  ],
+  phrases,
+  examples,
   plan: async (context) => (context.args.notes ? planNotes(context) : answer((await showGuest(context)).card)),
 })
 

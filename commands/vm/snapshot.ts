@@ -22,61 +22,15 @@ import {
 } from '../../src/cluster/guests/selection.ts'
 import { explainNoSnapshots } from '../../src/cluster/guests/snapshots/snapshot-advice.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { toWallClock } from '../../src/core/values/wall-clock.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import snapshotCreate from '../../workers/guests/snapshot-create.ts'
-
-const text = defineTexts({
-  en: {
-    summary: 'Take a snapshot',
-    act: 'Take a snapshot',
-    args: {
-      ...guestsEn.selectionArgs,
-      name: 'Name of the snapshot',
-      memory: 'Include the memory of a VM',
-      keep: 'Expires after, such as 7d',
-      description: 'Description',
-    },
-    strings: {
-      title: 'Take snapshot {snapshot} of {guest}',
-      running: 'Taking snapshot {snapshot} of {guest}',
-      click: 'Under "Snapshots" click "Take Snapshot"',
-      withMemory: 'With memory',
-      able: '{storages} (snapshots supported)',
-    },
-    errors: {
-      'template-snapshot': { says: 'A template cannot have snapshots.', hint: 'vm clone {vmid} name:NEW' },
-    },
-  },
-  es: {
-    summary: 'Tomar un snapshot',
-    act: 'Tomar un snapshot',
-    args: {
-      ...guestsEs.selectionArgs,
-      name: 'Nombre del snapshot',
-      memory: 'Incluir la memoria de una VM',
-      keep: 'Vence tras, por ejemplo, 7d',
-      description: 'Descripción',
-    },
-    strings: {
-      title: 'Tomar el snapshot {snapshot} de {guest}',
-      running: 'Tomando el snapshot {snapshot} de {guest}',
-      click: 'En «Snapshots», clic en «Take Snapshot»',
-      withMemory: 'Con memoria',
-      able: '{storages} (admite snapshots)',
-    },
-    errors: {
-      'template-snapshot': 'Una plantilla no puede tener snapshots.',
-    },
-  },
-})
+import { examples, text } from './snapshot.text.ts'
 
 type Context = PlanContext<unknown, typeof text.en>
 
@@ -104,12 +58,7 @@ export default defineCommand({
     es: ['(sacar|tomar) una instantánea de {guest}'],
     defaults: ({ atMs, tz }) => ({ name: suggestName(atMs, tz) }),
   },
-  examples: [
-    { input: 'vm snapshot web1 before-upgrade memory:true keep:7d', plans: 'snapshot-create' },
-    { input: 'vm snapshot tag:lab name:before-upgrade', plans: 'guest-bulk' },
-    { input: 'vm snapshot ha1 before-upgrade', refuses: 'no-shared-snapshot-storage' },
-    { input: 'vm snapshot app1 clean', refuses: 'snapshot-exists' },
-  ],
+  examples,
   async plan(context) {
     const { args, translate, strings } = context
     const { name: snapshot, keep: lifetime, description } = args

@@ -15,6 +15,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestTemplate from '../../workers/guests/guest-template.ts'
+import { examples, phrases, text } from './template.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
@@ -22,46 +23,9 @@ export default defineCommand({
   risk: 'endangers',
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'Convert to a template',
-      act: 'Convert to a template',
-      args: { guest: 'Name or VMID' },
-      strings: {
-        title: 'Convert {guest} to a template',
-        running: 'Converting {guest} to a template',
-        click: 'Click "More" at the top right, then "Convert to template"',
-        already: '{guest} is a template already',
-        final: 'This cannot be undone: a template can be cloned, but never started.',
-      },
-      errors: {
-        'template-under-ha': { says: 'HA manages this guest, and cannot manage a template.', hint: 'ha remove {vmid}' },
-      },
-    },
-    es: {
-      summary: 'Convertir en plantilla',
-      act: 'Convertir en plantilla',
-      args: { guest: 'Nombre o VMID' },
-      strings: {
-        title: 'Convertir {guest} en plantilla',
-        running: 'Convirtiendo {guest} en plantilla',
-        click: 'Clic en «More», arriba a la derecha, luego en «Convert to template»',
-        already: '{guest} ya es una plantilla',
-        final: 'No se puede deshacer: una plantilla se puede clonar, pero nunca iniciar.',
-      },
-      errors: {
-        'template-under-ha': 'HA administra este guest, y no puede administrar una plantilla.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(turn|create|set) {guest} into a template', 'make a template'],
-    es: ['convertir {guest} en plantilla'],
-  },
-  examples: [
-    { input: 'vm template db1', plans: 'guest-template' },
-    { input: 'vm template web1', refuses: 'must-be-stopped' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, translate, proxmox, signal, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)

@@ -103,7 +103,8 @@ function writeFolderImporter() {
 
   for (const folder of ['commands', 'workers']) {
     const rows = []
-    for (const file of scriptsBelow(folder).sort()) {
+    const files = scriptsBelow(folder).filter((file) => !file.endsWith('.text.js'))
+    for (const file of files.sort()) {
       const name = `file${imports.length}`
       const path = relative(folder, file).replace(/\.js$/, '')
       imports.push(`import ${name} from ${JSON.stringify(join(distFolder, file))}`)

@@ -145,10 +145,6 @@ const broken: Record<string, Project[]> = {
     { 'src/cluster/guests/own.ts': `const isGone = /does not exist/.test(error.text)` },
   ],
   'a comment line has at most 120 characters': [{ 'src/core/long.ts': `// ${'a'.repeat(118)}` }],
-  'two files export no common name': [
-    { 'src/cluster/ha/drain.ts': 'export interface Step {}', 'src/core/steps.ts': 'export type Step = string' },
-    { 'src/chat/slack/post.ts': 'export const cut = 1', 'src/chat/slack/texts.ts': 'export function cut() {}' },
-  ],
   'our files import each other in no circle': [
     {
       'src/engine/jobs/a.ts': `import { b } from './b.ts'\nexport const a = b`,

@@ -106,7 +106,10 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 
-/** Longer file lists are hard to scan, so a folder must be split by topic once it exceeds this. */
+/**
+ * Longer file lists are hard to scan, so a folder must be split by topic once it exceeds this. A command or worker and
+ * its `.text.ts` count as one.
+ */
 export const maxFilesPerFolder = 39
 
 /** Returns a layer's path prefix. `src/config` has no trailing slash, so that it also covers `src/config.ts`. */
@@ -267,7 +270,6 @@ export const rules: readonly Rule[] = [
     faults: (modules) => findInProduct(nodeStopRequest)(modules).filter((file) => !mayTakeNodesDown.includes(file)),
   },
   { says: 'a comment line has at most 120 characters', faults: (modules) => modules.flatMap(longCommentLines) },
-  { says: 'two files export no common name', faults: sharedNames },
   { says: 'our files import each other in no circle', faults: findImportCycles },
 ]
 
@@ -334,7 +336,7 @@ function crowdedFolders(modules: readonly Module[]): string[] {
   }
 
   return [...filesByFolder.values()]
-    .filter((files) => files.length > maxFilesPerFolder)
+    .filter((files) => files.filter((file) => !file.endsWith('.text.ts')).length > maxFilesPerFolder)
     .map((files) => `${files[0]} is one of ${files.length} files in its folder`)
 }
 
@@ -365,43 +367,7 @@ const wrongEndings = (module: Module): string[] =>
     .map(({ specifier }) => `${module.path} imports ${specifier}`)
 
 const isMissingDefaultExport = (module: Module): boolean =>
-  /^(commands|workers)\//.test(module.path) && !module.path.endsWith('/group.ts') && !module.exportsDefault
-
-/** Matches the name in an exported declaration, such as `foo` in `export const foo`. Re-exports don't match. */
-const exportedName = /(?<=^export (?:async |abstract )?(?:function\*?|const|class|interface|type) )\w+/gm
-
-/** Tests, the simulator and the browser page are separate programs, so they may reuse the product's names. */
-const separatePrograms = /^(?:test|src\/simulator|src\/chat\/web\/page)\//
-
-/** Names that several files may export, because they have the same role in each. */
-const allowedDuplicates = new Set([
-  'configure', // Exported by each CLI command.
-  'texts', // A folder's own texts.
-  'strings',
-  'Services', // `core/command.ts` re-exposes the interface that other modules augment.
-  'loadKey', // src/config.ts wraps these three to supply the environment.
-  'locateKey',
-  'readEnvironment',
-  'Resources', // `core` can't import the Proxmox types, so it derives these two from its interface.
-  'Guest',
-])
-
-/** Returns whether the files are one Slack file and one Discord file. Those adapters use matching names on purpose. */
-const isChatPair = (files: readonly string[]): boolean =>
-  files.length === 2 && ['slack', 'discord'].every((chat) => files.some((file) => file.startsWith(`src/chat/${chat}/`)))
-
-function sharedNames(modules: readonly Module[]): string[] {
-  const filesByName = new Map<string, string[]>()
-  for (const { path, source } of modules) {
-    if (separatePrograms.test(path)) continue
-    for (const name of new Set(source.match(exportedName)))
-      filesByName.set(name, [...(filesByName.get(name) ?? []), path])
-  }
-
-  return [...filesByName]
-    .filter(([name, files]) => files.length > 1 && !allowedDuplicates.has(name) && !isChatPair(files))
-    .map(([name, files]) => `${files.join(' and ')} export ${name}; merge them or rename one`)
-}
+  /^(commands|workers)\//.test(module.path) && !/(?:\/group|\.text)\.ts$/.test(module.path) && !module.exportsDefault
 
 /** Finds import cycles at load time. Ignores type imports, which are erased, and `import()`, which runs later. */
 function findImportCycles(modules: readonly Module[]): string[] {

@@ -31,7 +31,9 @@ interface Piece {
 const commands = catalogue.entries.filter(({ path, file }) => path === file)
 const pieces: Piece[] = [
   ...commands.map(({ path, command }) => ({ name: path, text: command.text })),
-  ...filesBelow('workers').map((name) => ({ name, text: catalogue.worker(basename(name, '.ts'))!.text })),
+  ...filesBelow('workers')
+    .filter((name) => !name.endsWith('.text.ts'))
+    .map((name) => ({ name, text: catalogue.worker(basename(name, '.ts'))!.text })),
   ...[...catalogue.groups].map(([name, group]) => ({ name, text: group.text })),
 ]
 

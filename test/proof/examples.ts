@@ -30,7 +30,7 @@ const unorderedWorkers = ['restore-test-run', 'restore-test-cleanup']
 
 /** The names of all other workers. A worker's name is its file name without the folder and extension. */
 export const workerNames: readonly string[] = workerFiles
-  .filter((file) => /(?<!\.d)\.[jt]s$/.test(file))
+  .filter((file) => /(?<!\.d|\.text)\.[jt]s$/.test(file))
   .map((file) => basename(file).replace(/\.[jt]s$/, ''))
   .filter((name) => !unorderedWorkers.includes(name))
   .sort()

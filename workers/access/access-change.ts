@@ -19,6 +19,7 @@ import {
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './access-change.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -36,18 +37,7 @@ export default defineWorker({
   permissions: [{ path: '/', privileges: ['Permissions.Modify', 'Sys.Audit'], token: 'access' }],
   // All jobs that take this lock run one at a time.
   locks: () => ['access'],
-  text: {
-    en: {
-      steps: { look: 'Check whose permissions they are', change: 'Change them', check: 'Verify the result' },
-      done: 'Roles of {who} on {path}: {roles}',
-      strings: { privileges: 'Privileges' },
-    },
-    es: {
-      steps: { look: 'Revisar de quién son', change: 'Cambiarlos', check: 'Verificar el resultado' },
-      done: 'Roles de {who} en {path}: {roles}',
-      strings: { privileges: 'Privilegios' },
-    },
-  },
+  text,
   async run({ payload, job, access, runStep, applyOnce, translate }) {
     const { type, who, path, roles, propagate, remove } = payload
     const client = accessClient(access, job.cluster)

@@ -14,6 +14,7 @@ import { directoryErrorCode } from '../../src/cluster/access/realms.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './realm-add.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -28,33 +29,7 @@ export default defineWorker({
   permissions: [{ path: '/access/realm', privileges: ['Realm.Allocate', 'Sys.Audit'], token: 'access' }],
   needsPerson: ({ params }) => params.bind_dn !== undefined,
   locks: () => ['access'],
-  text: {
-    en: {
-      steps: { secret: 'Wait for the password', add: 'Add it', check: 'Verify the result' },
-      done: 'Realm {realm} added. To see which users a sync would add: access realm test {realm}',
-      strings: {
-        password: 'the password of {bind} on the directory server {server}',
-        untried: 'The connection was not tested: this version of Proxmox VE cannot do it.',
-      },
-      errors: {
-        'realm-other': {
-          says: 'Somebody has added another realm called {realm} ({type}) in the meantime. Nothing was changed.',
-          hint: 'access realm list',
-        },
-      },
-    },
-    es: {
-      steps: { secret: 'Esperar la contraseña', add: 'Agregarlo', check: 'Verificar el resultado' },
-      done: 'Dominio {realm} agregado. Para ver qué usuarios agregaría una sincronización: access realm test {realm}',
-      strings: {
-        password: 'la contraseña de {bind} en el servidor de directorio {server}',
-        untried: 'No se probó la conexión: esta versión de Proxmox VE no puede hacerlo.',
-      },
-      errors: {
-        'realm-other': 'Mientras tanto alguien agregó otro dominio llamado {realm} ({type}). No se cambió nada.',
-      },
-    },
-  },
+  text,
   async run({ payload, job, access, runStep, secret, applyOnce, translate, userError }) {
     const { realm, type, params, node, tries: testsConnection } = payload
     const client = accessClient(access, job.cluster)

@@ -25,6 +25,7 @@ import { describeGuestNow, guestButton, listGuestLocks, runTask, taskType } from
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './backup-overwrite.text.ts'
 
 export default defineWorker({
   payload: RestorePayload.extend({ vmid: z.int().min(100) }),
@@ -33,34 +34,7 @@ export default defineWorker({
   needsRoot,
   interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: {
-        read: 'Read its expiry date',
-        restore: 'Restore the disks',
-        expiry: 'Keep its expiry date',
-        check: 'Check the guest',
-      },
-      done: '{guest} restored from its backup',
-      strings: {
-        incomplete:
-          'If the restore has begun, its disks may be incomplete. To choose another backup: `backup list {vmid}`',
-      },
-    },
-    es: {
-      steps: {
-        read: 'Leer su vencimiento',
-        restore: 'Restaurar los discos',
-        expiry: 'Conservar su vencimiento',
-        check: 'Comprobar el guest',
-      },
-      done: 'Se restauró {guest} desde su respaldo',
-      strings: {
-        incomplete:
-          'Si la restauración empezó, sus discos pueden estar incompletos. Para elegir otro respaldo: `backup list {vmid}`',
-      },
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, applyOnce, strings } = context
     const { node, kind, vmid } = payload

@@ -22,6 +22,7 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './backup-restore.text.ts'
 
 export default defineWorker({
   // With `keepsMacs`, the copy keeps the original's MAC addresses instead of getting new ones.
@@ -30,24 +31,7 @@ export default defineWorker({
   needsRoot,
   locks: listNamingLocks,
   hasActed: hasCreatedGuest,
-  text: {
-    en: {
-      steps: { choose: 'Choose a VMID', create: 'Restore the disks' },
-      done: 'Backup restored as {guest} on {node}',
-      strings: {
-        before: 'Before you start it',
-        sameAddress: 'If the original has a fixed IP address, the copy has the same one.',
-      },
-    },
-    es: {
-      steps: { choose: 'Elegir un VMID', create: 'Restaurar los discos' },
-      done: 'Respaldo restaurado como {guest} en {node}',
-      strings: {
-        before: 'Antes de iniciar',
-        sameAddress: 'Si el original tiene una dirección IP fija, la copia tiene la misma.',
-      },
-    },
-  },
+  text,
   async run(context) {
     const { payload, translate, strings } = context
     const guest = await restoreCopy(context)

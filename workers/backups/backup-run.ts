@@ -24,6 +24,7 @@ import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './backup-run.text.ts'
 
 /**
  * `locateGuest` stores the guest's location as iteration 1 of the `find` step. The guest's state needs its own
@@ -36,16 +37,7 @@ export default defineWorker({
   permissions: backupPermissions,
   interrupts: ({ vmid, mode }) => (mode === 'snapshot' ? [] : [{ vmid, effect: 'restarts' }]),
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', backup: 'Write the backup', check: 'Find it on the storage' },
-      done: '{guest} backed up to {storage}',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', backup: 'Escribir el respaldo', check: 'Buscarlo en el almacenamiento' },
-      done: 'Se respaldó {guest} en {storage}',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, strings } = context
     const { storage, mode, vmid } = payload

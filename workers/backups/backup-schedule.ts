@@ -14,6 +14,7 @@ import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './backup-schedule.text.ts'
 
 export default defineWorker({
   // The backup job's settings, as Proxmox API parameters.
@@ -24,16 +25,7 @@ export default defineWorker({
     { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] },
   ],
   locks: () => ['backup-jobs'],
-  text: {
-    en: {
-      steps: { name: 'Choose an id', create: 'Create the backup job', check: 'Check it' },
-      done: 'Backup job {id} scheduled',
-    },
-    es: {
-      steps: { name: 'Elegir un id', create: 'Crear el trabajo de respaldo', check: 'Comprobarlo' },
-      done: 'Trabajo de respaldo {id} programado',
-    },
-  },
+  text,
   async run({ payload, proxmox, job, runStep, applyOnce, strings }) {
     const comment = jobMarker(job.id)
     const findCreated = async () => (await proxmox.backupJobs()).find((backupJob) => backupJob.comment === comment)

@@ -7,25 +7,13 @@
 import { z } from 'zod'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './backup-unschedule.text.ts'
 
 export default defineWorker({
   payload: z.object({ id: z.string() }),
   permissions: [{ path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] }],
   locks: () => ['backup-jobs'],
-  text: {
-    en: {
-      steps: { remove: 'Remove the backup job', check: 'Check the backup jobs' },
-      done: 'Backup job {id} removed',
-      errors: { 'still-scheduled': { says: 'Proxmox still lists the backup job {id}.', hint: 'backup schedule' } },
-    },
-    es: {
-      steps: { remove: 'Quitar el trabajo de respaldo', check: 'Comprobar los trabajos de respaldo' },
-      done: 'Trabajo de respaldo {id} eliminado',
-      errors: {
-        'still-scheduled': 'Proxmox todavía muestra el trabajo de respaldo {id}.',
-      },
-    },
-  },
+  text,
   async run({ payload: { id }, proxmox, runStep, applyOnce, userError }) {
     const isDone = async () => (await proxmox.backupJobs()).every((job) => job.id !== id)
     await applyOnce('remove', {

@@ -22,7 +22,6 @@ import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { testCopyTag } from '../../src/cluster/guests/test-copy.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
-import { defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -31,11 +30,12 @@ import { cleanUpCopy, deleteCopy, deletePermissions, noteCopy } from '../../src/
 import { isFailure } from '../../src/features/restore-tests/history.ts'
 import { TestPayload } from '../../src/features/restore-tests/plan-test.ts'
 import { type RestoreTest, restoreTestLock, type TestCopy } from '../../src/features/restore-tests/restore-tests.ts'
-import { requireRoom, roomErrors } from '../../src/features/restore-tests/room.ts'
+import { requireRoom } from '../../src/features/restore-tests/room.ts'
 import { describeMissingScreen, saveScreen, screenButton } from '../../src/features/restore-tests/screen.ts'
 import { describeTimes, restoreTestTexts } from '../../src/features/restore-tests/texts.ts'
 import { PveError } from '../../src/proxmox/errors/errors.ts'
 import type { GuestRef, Proxmox } from '../../src/proxmox/port.ts'
+import { text } from './backup-verify.text.ts'
 
 const pollIntervalMs = 2000
 /** How long to let a VM without a guest agent run, so that its screenshot shows more than the firmware. */
@@ -44,63 +44,6 @@ const unobservedBootSeconds = 60
 const copyHandlingMs = 15 * 60_000
 /** The events that a crashing copy would cause. The job declares them as expected, so they don't raise an alert. */
 const copyEventKinds = ['guest.died', 'guest.halted', 'guest.io-error', 'guest.back', 'guest.off', 'guest.deleted']
-
-const text = defineTexts({
-  en: {
-    steps: {
-      prepare: 'Check space and memory',
-      choose: 'Choose a VMID',
-      create: 'Restore a copy',
-      measure: 'Note the restore time',
-      isolate: 'Disconnect it from the network',
-      start: 'Start it',
-      boot: 'Wait for its guest agent',
-      save: 'Save the result',
-      stop: 'Stop it',
-      delete: 'Delete the copy',
-    },
-    done: 'Backup of {original}: {result}',
-    strings: {
-      booted: 'restored and booted',
-      started: 'started, boot not verified',
-      restored: 'restored, not started',
-      broken: 'restored, but it does not run',
-      copyState: 'The state of the copy after its start: {status}.',
-      noAgent: 'It has no guest agent that could confirm the boot.',
-      noAnswer: 'Its guest agent did not answer within {seconds} s: {reason}',
-      shared: 'It would use the same devices or disks as the original: {keys}.',
-      deleted: '{vmid} (the copy was deleted)',
-    },
-    errors: roomErrors.en,
-  },
-  es: {
-    steps: {
-      prepare: 'Comprobar espacio y memoria',
-      choose: 'Elegir un VMID',
-      create: 'Restaurar una copia',
-      measure: 'Anotar el tiempo de restauración',
-      isolate: 'Desconectarla de la red',
-      start: 'Iniciarla',
-      boot: 'Esperar a su guest agent',
-      save: 'Guardar el resultado',
-      stop: 'Detenerla',
-      delete: 'Eliminar la copia',
-    },
-    done: 'Respaldo de {original}: {result}',
-    strings: {
-      booted: 'se restauró y arrancó',
-      started: 'se inició, arranque sin verificar',
-      restored: 'se restauró, no se inició',
-      broken: 'restaurado, pero no funciona',
-      copyState: 'Estado de la copia tras iniciarla: {status}.',
-      noAgent: 'No tiene un guest agent que confirme el arranque.',
-      noAnswer: 'Su guest agent no respondió en {seconds} s: {reason}',
-      shared: 'Usaría los mismos dispositivos o discos que el original: {keys}.',
-      deleted: '{vmid} (la copia se eliminó)',
-    },
-    errors: roomErrors.es,
-  },
-})
 
 type Context = RunContext<TestPayload, typeof text.en>
 

@@ -11,23 +11,13 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { deleteCopy, deletePermissions } from '../../src/features/restore-tests/copy.ts'
 import { restoreTestLock, TestCopy } from '../../src/features/restore-tests/restore-tests.ts'
+import { text } from './restore-test-cleanup.text.ts'
 
 export default defineWorker({
   payload: TestCopy,
   permissions: deletePermissions,
   locks: () => [restoreTestLock],
-  text: {
-    en: {
-      steps: { stop: 'Stop it', delete: 'Delete the copy' },
-      done: 'The copy {vmid} of a restore test no longer exists',
-      strings: { otherGuest: 'VMID {vmid} is no longer the copy of a restore test, and was not touched' },
-    },
-    es: {
-      steps: { stop: 'Detenerla', delete: 'Eliminar la copia' },
-      done: 'La copia {vmid} de una prueba de restauración ya no existe',
-      strings: { otherGuest: 'El VMID {vmid} ya no es la copia de una prueba de restauración, y no se tocó' },
-    },
-  },
+  text,
   async run(context) {
     const { payload, translate } = context
     const values = { vmid: payload.vmid }

@@ -13,7 +13,7 @@ import { z } from 'zod'
 import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { GuestId } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { defineTexts, interpolate } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { commandButton, optionalField } from '../../src/core/message.ts'
 import { bestEffort, known, observe } from '../../src/core/observed.ts'
 import { defineStep } from '../../src/core/steps.ts'
@@ -27,6 +27,7 @@ import { requireMemory } from '../../src/features/restore-tests/room.ts'
 import { screenButton } from '../../src/features/restore-tests/screen.ts'
 import { describeTimes, restoreTestTexts, resultCell, skipCell } from '../../src/features/restore-tests/texts.ts'
 import backupVerify from './backup-verify.ts'
+import { text } from './restore-test-run.text.ts'
 
 const maxScreenButtons = 3
 /** How long a deleted copy may still appear to use memory, because Proxmox only measures a node every 10 seconds. */
@@ -54,36 +55,6 @@ type GuestResult = RestoreTest | Skip
 
 const prepareTest = defineStep('prepare').returning<TestPayload | Skip | 'window-ended'>()
 const finishTest = defineStep('test').returning<GuestResult>()
-
-const text = defineTexts({
-  en: {
-    steps: { prepare: 'Find the next backup', test: 'Test it', stop: 'Stop it', delete: 'Delete the copy' },
-    done: 'Restore tests: {booted} of {count} backups booted',
-    strings: {
-      unproved: 'Backups that are not proved: {count}',
-      noTime: 'The window had ended before the first test.',
-      waiting: 'Left for the next run',
-      screenOf: 'Screen of {name}',
-      results: 'All results',
-    },
-  },
-  es: {
-    steps: {
-      prepare: 'Buscar el siguiente respaldo',
-      test: 'Probarlo',
-      stop: 'Detenerla',
-      delete: 'Eliminar la copia',
-    },
-    done: 'Pruebas de restauración: {booted} de {count} respaldos con arranque',
-    strings: {
-      unproved: 'Respaldos sin comprobar: {count}',
-      noTime: 'La ventana terminó antes de la primera prueba.',
-      waiting: 'Quedan para la próxima ejecución',
-      screenOf: 'Pantalla de {name}',
-      results: 'Todos los resultados',
-    },
-  },
-})
 
 type Context = RunContext<RunPayload, typeof text.en>
 

@@ -7,15 +7,13 @@
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { NewTestSchedule } from '../../src/features/restore-tests/restore-tests.ts'
+import { text } from './restore-test-schedule.text.ts'
 
 export default defineWorker({
   payload: NewTestSchedule,
   permissions: [],
   locks: () => [],
-  text: {
-    en: { steps: { keep: 'Save the schedule' }, done: 'Restore tests scheduled ({when}): {id}' },
-    es: { steps: { keep: 'Guardar el programa' }, done: 'Pruebas de restauración programadas ({when}): {id}' },
-  },
+  text,
   async run({ payload, job, runStep, restoreTests }) {
     const { id, when } = await runStep('keep', () => restoreTests.addSchedule(job.id, payload))
     return { verified: known(id), values: { when, id } }

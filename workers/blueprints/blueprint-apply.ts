@@ -25,6 +25,7 @@ import vmCreate from '../guests/vm-create.ts'
 import haConfig from '../ha/ha-config.ts'
 import storageAdd from '../storage/storage-add.ts'
 import storageDownload from '../storage/storage-download.ts'
+import { text } from './blueprint-apply.text.ts'
 
 /** The workers that a blueprint can use, by name. */
 const workers = {
@@ -50,18 +51,7 @@ export default defineWorker({
   locks: (payload) => [
     ...new Set(payload.parts.map(toJobRequest).flatMap((request) => request.worker.locks(request.payload))),
   ],
-  text: {
-    en: {
-      steps: { parts: 'Apply the steps' },
-      done: 'Blueprint {name} applied: {count} steps',
-      strings: { running: 'running', done: 'done', existed: 'already done', unfinished: 'not finished' },
-    },
-    es: {
-      steps: { parts: 'Aplicar los pasos' },
-      done: 'Plano {name} aplicado: {count} pasos',
-      strings: { running: 'en curso', done: 'hecho', existed: 'ya estaba hecho', unfinished: 'sin terminar' },
-    },
-  },
+  text,
   async run({ payload, proxmox, job, runStep, runChild, addCardFields, translate }) {
     const warnings: string[] = []
     const verifications: Outcome['verified'][] = []

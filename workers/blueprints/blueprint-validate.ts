@@ -20,6 +20,7 @@ import { drillJobTexts } from '../../src/features/drills/job/texts.ts'
 import { reportFailedJob } from '../../src/features/drills/report/failed-job.ts'
 import type { DrillReport } from '../../src/features/drills/report/report.ts'
 import drill from '../drills/drill.ts'
+import { text } from './blueprint-validate.text.ts'
 
 const expectedDrill = z.object({
   title: z.string(),
@@ -36,44 +37,7 @@ export default defineWorker({
   permissions: drill.permissions ?? [],
   parts: ({ drills }) => drills.map((expected) => drill.job(expected.drill)),
   locks: ({ drills }) => [...new Set(drills.flatMap((expected) => drill.locks(expected.drill)))],
-  text: {
-    en: {
-      steps: { drills: 'Drills' },
-      done: 'Validation of blueprint {name}: {result}',
-      strings: {
-        running: 'running',
-        unfinished: 'not finished',
-        waits: 'not started',
-        passed: 'passed',
-        failed: 'FAILED',
-        endedEarly: 'ended early',
-        met: '{name} started on {to} in {seconds} s (expected: {to}, within {within} s)',
-        missed: '{name}: {seen} (expected: {to}, within {within} s)',
-        ran: 'started on {node} in {seconds} s',
-        nowhere: 'not started',
-        stopped: 'stopped: {why}',
-        other: 'not everything happened as predicted. See: drill report {id}',
-      },
-    },
-    es: {
-      steps: { drills: 'Simulacros' },
-      done: 'Validación del plano {name}: {result}',
-      strings: {
-        running: 'en curso',
-        unfinished: 'sin terminar',
-        waits: 'sin empezar',
-        passed: 'superada',
-        failed: 'FALLIDA',
-        endedEarly: 'terminada antes de tiempo',
-        met: '{name} se inició en {to} en {seconds} s (esperado: {to}, en {within} s)',
-        missed: '{name}: {seen} (esperado: {to}, en {within} s)',
-        ran: 'se inició en {node} en {seconds} s',
-        nowhere: 'no se inició',
-        stopped: 'detenido: {why}',
-        other: 'no todo ocurrió como estaba previsto. Mira: drill report {id}',
-      },
-    },
-  },
+  text,
   async run({ payload, job, drills, runChild, runStep, readStopRequest, addCardFields, translate }) {
     const { name } = payload
     const fields: Field[] = payload.drills.map(({ title }, i) => ({

@@ -20,7 +20,6 @@ import {
 } from '../../src/cluster/hosts/root-login.ts'
 import { completeLinks } from '../../src/cluster/nodes/membership/links.ts'
 import { findHostsEntry, refuseForeignAddresses } from '../../src/cluster/nodes/membership/own-addresses.ts'
-import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../src/core/evidence/task-exit.ts'
@@ -29,6 +28,7 @@ import { bestEffort, known, type Observed, observe, unobserved } from '../../src
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
+import { text } from './cluster-create.text.ts'
 
 /** How long to wait for quorum. The API rejects our tokens until corosync and pmxcfs have restarted. */
 const quorumTimeoutMs = 120_000
@@ -51,62 +51,7 @@ export default defineWorker({
   needsPerson: ({ asksForPassword }) => asksForPassword === true,
   locks: () => ['cluster'],
   unstoppable: true,
-  text: {
-    en: {
-      steps: {
-        look: 'Check the host',
-        password: "Ask for root's password",
-        create: 'Create the cluster',
-        quorum: 'Wait for quorum',
-      },
-      done: 'Cluster {name} created: {first} has quorum',
-      strings: {
-        alone: 'The cluster has only one node.',
-        stands: '{first} is in the cluster {name}',
-      },
-      errors: {
-        'create-mistyped-password': {
-          says: clusterErrorsEn['root-password'].says,
-          hint: 'cluster create {nameAndLinks}',
-        },
-        'create-failed': {
-          says: 'Proxmox reported an error while creating {name}.',
-          hint: 'pvecm status; journalctl -u corosync -u pve-cluster   # on {first}',
-        },
-        'create-no-quorum': {
-          says: '{name} was created on {first}, but has no quorum after {seconds} s.',
-          hint: 'pvecm status; journalctl -u corosync -u pve-cluster   # on {first}',
-        },
-      },
-    },
-    es: {
-      steps: {
-        look: 'Revisar el equipo',
-        password: 'Pedir la contraseña de root',
-        create: 'Crear el clúster',
-        quorum: 'Esperar el quórum',
-      },
-      done: 'Clúster {name} creado: {first} tiene quórum',
-      strings: {
-        alone: 'El clúster tiene un solo nodo.',
-        stands: '{first} está en el clúster {name}',
-      },
-      errors: {
-        'create-mistyped-password': {
-          says: clusterErrorsEs['root-password'].says,
-          hint: 'cluster create {nameAndLinks}',
-        },
-        'create-failed': {
-          says: 'Proxmox informó un error al crear {name}.',
-          hint: 'pvecm status; journalctl -u corosync -u pve-cluster   # en {first}',
-        },
-        'create-no-quorum': {
-          says: '{name} se creó en {first}, pero no tiene quórum después de {seconds} s.',
-          hint: 'pvecm status; journalctl -u corosync -u pve-cluster   # en {first}',
-        },
-      },
-    },
-  },
+  text,
   async run({
     payload,
     proxmox,

@@ -11,21 +11,13 @@ import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { newSchedule } from '../../src/features/drills/schedules/drill-schedule.ts'
 import { formatRunTime } from '../../src/features/schedules/describe-run.ts'
 import { nextOpenRun } from '../../src/features/schedules/schedule.ts'
+import { text } from './drill-schedule.text.ts'
 
 export default defineWorker({
   payload: newSchedule,
   permissions: [],
   locks: () => [],
-  text: {
-    en: {
-      steps: { keep: 'Save the schedule' },
-      done: 'Drills on {node} are scheduled ({when}): {id}, next on {next}',
-    },
-    es: {
-      steps: { keep: 'Guardar el programa' },
-      done: 'Simulacros en {node} programados ({when}): {id}, el próximo el {next}',
-    },
-  },
+  text,
   async run({ payload, job, runStep, drills, strings }) {
     const schedule = await runStep('keep', () => drills.addSchedule(job.id, payload))
     const { id, when, order } = schedule

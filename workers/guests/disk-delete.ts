@@ -21,21 +21,13 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './disk-delete.text.ts'
 
 export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), volid: z.string(), digest: z.string().optional() }),
   permissions: [...diskPermissions, readPermissions.storages],
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', delete: 'Delete the disk', check: 'Check the storage' },
-      done: '{guest}: disk {volid} deleted',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', delete: 'Eliminar el disco', check: 'Comprobar el almacenamiento' },
-      done: '{guest}: disco {volid} eliminado',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, applyOnce } = context
     const { disk, volid, digest, vmid } = payload

@@ -24,6 +24,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './disk-move.text.ts'
 
 export default defineWorker({
   payload: GuestId.extend({
@@ -34,16 +35,7 @@ export default defineWorker({
   }),
   permissions: [...diskPermissions, readPermissions.storages],
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', move: 'Copy the disk', check: 'Check the configuration' },
-      done: '{guest}: disk {disk} moved to {storage}',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', move: 'Copiar el disco', check: 'Comprobar la configuración' },
-      done: '{guest}: disco {disk} movido a {storage}',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep } = context
     const { disk, storage, format, digest } = payload

@@ -20,24 +20,14 @@ import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './disk-resize.text.ts'
 
 export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), bytes: z.number(), digest: z.string().optional() }),
   permissions: diskPermissions,
   unstoppable: true,
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', resize: 'Grow the disk' },
-      done: '{guest}: disk {disk} has {size}',
-      strings: { inside: 'Grow the partition and the file system inside the VM.' },
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', resize: 'Ampliar el disco' },
-      done: '{guest}: el disco {disk} tiene {size}',
-      strings: { inside: 'Amplía la partición y el sistema de archivos dentro de la VM.' },
-    },
-  },
+  text,
   async run(context) {
     const { payload, translate, strings } = context
     const bytes = await growDisk(context, await locateGuest(context), payload)

@@ -15,7 +15,6 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { BulkPayload, joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import type { UserError } from '../../src/core/errors.ts'
-import { defineTexts } from '../../src/core/language.ts'
 import { type MessageError, optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -28,6 +27,7 @@ import {
   type RunContext,
 } from '../../src/core/worker.ts'
 import backupRun from '../backups/backup-run.ts'
+import { text } from './guest-bulk.text.ts'
 import guestKeep from './guest-keep.ts'
 import guestPower from './guest-power.ts'
 import snapshotCreate from './snapshot-create.ts'
@@ -49,45 +49,6 @@ const listChildJobs = ({ worker, guests, options }: BulkPayload): JobRequest[] =
   guests.map((guest) => workers[worker].job({ ...options, ...guest } as never))
 
 const maxListedReasons = 10
-
-const text = defineTexts({
-  en: {
-    steps: { each: 'Guests' },
-    done: '{title}: {result}',
-    strings: {
-      count: '{done} of {count} done',
-      nothing: 'nothing to do',
-      skipped: 'Nothing to do for',
-      problems: 'Guests with a problem: {count}',
-      problem: 'Problem',
-      leftDone: 'Done: {names}',
-      leftFailed: 'Failed: {names}',
-      leftBegun: 'Begun, result unknown: {names}',
-      leftWaiting: 'Not begun: {names}',
-    },
-    errors: {
-      'all-failed': { says: 'It failed for every guest (0 of {count} done).\n{reasons}', hint: '{nextStep}' },
-    },
-  },
-  es: {
-    steps: { each: 'Guests' },
-    done: '{title}: {result}',
-    strings: {
-      count: '{done} de {count} listos',
-      nothing: 'nada que hacer',
-      skipped: 'Nada que hacer en',
-      problems: 'Guests con un problema: {count}',
-      problem: 'Problema',
-      leftDone: 'Listos: {names}',
-      leftFailed: 'Fallaron: {names}',
-      leftBegun: 'Empezados, con resultado desconocido: {names}',
-      leftWaiting: 'Sin empezar: {names}',
-    },
-    errors: {
-      'all-failed': 'Falló en todos los guests (0 de {count} listos).\n{reasons}',
-    },
-  },
-})
 
 export default defineWorker({
   payload: BulkPayload,

@@ -27,6 +27,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './guest-config.text.ts'
 
 /** Matches the configuration keys of disks and container mount points, such as `scsi0` or `mp1`. */
 const diskKeyPattern = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
@@ -42,18 +43,7 @@ export default defineWorker({
     const name = findRename(payload.changes)?.value
     return name === undefined ? listGuestLocks(payload) : listNamingLocks({ ...payload, name })
   },
-  text: {
-    en: {
-      steps: { find: 'Find its node', change: 'Change the configuration', check: 'Check what is in effect' },
-      done: '{guest} changed',
-      strings: { live: '{change} (in effect now)', pending: '{change} (after a reboot)' },
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', change: 'Cambiar la configuración', check: 'Comprobar qué ya se aplicó' },
-      done: 'Se cambió {guest}',
-      strings: { live: '{change} (ya se aplicó)', pending: '{change} (después de reiniciar)' },
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, applyOnce, translate, strings } = context
     const { changes, digest } = payload

@@ -22,6 +22,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { type ChangeEffect, defineWorker } from '../../src/core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../src/proxmox/port.ts'
+import { text } from './guest-keep.text.ts'
 
 export default defineWorker({
   payload: GuestId.extend({
@@ -35,16 +36,7 @@ export default defineWorker({
   interrupts: ({ vmid, snapshot, lifetime }) =>
     snapshot === undefined && lifetime !== undefined ? [{ vmid, effect: 'expires' }] : [],
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', change: 'Change the expiry date', check: 'Check the date' },
-      done: '{what} is kept',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', change: 'Cambiar el vencimiento', check: 'Comprobar la fecha' },
-      done: 'Se conserva {what}',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, job, expiries, runStep, applyOnce, strings } = context
     const { snapshot, vmid } = payload

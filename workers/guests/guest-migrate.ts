@@ -18,6 +18,7 @@ import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { migrateGuest } from '../../src/cluster/ha/migration.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './guest-migrate.text.ts'
 
 export default defineWorker({
   payload: GuestId.extend({
@@ -36,16 +37,7 @@ export default defineWorker({
   // Containers can't migrate while running, so Proxmox stops them and starts them again on the target.
   interrupts: ({ vmid, kind, running }) => (running && kind === 'lxc' ? [{ vmid, effect: 'restarts' }] : []),
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', move: 'Migrate it', check: 'Check it on the new node' },
-      done: '{guest} migrated to {target}',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', move: 'Migrar', check: 'Comprobar en el nodo nuevo' },
-      done: '{guest} migró a {target}',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, strings } = context
     const { target, running } = payload

@@ -25,6 +25,7 @@ import { bestEffort, known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import storageDownload, { describeLeftFile, downloadEffect } from '../storage/storage-download.ts'
+import { text } from './guest-provision.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -59,35 +60,7 @@ export default defineWorker({
   },
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
-  text: {
-    en: {
-      steps: {
-        download: 'Download the system',
-        choose: 'Choose a VMID',
-        create: 'Create it',
-        resize: 'Grow the disk',
-        start: 'Start it',
-        address: 'Wait for its IP address',
-      },
-      done: '{guest} created on {node}',
-      strings: { actualDisk: 'Actual disk size', largerImage: '{size}, the size of its image. A disk cannot shrink.' },
-    },
-    es: {
-      steps: {
-        download: 'Descargar el sistema',
-        choose: 'Elegir un VMID',
-        create: 'Crear',
-        resize: 'Ampliar el disco',
-        start: 'Iniciar',
-        address: 'Esperar su dirección IP',
-      },
-      done: 'Se creó {guest} en {node}',
-      strings: {
-        actualDisk: 'Tamaño real del disco',
-        largerImage: '{size}, el de su imagen. Un disco no se puede reducir.',
-      },
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, startTaskOnce, waitForTask, strings, translate } = context
     const { kind, name, params, download, diskBytes, user } = payload

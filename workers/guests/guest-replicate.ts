@@ -16,6 +16,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ReplicationRun } from '../../src/proxmox/replies/health.ts'
+import { text } from './guest-replicate.text.ts'
 
 const waitMinutes = 30
 
@@ -24,43 +25,7 @@ export default defineWorker({
   payload: GuestId.extend({ replication: z.string(), mayEnable: z.boolean() }),
   permissions: replicationPermissions,
   locks: ({ replication }) => [`replication:${replication}`],
-  text: {
-    en: {
-      steps: {
-        find: 'Find its node',
-        enable: 'Enable the job',
-        schedule: 'Schedule the replication',
-        wait: 'Wait for the replication',
-      },
-      done: '{guest} replicated to {target}',
-      errors: {
-        'replication-slow': {
-          says: 'The replication has not ended after {minutes} minutes. It may still be running.',
-          hint: 'health replication',
-        },
-        'replication-failed': {
-          says: 'Replication job {id} failed.',
-          hint: 'cat /var/log/pve/replicate/{id}   # on {node}',
-        },
-      },
-    },
-    es: {
-      steps: {
-        find: 'Buscar su nodo',
-        enable: 'Activar el trabajo',
-        schedule: 'Programar la replicación',
-        wait: 'Esperar la replicación',
-      },
-      done: 'Réplica de {guest} actualizada en {target}',
-      errors: {
-        'replication-slow': 'La replicación no terminó en {minutes} minutos. Puede que siga en curso.',
-        'replication-failed': {
-          says: 'El trabajo de replicación {id} falló.',
-          hint: 'cat /var/log/pve/replicate/{id}   # en {node}',
-        },
-      },
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, job, runStep, applyOnce, pollUntil, userError } = context
     const { replication: id } = payload

@@ -18,6 +18,7 @@ import {
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './guest-template.text.ts'
 
 const conversionTimeoutMs = 120_000
 
@@ -26,16 +27,7 @@ export default defineWorker({
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
   unstoppable: true,
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', convert: 'Convert it', check: 'Check the template' },
-      done: '{guest} is a template now',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', convert: 'Convertir', check: 'Comprobar la plantilla' },
-      done: '{guest} ahora es una plantilla',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, applyOnce, pollUntil, strings } = context
     const guest = await locateGuest(context)

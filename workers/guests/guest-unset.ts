@@ -18,33 +18,13 @@ import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-logi
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './guest-unset.text.ts'
 
 export default defineWorker({
   payload: GuestId.extend({ key: z.string(), digest: z.string().optional() }),
   permissions: [{ rootOnly: 'PUT /nodes/{node}/qemu/{vmid}/config skiplock=1' }],
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: {
-        find: 'Find its node',
-        password: 'Log in as root',
-        remove: 'Remove it',
-        check: 'Check the configuration',
-      },
-      done: '{guest}: {key} removed',
-      strings: { pending: 'The running guest keeps {key} until it is rebooted.' },
-    },
-    es: {
-      steps: {
-        find: 'Buscar su nodo',
-        password: 'Iniciar sesión como root',
-        remove: 'Quitar',
-        check: 'Comprobar la configuración',
-      },
-      done: '{guest}: se quitó {key}',
-      strings: { pending: 'El guest en ejecución conserva {key} hasta que se reinicie.' },
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, root, job, runStep, applyOnce, translate, strings } = context
     const { key, digest } = payload

@@ -23,6 +23,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './snapshot-create.text.ts'
 
 export default defineWorker({
   payload: GuestId.extend({
@@ -35,16 +36,7 @@ export default defineWorker({
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
   unstoppable: true,
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', take: 'Take the snapshot', check: 'Check the snapshot' },
-      done: '{guest}: snapshot {snapshot} taken',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', take: 'Tomar el snapshot', check: 'Comprobar el snapshot' },
-      done: '{guest}: snapshot {snapshot} creado',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, strings } = context
     const { snapshot } = payload

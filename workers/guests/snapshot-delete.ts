@@ -19,22 +19,14 @@ import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './snapshot-delete.text.ts'
 
 export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string() }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
   unstoppable: true,
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', delete: 'Delete the snapshot', check: 'Check the snapshots' },
-      done: '{guest}: snapshot {snapshot} deleted',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', delete: 'Eliminar el snapshot', check: 'Comprobar los snapshots' },
-      done: '{guest}: snapshot {snapshot} eliminado',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep } = context
     const { snapshot, vmid } = payload

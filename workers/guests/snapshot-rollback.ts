@@ -23,6 +23,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
+import { text } from './snapshot-rollback.text.ts'
 
 /**
  * How long to wait for the guest to start. The rollback task finishes before that, and the guest's configuration can
@@ -36,16 +37,7 @@ export default defineWorker({
   unstoppable: true,
   interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: listGuestLocks,
-  text: {
-    en: {
-      steps: { find: 'Find its node', rollback: 'Roll back', check: 'Check its state' },
-      done: '{guest} rolled back to {snapshot}',
-    },
-    es: {
-      steps: { find: 'Buscar su nodo', rollback: 'Revertir', check: 'Comprobar su estado' },
-      done: '{guest} se revirtió a {snapshot}',
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, job, runStep, pollUntil, strings } = context
     const { snapshot, start } = payload

@@ -18,6 +18,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import type { GuestRef } from '../../src/proxmox/port.ts'
+import { text } from './vm-clone.text.ts'
 
 export default defineWorker({
   payload: ClonePayload,
@@ -29,31 +30,7 @@ export default defineWorker({
     return locks
   },
   hasActed: hasCreatedGuest,
-  text: {
-    en: {
-      steps: {
-        find: 'Find the source',
-        choose: 'Choose a VMID',
-        clone: 'Clone the disks',
-        check: 'Check the new VM',
-        onboot: 'Turn off start at boot',
-      },
-      done: '{guest} {created} on {node}',
-      // Spanish has a different form of "created" for VMs and for containers.
-      strings: { qemu: 'created', lxc: 'created' },
-    },
-    es: {
-      steps: {
-        find: 'Buscar el origen',
-        choose: 'Elegir un VMID',
-        clone: 'Clonar los discos',
-        check: 'Comprobar la VM nueva',
-        onboot: 'Desactivar el inicio al arrancar',
-      },
-      done: '{guest} {created} en {node}',
-      strings: { qemu: 'creada', lxc: 'creado' },
-    },
-  },
+  text,
   async run(context) {
     const { payload, translate, strings } = context
     const clone = await cloneGuest(context)

@@ -31,6 +31,7 @@ import { findDrivers } from '../../src/cluster/storage/iso.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './vm-create.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -69,38 +70,7 @@ export default defineWorker({
   // If Redis has lost the job's steps but the VM exists, keep the original plan. Planning again would mistake this
   // job's VM for a different one with the same name.
   hasActed: hasCreatedGuest,
-  text: {
-    en: {
-      steps: {
-        drivers: 'Look for Windows drivers',
-        choose: 'Choose a VMID',
-        create: 'Create the VM',
-        start: 'Start it',
-        check: 'Check the new VM',
-      },
-      done: 'VM {vmid} ({name}) created on {node}',
-      strings: {
-        after: 'After the installation',
-        noDrivers:
-          '{node} has no image virtio-win*.iso, and Windows finds no disk without it. First `/pve storage download {url}`, then `/pve vm cdrom {vmid} virtio-win.iso drive:ide0`',
-      },
-    },
-    es: {
-      steps: {
-        drivers: 'Buscar los controladores de Windows',
-        choose: 'Elegir un VMID',
-        create: 'Crear la VM',
-        start: 'Iniciar',
-        check: 'Comprobar la VM nueva',
-      },
-      done: 'VM {vmid} ({name}) creada en {node}',
-      strings: {
-        after: 'Después de la instalación',
-        noDrivers:
-          '{node} no tiene ninguna imagen virtio-win*.iso, y sin ella Windows no encuentra ningún disco. Primero `/pve storage download {url}`, luego `/pve vm cdrom {vmid} virtio-win.iso drive:ide0`',
-      },
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, translate, strings } = context
 

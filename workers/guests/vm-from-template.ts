@@ -23,6 +23,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
+import { text } from './vm-from-template.text.ts'
 
 /**
  * The iteration of the `configure` step in which we read the settings back. Step results are stored per iteration, and
@@ -45,34 +46,7 @@ export default defineWorker({
   // `canResume` on `job retry`.
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
-  text: {
-    en: {
-      steps: {
-        find: 'Find the template',
-        choose: 'Choose a VMID',
-        clone: 'Clone the disks',
-        check: 'Check the new VM',
-        configure: 'Apply the settings',
-        resize: 'Grow the disk',
-        start: 'Start it',
-        address: 'Wait for its IP address',
-      },
-      done: '{guest} created on {node}',
-    },
-    es: {
-      steps: {
-        find: 'Buscar la plantilla',
-        choose: 'Elegir un VMID',
-        clone: 'Clonar los discos',
-        check: 'Comprobar la VM nueva',
-        configure: 'Aplicar los ajustes',
-        resize: 'Ampliar el disco',
-        start: 'Iniciar',
-        address: 'Esperar su dirección IP',
-      },
-      done: '{guest} creada en {node}',
-    },
-  },
+  text,
   async run(context) {
     const { payload, runStep, strings } = context
     const { name, user } = payload

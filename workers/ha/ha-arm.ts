@@ -17,6 +17,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { withoutReturned } from '../../src/features/power/left-ignored.ts'
 import { buildStateChange, readHaStates } from '../../src/features/power/shutdown/ha-states.ts'
+import { text } from './ha-arm.text.ts'
 
 /**
  * How long to wait for the new state. Disarming has to wait for every node's HA service, and for any guest that is
@@ -42,34 +43,7 @@ export default defineWorker({
   ]),
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
   locks: () => ['ha'],
-  text: {
-    en: {
-      steps: { ask: 'Send the request to HA', done: 'Wait until HA has done it' },
-      done: 'HA {now}',
-      strings: {
-        armed: 'armed',
-        returned: 'Back in HA',
-        starts: '{count} guests. To undo the rest of the shutdown: `cluster start`',
-        disarmed: 'DISARMED: failed nodes are not fenced and their guests not recovered until ha arm',
-        late: 'HA has accepted the request but is still {state}. It waits while a guest is being fenced, recovered or moved. See: ha status',
-        asked: 'is changing',
-        left: 'HA is {state}',
-      },
-    },
-    es: {
-      steps: { ask: 'Enviar la solicitud a HA', done: 'Esperar a que HA termine' },
-      done: 'HA {now}',
-      strings: {
-        armed: 'armada',
-        returned: 'De vuelta en HA',
-        starts: '{count} guests. Para deshacer el resto del apagado: `cluster start`',
-        disarmed: 'DESARMADA: hasta ha arm no se aíslan los nodos que fallan ni se recuperan sus guests',
-        late: 'HA aceptó la solicitud, pero todavía está en {state}. Espera mientras un guest se aísla, se recupera o se mueve. Mira: ha status',
-        asked: 'está cambiando',
-        left: 'HA está en {state}',
-      },
-    },
-  },
+  text,
   async run({ payload, proxmox, job, power, applyOnce, runStep, pollUntil, translate, expectChanges }) {
     /**
      * Sets the `ignored` guests to `started`, and returns how many of `sids` are in that state afterwards. A guest that

@@ -11,6 +11,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './ha-policy.text.ts'
 
 const policy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
 
@@ -18,25 +19,7 @@ export default defineWorker({
   payload: z.object({ was: policy, to: policy }),
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Modify'] }],
   locks: () => ['ha'],
-  text: {
-    en: {
-      steps: { set: 'Change the datacenter options' },
-      done: 'Shutdown policy set to {to}',
-      errors: {
-        'policy-not-saved': {
-          says: 'Proxmox accepted the change, but the shutdown policy is not {to}.',
-          hint: 'ha status',
-        },
-      },
-    },
-    es: {
-      steps: { set: 'Cambiar las opciones del datacenter' },
-      done: 'Política de apagado fijada en {to}',
-      errors: {
-        'policy-not-saved': 'Proxmox aceptó el cambio, pero la política de apagado no es {to}.',
-      },
-    },
-  },
+  text,
   async run({ payload, proxmox, applyOnce, runStep, pollUntil, userError }) {
     const { was, to } = payload
     const readPolicy = async () => (await proxmox.clusterOptions()).shutdownPolicy ?? 'conditional'

@@ -11,6 +11,7 @@ import { known } from '../../src/core/observed.ts'
 import { formatDay } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
+import { text } from './certificate-renew.text.ts'
 
 const proxyCertificate = 'pveproxy-ssl.pem'
 
@@ -23,18 +24,7 @@ export default defineWorker({
   payload: z.object({ node: z.string(), oldEndSeconds: z.number() }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
-  text: {
-    en: {
-      steps: { renew: 'Renew the certificate', check: 'Check its date' },
-      done: 'Certificate of {node} renewed',
-      strings: { validUntil: 'Valid until' },
-    },
-    es: {
-      steps: { renew: 'Renovar el certificado', check: 'Comprobar su fecha' },
-      done: 'Certificado de {node} renovado',
-      strings: { validUntil: 'Válido hasta' },
-    },
-  },
+  text,
   async run({ payload: { node, oldEndSeconds }, proxmox, job, runStep, startTaskOnce, waitForTask, translate }) {
     const upid = await startTaskOnce('renew', {
       node,

@@ -24,6 +24,7 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
+import { text } from './node-drain.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -39,40 +40,7 @@ export default defineWorker({
   ],
   interrupts: ({ moves }) => listRestarts(moves),
   locks: ({ node, moves }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${vmidOfSid(sid)}`)],
-  text: {
-    en: {
-      steps: {
-        mark: 'Mark the node as drained',
-        failbacks: 'Disable failback',
-        look: 'Find the guest',
-        move: 'Migrate it',
-        moved: 'Wait until it has arrived',
-        check: 'Check what is left',
-      },
-      done: 'Node {node}: {moved} guests migrated, {left} left',
-      strings: {
-        left: '{name} ({sid}) was not migrated: {why}',
-        still: 'it is still on the node',
-        failbackLeft: 'Failback is disabled for {id}. To enable it again: node undrain {node}',
-      },
-    },
-    es: {
-      steps: {
-        mark: 'Marcar el nodo como vaciado',
-        failbacks: 'Desactivar el failback',
-        look: 'Buscar el guest',
-        move: 'Migrarlo',
-        moved: 'Esperar a que llegue',
-        check: 'Revisar qué queda',
-      },
-      done: 'Nodo {node}: {moved} guests migrados, {left} se quedan',
-      strings: {
-        left: '{name} ({sid}) no se migró: {why}',
-        still: 'sigue en el nodo',
-        failbackLeft: 'El failback está desactivado para {id}. Para activarlo otra vez: node undrain {node}',
-      },
-    },
-  },
+  text,
   async run(context) {
     const { proxmox, job, drains, runStep, applyOnce, translate, expectChanges } = context
     const { node, moves, failbacks } = context.payload

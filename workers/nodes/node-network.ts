@@ -26,6 +26,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'
+import { text } from './node-network.text.ts'
 
 const rejoinTimeoutMs = 180_000
 
@@ -49,44 +50,7 @@ export default defineWorker({
   // An interrupted reload could leave the node without a network.
   unstoppable: true,
   locks: ({ nodes }) => ['ha', ...nodes.map(({ node }) => `node:${node}`)],
-  text: {
-    en: {
-      steps: {
-        before: 'Check the node',
-        note: 'Prepare the change',
-        show: 'Show the difference',
-        apply: 'Apply it',
-        back: 'Wait until the node is back in the cluster',
-      },
-      done: '{iface} changed on {nodes}',
-      strings: {
-        diff: '{node}: difference in /etc/network/interfaces',
-        pending: 'Node {node} has a pending network change. To discard it: node revert-network {node}',
-        saved: 'The change of {iface} is saved on {node} and may be active. It stays after a reboot.',
-        undoNew: 'To undo it: `node network {node} {iface} remove:true`',
-        undo: 'To undo it, set the earlier values with `node network`: {was}',
-        unread: 'The network of {node} is unknown: {reason}',
-      },
-    },
-    es: {
-      steps: {
-        before: 'Revisar el nodo',
-        note: 'Preparar el cambio',
-        show: 'Mostrar la diferencia',
-        apply: 'Aplicarlo',
-        back: 'Esperar a que el nodo vuelva al clúster',
-      },
-      done: '{iface} cambiada en {nodes}',
-      strings: {
-        diff: '{node}: diferencia en /etc/network/interfaces',
-        pending: 'El nodo {node} tiene un cambio de red pendiente. Para descartarlo: node revert-network {node}',
-        saved: 'El cambio de {iface} está guardado en {node} y puede estar activo. Se mantiene tras un reinicio.',
-        undoNew: 'Para deshacerlo: `node network {node} {iface} remove:true`',
-        undo: 'Para deshacerlo, pon los valores anteriores con `node network`: {was}',
-        unread: 'No se conoce la red de {node}: {reason}',
-      },
-    },
-  },
+  text,
   async run({
     payload,
     job,

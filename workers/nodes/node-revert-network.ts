@@ -7,30 +7,13 @@
 import { z } from 'zod'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './node-revert-network.text.ts'
 
 export default defineWorker({
   payload: z.object({ node: z.string() }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
-  text: {
-    en: {
-      steps: { revert: 'Discard the changes' },
-      done: 'Pending network changes of {node} discarded',
-      errors: {
-        'network-still-pending': {
-          says: 'Proxmox accepted the request, but {node} still has pending network changes.',
-          hint: 'node network {node}',
-        },
-      },
-    },
-    es: {
-      steps: { revert: 'Descartar los cambios' },
-      done: 'Cambios de red pendientes de {node} descartados',
-      errors: {
-        'network-still-pending': 'Proxmox aceptó la solicitud, pero {node} aún tiene cambios de red pendientes.',
-      },
-    },
-  },
+  text,
   async run({ payload: { node }, proxmox, applyOnce, runStep, pollUntil, userError }) {
     const isDone = async () => (await proxmox.hostNetwork(node)).changes === undefined
     await applyOnce('revert', {

@@ -12,6 +12,7 @@ import { z } from 'zod'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './node-set.text.ts'
 
 const NodeChange = z.object({
   node: z.string(),
@@ -36,37 +37,7 @@ export default defineWorker({
     { path: '/nodes/{node}', privileges: ['Sys.Modify'] },
   ],
   locks: (payload) => [payload, ...(payload.others ?? [])].map(({ node }) => `node:${node}`),
-  text: {
-    en: {
-      steps: {
-        wake: 'Set the Wake-on-LAN address',
-        enable: 'Enable the repository',
-        disable: 'Disable the enterprise repositories',
-        check: 'Check the settings',
-      },
-      done: 'Settings of node {node} changed',
-      strings: { doneMany: 'Settings of nodes {node} changed' },
-      errors: {
-        'node-not-saved': {
-          says: 'Proxmox accepted the change of {what}, but {node} does not show it.',
-          hint: 'node check {node}',
-        },
-      },
-    },
-    es: {
-      steps: {
-        wake: 'Fijar la dirección de Wake-on-LAN',
-        enable: 'Activar el repositorio',
-        disable: 'Desactivar los repositorios enterprise',
-        check: 'Comprobar los ajustes',
-      },
-      done: 'Ajustes del nodo {node} cambiados',
-      strings: { doneMany: 'Ajustes de los nodos {node} cambiados' },
-      errors: {
-        'node-not-saved': 'Proxmox aceptó el cambio de {what}, pero {node} no lo muestra.',
-      },
-    },
-  },
+  text,
   async run({ payload, proxmox, applyOnce, runStep, powerDevices, job, translate, userError }) {
     const { node, wakeonlan, repository, others = [] } = payload
     const changes = [payload, ...others]

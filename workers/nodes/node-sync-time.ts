@@ -7,30 +7,13 @@
 import { z } from 'zod'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './node-sync-time.text.ts'
 
 export default defineWorker({
   payload: z.object({ node: z.string() }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
-  text: {
-    en: {
-      steps: { restart: 'Restart chrony', check: 'Check the service' },
-      done: 'chrony restarted on {node}. To check the clock: node check',
-      errors: {
-        'chrony-not-running': {
-          says: 'chrony is in the state "{state}" on {node} after its restart.',
-          hint: 'node log {node} service:chrony',
-        },
-      },
-    },
-    es: {
-      steps: { restart: 'Reiniciar chrony', check: 'Comprobar el servicio' },
-      done: 'chrony reiniciado en {node}. Para revisar el reloj: node check',
-      errors: {
-        'chrony-not-running': 'chrony está en el estado «{state}» en {node} tras reiniciarlo.',
-      },
-    },
-  },
+  text,
   async run({ payload: { node }, proxmox, runStep, startTaskOnce, waitForTask, userError }) {
     const send = () => proxmox.restartChrony(node)
     await waitForTask('restart', await startTaskOnce('restart', { node, types: ['srvrestart'], id: 'chrony', send }))

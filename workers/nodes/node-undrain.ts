@@ -24,6 +24,7 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
+import { text } from './node-undrain.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -38,50 +39,7 @@ export default defineWorker({
   ],
   interrupts: ({ moves = [] }) => listRestarts(moves),
   locks: ({ node, moves = [] }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${vmidOfSid(sid)}`)],
-  text: {
-    en: {
-      steps: {
-        restore: 'Enable failback',
-        look: 'Find the guest',
-        move: 'Migrate it back',
-        moved: 'Wait until it has arrived',
-        check: 'Check what has returned',
-      },
-      done: 'Node {node} is no longer drained',
-      strings: {
-        returned: 'Migrated back',
-        away: '{name} ({sid}) was not migrated back: {why}. To try again: vm migrate {guest} {node}',
-        elsewhere: 'it is not on the node',
-        left: 'Failback is still disabled for {id}',
-      },
-      errors: {
-        'comment-gone': {
-          says: 'Somebody has changed the comment of {id} since the node was drained, so its failback was not changed.',
-          hint: 'ha status',
-        },
-      },
-    },
-    es: {
-      steps: {
-        restore: 'Activar el failback',
-        look: 'Buscar el guest',
-        move: 'Migrarlo de vuelta',
-        moved: 'Esperar a que llegue',
-        check: 'Revisar qué volvió',
-      },
-      done: 'El nodo {node} ya no está vaciado',
-      strings: {
-        returned: 'De vuelta',
-        away: '{name} ({sid}) no volvió: {why}. Para reintentar: vm migrate {guest} {node}',
-        elsewhere: 'no está en el nodo',
-        left: 'El failback sigue desactivado para {id}',
-      },
-      errors: {
-        'comment-gone':
-          'Alguien cambió el comentario de {id} después de vaciar el nodo, así que no se cambió su failback.',
-      },
-    },
-  },
+  text,
   async run(context) {
     const { proxmox, job, drains, applyOnce, runStep, translate, expectChanges, userError } = context
     const { node, failbacks, moves = [] } = context.payload

@@ -17,7 +17,7 @@ import { storageTypes } from '../../src/cluster/storage/storage-params.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
 import { createErrorFactory, UserError } from '../../src/core/errors.ts'
-import { defineTexts, interpolate } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
@@ -27,50 +27,7 @@ import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { PveError } from '../../src/proxmox/errors/errors.ts'
 import { readStorageAddStage } from '../../src/proxmox/errors/faults.ts'
-
-const text = defineTexts({
-  en: {
-    steps: {
-      look: 'Check the storage server',
-      secret: 'Wait for the password',
-      add: 'Add the storage',
-      reach: 'Check every node',
-    },
-    done: 'Storage {id} added: {nodes}',
-    strings: {
-      password: 'the password of {who} for storage {id}',
-      keyring: 'the Ceph key of {who} for storage {id} (only the key)',
-      overwritten: 'The first sector of the LUN {base} is overwritten.',
-      perhapsOverwritten: 'The first sector of the LUN {base} may be overwritten.',
-      mounted: 'The share may stay mounted at /mnt/pve/{id} on {node} until that node reboots.',
-    },
-    errors: {
-      'lun-changed': {
-        says: 'The LUN {base} ({size}) has changed since this job was planned. Nothing was changed.',
-        hint: 'storage contents',
-      },
-    },
-  },
-  es: {
-    steps: {
-      look: 'Revisar el servidor de almacenamiento',
-      secret: 'Esperar la contraseña',
-      add: 'Agregar el almacenamiento',
-      reach: 'Revisar todos los nodos',
-    },
-    done: 'Almacenamiento {id} agregado: {nodes}',
-    strings: {
-      password: 'la contraseña de {who} para el almacenamiento {id}',
-      keyring: 'la clave de Ceph de {who} para el almacenamiento {id} (solo la clave)',
-      overwritten: 'El primer sector de la LUN {base} quedó sobrescrito.',
-      perhapsOverwritten: 'El primer sector de la LUN {base} puede haber quedado sobrescrito.',
-      mounted: 'El recurso puede seguir montado en /mnt/pve/{id} en {node} hasta que ese nodo se reinicie.',
-    },
-    errors: {
-      'lun-changed': 'La LUN {base} ({size}) cambió después de planificar este trabajo. No se cambió nada.',
-    },
-  },
-})
+import { text } from './storage-add.text.ts'
 
 const lunError = createErrorFactory(text.en.errors)
 

@@ -11,6 +11,7 @@ import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './storage-delete.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -26,35 +27,7 @@ export default defineWorker({
   }),
   permissions: [readPermissions.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
   locks: ({ storage, vmid }) => [`volumes:${storage}`, ...listGuestLocks({ vmid })],
-  text: {
-    en: {
-      steps: {
-        unprotect: 'Remove its protection',
-        delete: 'Delete',
-        check: 'Verify the result',
-      },
-      done: '{volid} deleted',
-      strings: { left: '{volid} still exists' },
-      errors: {
-        'volume-still-there': {
-          says: 'Proxmox reported no error, but {volid} still exists.',
-          hint: 'storage contents {storage}',
-        },
-      },
-    },
-    es: {
-      steps: {
-        unprotect: 'Quitar su protección',
-        delete: 'Borrar',
-        check: 'Verificar el resultado',
-      },
-      done: '{volid} borrado',
-      strings: { left: '{volid} todavía existe' },
-      errors: {
-        'volume-still-there': 'Proxmox no informó ningún error, pero {volid} todavía existe.',
-      },
-    },
-  },
+  text,
   async run({ payload, proxmox, runStep, applyOnce, startTaskOnce, waitForTask, userError }) {
     const { node, storage, volid, vmid } = payload
 

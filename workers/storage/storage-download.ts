@@ -22,6 +22,7 @@ import { isDiskImage } from '../../src/core/values/disk-images.ts'
 import type { HiddenUrls } from '../../src/core/values/hidden-urls.ts'
 import { defineWorker, type Leftover, type OutcomeWith, type TaskEffect } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
+import { text } from './storage-download.text.ts'
 
 const Download = z.object({
   node: z.string(),
@@ -78,54 +79,7 @@ export default defineWorker({
     { path: '/nodes/{node}', privileges: ['Sys.AccessNetwork'], since: 8 },
   ],
   locks: ({ storage, content, name }) => [`file:${storage}:${content}/${name}`],
-  text: {
-    en: {
-      steps: { look: 'Check the URL', fetch: 'Download', check: 'Verify the file' },
-      done: '{volid} downloaded ({size})',
-      strings: {
-        verified: 'Checksum verified',
-        unverified: 'The file was not verified: no checksum was given.',
-        createVm: 'Create a VM from it',
-      },
-      errors: {
-        'is-html': {
-          says: 'The URL is a web page ({mime}), not a file.',
-          hint: 'Copy the URL of the download link on that page, then: storage download URL',
-        },
-        'is-packed': {
-          says: 'The server sends a packed file (.{ending}), from which no VM boots. Nothing was downloaded.',
-          hint: 'storage download {url} name:{name}.{ending}   # unpacks it if Proxmox can',
-        },
-        'too-big': {
-          says: 'The file has {size}, but {storage} has only {free} free.',
-          hint: 'storage list   # choose one with more space: storage:NAME',
-        },
-      },
-    },
-    es: {
-      steps: { look: 'Revisar la URL', fetch: 'Descargar', check: 'Verificar el archivo' },
-      done: '{volid} descargado ({size})',
-      strings: {
-        verified: 'Suma de verificación correcta',
-        unverified: 'El archivo no se verificó: no se dio una suma de verificación.',
-        createVm: 'Crear una VM con ella',
-      },
-      errors: {
-        'is-html': {
-          says: 'La URL es una página web ({mime}), no un archivo.',
-          hint: 'Copia la URL del enlace de descarga de esa página, y luego: storage download URL',
-        },
-        'is-packed': {
-          says: 'El servidor envía un archivo comprimido (.{ending}), desde el que ninguna VM arranca. No se descargó nada.',
-          hint: 'storage download {url} name:{name}.{ending}   # lo descomprime si Proxmox puede',
-        },
-        'too-big': {
-          says: 'El archivo ocupa {size}, pero {storage} solo tiene {free} libres.',
-          hint: 'storage list   # elige uno con más espacio: storage:NOMBRE',
-        },
-      },
-    },
-  },
+  text,
   async run(context) {
     const { payload, proxmox, runStep, startTaskOnce, waitForTask, addCardFields, strings, translate, userError } =
       context

@@ -11,6 +11,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './storage-remove.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -21,27 +22,7 @@ export default defineWorker({
   }),
   permissions: [readPermissions.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
   locks: () => ['storage'],
-  text: {
-    en: {
-      steps: { remove: 'Remove it' },
-      done: 'Storage {id} removed from the cluster',
-      errors: {
-        'storage-still-there': {
-          says: 'Proxmox accepted the request, but still lists the storage {id}.',
-          hint: 'storage list',
-        },
-      },
-      strings: { left: 'Storage {id} still exists in storage.cfg' },
-    },
-    es: {
-      steps: { remove: 'Quitarlo' },
-      done: 'Almacenamiento {id} quitado del clúster',
-      errors: {
-        'storage-still-there': 'Proxmox aceptó la solicitud, pero aún muestra el almacenamiento {id}.',
-      },
-      strings: { left: 'El almacenamiento {id} todavía existe en storage.cfg' },
-    },
-  },
+  text,
   async run({ payload, proxmox, applyOnce, runStep, pollUntil, userError }) {
     const { id, type, params } = payload
     // Throws `storage-other` if the name now belongs to a different storage.

@@ -15,6 +15,7 @@ import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { text } from './storage-update.text.ts'
 
 export default defineWorker({
   payload: z.object({
@@ -35,25 +36,7 @@ export default defineWorker({
     { path: '/storage', privileges: ['Datastore.Allocate'] },
   ],
   locks: () => ['storage'],
-  text: {
-    en: {
-      steps: { update: 'Change the settings', reach: 'Check every node' },
-      done: 'Storage {storage} changed: {nodes}',
-      errors: {
-        'storage-not-saved': {
-          says: 'Proxmox accepted the change, but the storage {storage} does not have the new settings.',
-          hint: 'storage show {storage}',
-        },
-      },
-    },
-    es: {
-      steps: { update: 'Cambiar los ajustes', reach: 'Revisar todos los nodos' },
-      done: 'Almacenamiento {storage} cambiado: {nodes}',
-      errors: {
-        'storage-not-saved': 'Proxmox aceptó el cambio, pero el almacenamiento {storage} no tiene los nuevos ajustes.',
-      },
-    },
-  },
+  text,
   async run({ payload, proxmox, runStep, applyOnce, pollUntil, strings, userError }) {
     const { storage, set, digest, node } = payload
     const params = {

@@ -5,6 +5,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../../src/core/command.ts'
 import { describeHiddenEntries } from '../../../src/core/evidence/hidden-lists.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -12,45 +13,9 @@ export default defineCommand({
   risk: 'reads',
   permissions: [{ path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'List the authentication realms',
-      act: 'List realms',
-      args: {},
-      strings: {
-        title: 'Realms: {count}',
-        realm: 'Realm',
-        server: 'Server',
-        way: 'Connection',
-        users: 'Users',
-        comment: 'Comment',
-        standard: '{realm} (default)',
-        open: '{way}: passwords are not encrypted',
-        unverified: '{way}, certificate not verified',
-      },
-    },
-    es: {
-      summary: 'Listar los dominios de autenticación',
-      act: 'Ver los dominios',
-      args: {},
-      strings: {
-        title: 'Dominios de autenticación: {count}',
-        realm: 'Dominio',
-        server: 'Servidor',
-        way: 'Conexión',
-        users: 'Usuarios',
-        comment: 'Comentario',
-        standard: '{realm} (por defecto)',
-        open: '{way}: las contraseñas van sin cifrar',
-        unverified: '{way}, certificado sin verificar',
-      },
-    },
-  },
-  phrases: {
-    en: ['realms', 'ldap'],
-    es: ['dominios de autenticación'],
-  },
-  examples: [{ input: 'access realm list', answers: true }],
+  text,
+  phrases,
+  examples,
   async plan({ proxmox, translate, strings, caller, signal }) {
     const { labels } = strings
     // `hiddenFields` holds a warning if our API token can't see all users.

@@ -6,11 +6,12 @@
  * replying directly.
  */
 import { z } from 'zod'
-import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
+import { planSync } from '../../../src/cluster/access/sync-plan.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
+import { examples, text } from './test.text.ts'
 
 export default defineCommand({
   aliases: { es: ['probar'] },
@@ -24,25 +25,8 @@ export default defineCommand({
     enable: arg.boolean().default(true),
   }),
   positionals: ['realm'],
-  text: {
-    en: {
-      summary: 'Show which users a sync of a realm would add and remove; nothing is changed',
-      act: 'Test [a realm]',
-      args: syncText.en.args,
-      strings: { title: 'Test the sync of realm {realm}; nothing is changed' },
-    },
-    es: {
-      summary: 'Mostrar qué usuarios agregaría y eliminaría una sincronización; no se cambia nada',
-      act: 'Probar [un dominio]',
-      args: syncText.es.args,
-      strings: { title: 'Probar la sincronización del dominio {realm}; no se cambia nada' },
-    },
-  },
-  examples: [
-    { input: 'access realm test campus', plans: 'realm-sync' },
-    { input: 'access realm test pam', refuses: 'realm-kind' },
-    { input: 'access realm test nowhere', refuses: 'unknown-realm' },
-  ],
+  text,
+  examples,
   async plan({ translate, ...context }) {
     const { remove, enable } = context.args
     const { realm, ...plan } = await planSync(context, { dry: true })

@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import { answer, defineCommand, type PlanContext } from '../../../src/core/command.ts'
 import { readResources } from '../../../src/core/guests/find.ts'
-import { defineTexts, interpolate } from '../../../src/core/language.ts'
+import { interpolate } from '../../../src/core/language.ts'
 import { commandButton, type Field } from '../../../src/core/message.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../../src/core/table.ts'
@@ -20,37 +20,11 @@ import {
 } from '../../../src/features/restore-tests/texts.ts'
 import { describeOutcome, formatRunTime } from '../../../src/features/schedules/describe-run.ts'
 import { nextOpenRun } from '../../../src/features/schedules/schedule.ts'
+import { examples, phrases, text } from './list.text.ts'
 
 const maxRows = 50
 /** The sort order of the results, worst first. */
 const toneOrder: Cell['tone'][] = ['bad', 'warning', 'off', 'good']
-
-const text = defineTexts({
-  en: {
-    summary: 'List the schedules of restore tests, and the last result of each guest',
-    act: 'List restore tests',
-    args: {},
-    strings: {
-      title: 'Restore tests: {count} of {guestCount} guests booted in their last test',
-      noSchedule: 'None are scheduled. To start: `/pve backup test schedule all every sunday 03:00`',
-      lastRun: 'Last run: {outcome}',
-      more: 'Showing {count} guests. The file has all results.',
-      file: 'Export',
-    },
-  },
-  es: {
-    summary: 'Listar los programas de pruebas de restauración, y el último resultado de cada guest',
-    act: 'Ver pruebas de respaldos',
-    args: {},
-    strings: {
-      title: 'Pruebas de restauración: {count} de {guestCount} guests con arranque en su última prueba',
-      noSchedule: 'No hay ninguna programada. Para empezar: `/pve backup test schedule todos cada domingo 03:00`',
-      lastRun: 'Último intento: {outcome}',
-      more: 'Se muestran {count} guests. El archivo tiene todos los resultados.',
-      file: 'Exportar',
-    },
-  },
-})
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -59,11 +33,8 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
   text,
-  phrases: {
-    en: ['(|show) restore tests?', 'restore test (results|schedule)?', 'when were the backups last tested?'],
-    es: ['pruebas de restauración?', 'resultados de las pruebas de restauración?'],
-  },
-  examples: [{ input: 'backup test list', answers: true }],
+  phrases,
+  examples,
   async plan(context) {
     const { proxmox, cluster, services, caller, translate, signal } = context
     const [resources, histories, schedules] = await Promise.all([

@@ -20,6 +20,7 @@ import { readOwnTests } from '../../../src/features/restore-tests/history.ts'
 import { screenRetentionDays } from '../../../src/features/restore-tests/store.ts'
 import { datedResultCell, restoreTestTexts } from '../../../src/features/restore-tests/texts.ts'
 import { toPrivateImage } from '../../../src/features/screen/screen-card.ts'
+import { examples, phrases, text } from './screen.text.ts'
 
 export default defineCommand({
   aliases: { es: ['pantalla'] },
@@ -29,34 +30,9 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: "See the last screen of a guest's restore test, in private",
-      act: "See a test's screen",
-      args: { guest: 'Name or VMID; for a deleted guest its VMID' },
-      strings: { title: 'Last screen of the restore test of {guest}' },
-      errors: {
-        'no-test-screen': {
-          says: 'No restore test of {guest} has left a screen in the last {days} days.',
-          hint: '{nextStep}',
-        },
-      },
-    },
-    es: {
-      summary: 'Ver en privado la última pantalla de la prueba de restauración de un guest',
-      act: 'Ver pantalla de prueba',
-      args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
-      strings: { title: 'Última pantalla de la prueba de restauración de {guest}' },
-      errors: {
-        'no-test-screen': 'Ninguna prueba de restauración de {guest} dejó una pantalla en los últimos {days} días.',
-      },
-    },
-  },
-  phrases: {
-    en: ['screen of the restore test of {guest}'],
-    es: ['pantalla de la prueba de restauración de {guest}'],
-  },
-  examples: [{ input: 'backup test screen app1', refuses: 'no-test-screen' }],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, cluster, strings, services, caller, translate, userError, signal } = context
     const { store } = services.restoreTests

@@ -6,6 +6,7 @@ import { z } from 'zod'
 import { defineCommand, planAction } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import { describeFilter } from '../../../src/features/restore-tests/texts.ts'
+import { examples, phrases, text } from './unschedule.text.ts'
 
 export default defineCommand({
   aliases: { es: ['desprogramar'] },
@@ -14,41 +15,9 @@ export default defineCommand({
   absentErrors: ['no-test-schedule'],
   args: z.object({ schedule: arg.text().optional() }),
   positionals: ['schedule'],
-  text: {
-    en: {
-      summary: 'End a schedule of restore tests',
-      act: 'End a test schedule',
-      args: { schedule: 'Id of the schedule. Default: the only one' },
-      strings: {
-        title: 'End the restore tests of {guests} ({when})',
-        done: 'Restore tests of {guests} ended ({when})',
-        stays: 'The results stay. A run that has begun continues until you cancel it on its card.',
-      },
-      errors: {
-        'no-test-schedule': { says: 'No restore tests are scheduled in {cluster}.', hint: 'backup test list' },
-        'which-test-schedule': { says: 'Name one of these schedules: {ids}.', hint: 'backup test list' },
-      },
-    },
-    es: {
-      summary: 'Terminar un programa de pruebas de restauración',
-      act: 'Desprogramar pruebas',
-      args: { schedule: 'Id del programa. Por defecto: el único' },
-      strings: {
-        title: 'Terminar las pruebas de restauración de {guests} ({when})',
-        done: 'Pruebas de restauración de {guests} terminadas ({when})',
-        stays: 'Los resultados se conservan. Una ejecución que ya empezó continúa hasta que la canceles en su tarjeta.',
-      },
-      errors: {
-        'no-test-schedule': 'En {cluster} no hay pruebas de restauración programadas.',
-        'which-test-schedule': 'Indica uno de estos programas: {ids}.',
-      },
-    },
-  },
-  phrases: {
-    en: ['(stop|end|unschedule) the restore tests'],
-    es: ['terminar las pruebas de restauración'],
-  },
-  examples: [{ input: 'backup test unschedule', refuses: 'no-test-schedule' }],
+  text,
+  phrases,
+  examples,
   async plan({ args, cluster, translate, services: { restoreTests }, caller, userError }) {
     const schedules = await restoreTests.schedules(cluster)
     if (schedules.length === 0) throw userError('no-test-schedule', { cluster })

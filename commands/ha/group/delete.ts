@@ -11,6 +11,7 @@ import { defineCommand } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
+import { examples, phrases, text } from './delete.text.ts'
 
 export default defineCommand({
   aliases: { en: ['remove'], es: ['eliminar'] },
@@ -22,27 +23,9 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ name: arg.text({ names: 'group' }) }),
   positionals: ['name'],
-  text: {
-    en: {
-      summary: 'Delete an HA group; its guests stay in HA',
-      act: 'Delete an HA group',
-      args: { name: 'Name of the group' },
-    },
-    es: {
-      summary: 'Eliminar un grupo de HA; sus guests siguen en HA',
-      act: 'Eliminar un grupo de HA',
-      args: { name: 'Nombre del grupo' },
-    },
-  },
-  phrases: {
-    en: ['(delete|exclude|kill) {group}', 'delete an ha group'],
-    es: ['eliminar el grupo {group}'],
-    fillers: { en: 'empty, unused, old', es: 'vacío' },
-  },
-  examples: [
-    { input: 'ha group delete ha-rule', plans: 'ha-config' },
-    { input: 'ha group delete nothing', refuses: 'ha-no-group' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const facts = await readGroupFacts(context)
     return planDeletingGroup(haConfig, facts, requireGroup(facts.groups, context.args.name))

@@ -15,6 +15,7 @@ import { formButton } from '../../../src/core/message.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { isRoleAtLeast } from '../../../src/core/roles.ts'
 import { tableOf } from '../../../src/core/table.ts'
+import { examples, text } from './list.text.ts'
 
 /**
  * How many groups get a "Change" button, given that Slack and Discord only show ten buttons. Each group needs its own,
@@ -28,37 +29,8 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'List the HA groups with their nodes and guests',
-      act: 'List HA groups',
-      args: {},
-      strings: {
-        title: 'HA groups of {cluster}: {count}',
-        none: 'To create one: ha group create NAME nodes:{nodes}',
-        change: 'Change {name}',
-        addTo: 'Add a guest to {name}',
-        add: 'Add a guest to HA',
-        create: 'New group',
-        inactive: 'Proxmox does not apply {group}: its rule is disabled or has a conflict. See: ha rules',
-      },
-    },
-    es: {
-      summary: 'Listar los grupos de HA con sus nodos y guests',
-      act: 'Ver los grupos de HA',
-      args: {},
-      strings: {
-        title: 'Grupos de HA de {cluster}: {count}',
-        none: 'Para crear uno: ha group create NAME nodes:{nodes}',
-        change: 'Cambiar {name}',
-        addTo: 'Agregar un guest a {name}',
-        add: 'Agregar un guest a HA',
-        create: 'Nuevo grupo',
-        inactive: 'Proxmox no aplica {group}: su regla está desactivada o tiene un conflicto. Mira: ha rules',
-      },
-    },
-  },
-  examples: [{ input: 'ha group list', answers: true }],
+  text,
+  examples,
   async plan(context) {
     const { translate, cluster, caller } = context
     const facts = await readGroupFacts(context)

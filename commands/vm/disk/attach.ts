@@ -18,6 +18,7 @@ import { readFailoverRisk } from '../../../src/cluster/ha/failover/config-risk.t
 import { defineCommand } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
+import { examples, text } from './attach.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
@@ -30,46 +31,8 @@ export default defineCommand({
     path: arg.text({ longest: 255 }).optional(),
   }),
   positionals: ['guest', 'disk'],
-  text: {
-    en: {
-      summary: 'Attach an unused disk',
-      act: 'Attach a disk',
-      args: {
-        guest: 'Name or VMID',
-        disk: 'Such as unused0',
-        bus: 'Default: that of its boot disk',
-        path: 'Mount point in a container',
-      },
-      strings: {
-        title: 'Attach disk {disk} to {guest}',
-        running: 'Attaching disk {disk} to {guest}',
-        click: 'Under "Hardware" or "Resources" select the unused disk, then "Edit" and "Add"',
-        boot: 'Boot order',
-        options: 'Options that the disk had before, such as discard, are not restored.',
-      },
-    },
-    es: {
-      summary: 'Conectar un disco sin usar',
-      act: 'Conectar un disco',
-      args: {
-        guest: 'Nombre o VMID',
-        disk: 'Como unused0',
-        bus: 'Por defecto: el de su disco de arranque',
-        path: 'Punto de montaje en un contenedor',
-      },
-      strings: {
-        title: 'Conectar el disco {disk} a {guest}',
-        running: 'Conectando el disco {disk} a {guest}',
-        click: 'En «Hardware» o «Resources» selecciona el disco sin usar, luego «Edit» y «Add»',
-        boot: 'Orden de arranque',
-        options: 'No se restauran las opciones que el disco tenía antes, como discard.',
-      },
-    },
-  },
-  examples: [
-    { input: 'vm disk attach db1 unused0', plans: 'guest-config' },
-    { input: 'vm disk attach web1', refuses: 'no-unused-disk' },
-  ],
+  text,
+  examples,
   async plan(context) {
     const { args, translate } = context
     const facts = await readUnlockedGuest(context, args.guest)

@@ -18,6 +18,7 @@ import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import diskDelete from '../../../workers/guests/disk-delete.ts'
+import { examples, phrases, text } from './delete.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
@@ -25,52 +26,9 @@ export default defineCommand({
   risk: 'destroys',
   args: z.object({ guest: arg.guest(), disk: arg.device() }),
   positionals: ['guest', 'disk'],
-  text: {
-    en: {
-      summary: 'Delete an unused disk',
-      act: 'Delete a disk',
-      args: { guest: 'Name or VMID', disk: 'Such as unused0' },
-      strings: {
-        title: 'Delete disk {disk} of {guest}',
-        running: 'Deleting disk {disk} of {guest}',
-        click: 'Under "Hardware" or "Resources" select the unused disk, then "Remove"',
-        forGood: 'This cannot be undone. Backups that were made while the disk was unused do not have it.',
-      },
-      errors: {
-        'disk-attached': {
-          says: '{disk} is attached. Only an unused disk can be deleted.',
-          hint: 'vm disk detach {vmid} {disk}',
-          button: 'Detach',
-        },
-      },
-    },
-    es: {
-      summary: 'Eliminar un disco sin usar',
-      act: 'Eliminar un disco',
-      args: { guest: 'Nombre o VMID', disk: 'Como unused0' },
-      strings: {
-        title: 'Eliminar el disco {disk} de {guest}',
-        running: 'Eliminando el disco {disk} de {guest}',
-        click: 'En «Hardware» o «Resources» selecciona el disco sin usar, luego «Remove»',
-        forGood: 'No se puede deshacer. Los respaldos hechos mientras el disco estaba sin usar no lo incluyen.',
-      },
-      errors: {
-        'disk-attached': {
-          says: '{disk} está conectado. Solo se puede eliminar un disco sin usar.',
-          hint: 'vm disk detach {vmid} {disk}',
-          button: 'Desconectar',
-        },
-      },
-    },
-  },
-  phrases: {
-    en: ['delete the (disk|unused disk) of {guest}'],
-    es: ['borrar el disco de {guest}'],
-  },
-  examples: [
-    { input: 'vm disk delete db1 unused0', plans: 'disk-delete' },
-    { input: 'vm disk delete db1 scsi0', refuses: 'disk-attached' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, translate, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)

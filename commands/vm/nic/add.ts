@@ -8,10 +8,10 @@ import { freeSlot, planConfigChanges } from '../../../src/cluster/guests/config-
 import { limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
 import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { defaultBridge, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
-import { guestsEn, guestsEs } from '../../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
+import { examples, phrases, text } from './add.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
@@ -20,36 +20,9 @@ export default defineCommand({
   workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), ...nicArgs }),
   positionals: ['guest', 'bridge'],
-  text: {
-    en: {
-      summary: 'Add a network card',
-      act: 'Add a network card',
-      args: { guest: 'Name or VMID', ...guestsEn.nicArgs },
-      strings: {
-        title: 'Add a network card to {guest}',
-        running: 'Adding a network card to {guest}',
-        click: 'Under "Hardware" or "Network": "Add", "Network Device": {newValues}',
-      },
-    },
-    es: {
-      summary: 'Agregar una tarjeta de red',
-      act: 'Agregar tarjeta de red',
-      args: { guest: 'Nombre o VMID', ...guestsEs.nicArgs },
-      strings: {
-        title: 'Agregar una tarjeta de red a {guest}',
-        running: 'Agregando una tarjeta de red a {guest}',
-        click: 'En «Hardware» o «Network»: «Add», «Network Device»: {newValues}',
-      },
-    },
-  },
-  phrases: {
-    en: ['(add|another|new|attach) (nic|network) to {guest}'],
-    es: ['agregar una tarjeta de red a {guest}'],
-  },
-  examples: [
-    { input: 'vm nic add web1 vmbr0 vlan:20', plans: 'guest-config' },
-    { input: 'vm nic add web1 vmbr9', refuses: 'unknown-bridge' },
-  ],
+  text,
+  phrases,
+  examples,
   async plan(context) {
     const { args, proxmox, strings } = context
     const facts = await readUnlockedGuest(context, args.guest)

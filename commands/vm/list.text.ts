@@ -1,0 +1,105 @@
+/** The texts, phrases and examples of `vm list`. */
+
+import type { Example, Phrases } from '../../src/core/command.ts'
+import { defineTexts } from '../../src/core/language.ts'
+
+export const text = defineTexts({
+  en: {
+    summary: 'List VMs or containers with their node and state',
+    act: 'List VMs',
+    args: {
+      node: 'Only those on this node',
+      tag: 'Only those with this tag',
+      pool: 'Only those in this pool',
+      running: 'true: only running ones; false: only stopped ones',
+      ha: 'true: only those protected by HA; false: only those that are not',
+      template: 'true: only templates; false: no templates',
+    },
+    strings: {
+      vms: '{count} VMs{ha} in {cluster}',
+      containers: '{count} containers{ha} in {cluster}',
+      withHa: ' with HA',
+      withoutHa: ' without HA',
+      onlyTemplates: '{count} templates in {cluster}',
+      running: '{count} running',
+      stoppedVms: '{count} stopped',
+      stoppedContainers: '{count} stopped',
+      paused: '{count} paused',
+      frozen: '{count} frozen (I/O error)',
+      broken: '{count} not working',
+      busy: '{count} busy',
+      inBackup: '{count} being backed up',
+      starting: '{count} starting',
+      unknown: '{count} unknown',
+      templates: '{count} templates',
+      fromTemplate: 'New VM from {name}',
+      newVm: 'New VM',
+      protectOne: 'Add one to HA',
+      noVms: 'There are none. To create one: `vm create NAME`',
+      noContainers: 'There are none. To create one: `ct create NAME`',
+      more: 'Showing the first {count}. To see fewer, add node:, tag: or pool:.',
+      noMatch: 'None match. To list all: `{path}`',
+    },
+  },
+  es: {
+    summary: 'Listar las VM o los contenedores con su nodo y su estado',
+    act: 'Ver las VM',
+    args: {
+      node: 'Solo lo que está en este nodo',
+      tag: 'Solo lo que tiene esta etiqueta',
+      pool: 'Solo lo que está en este pool',
+      running: 'true: solo lo que está en ejecución; false: solo lo detenido',
+      ha: 'true: solo lo que HA protege; false: solo lo que no protege',
+      template: 'true: solo plantillas; false: sin plantillas',
+    },
+    strings: {
+      vms: '{count} VM{ha} en {cluster}',
+      containers: '{count} contenedores{ha} en {cluster}',
+      withHa: ' con HA',
+      withoutHa: ' sin HA',
+      onlyTemplates: '{count} plantillas en {cluster}',
+      inBackup: '{count} con respaldo en curso',
+      running: '{count} en ejecución',
+      stoppedVms: '{count} detenidas',
+      stoppedContainers: '{count} detenidos',
+      paused: '{count} en pausa',
+      frozen: '{count} con error de E/S',
+      broken: '{count} sin funcionar',
+      busy: '{count} en transición',
+      starting: '{count} iniciando',
+      unknown: '{count} en estado desconocido',
+      templates: '{count} plantillas',
+      fromTemplate: 'Nueva VM desde {name}',
+      newVm: 'Nueva VM',
+      protectOne: 'Agregar a HA',
+      noVms: 'No hay ninguna. Para crear una: `vm create NAME`',
+      noContainers: 'No hay ninguno. Para crear uno: `ct create NAME`',
+      more: 'Se muestran las primeras {count} filas. Para ver menos, agrega node:, tag: o pool:.',
+      noMatch: 'Nada coincide. Para ver todo: `{path}`',
+    },
+  },
+})
+
+export const phrases: Phrases = {
+  en: [
+    '(vms|list|list everything|docker ps|kubectl get pods|get all)',
+    ['(templates|vm templates)', 'template:true'],
+    ['(|vms) unprotected (|by ha)', 'ha:false'],
+    ['vms not (covered by ha|protected|with ha)', 'ha:false'],
+    '(vms|list the vms|what is running) on {node}',
+    ['(running vms|what is running)', 'running:true'],
+    ['(stopped vms|vms that are off|what is stopped)', 'running:false'],
+    'vm ips',
+    'my vm disappeared',
+  ],
+  es: ['máquinas', ['máquinas apagadas', 'running:false'], 'qué corre en {node}'],
+}
+
+export const examples: Example[] = [
+  { input: 'vm list', answers: true },
+  { input: 'vm list node:pve1 running:true', answers: true },
+  { input: 'vm list ha:false', answers: true },
+  { input: 'vm list template:true', answers: true },
+  { input: 'ct list', answers: true },
+  { input: 'vm list node:pve9', refuses: 'unknown-node' },
+]
