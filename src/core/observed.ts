@@ -12,6 +12,7 @@ import { Cancelled, LostJob, Unavailable, UserError } from './errors.ts'
 import { defineTexts, interpolate, type Language } from './language.ts'
 import type { Log } from './log.ts'
 import { redact } from './redact.ts'
+import type { Outcome } from './worker.ts'
 
 /** Why a value is unknown. `reasonTexts` has the message for each kind. */
 export interface Reason {
@@ -43,15 +44,30 @@ export const lateAnswer: Unobserved = { isKnown: false, reason: { kind: 'no-answ
 export const isTimeout = (error: unknown): boolean =>
   error instanceof Unavailable ? error.code === 'proxmox-slow' : error instanceof Error && error.name === 'TimeoutError'
 
-/** Errors that `observe` rethrows. They end a job or a plan, or indicate a bug, and say nothing about the cluster. */
-const rethrownErrors = [Cancelled, LostJob, UserError, TypeError, ReferenceError, RangeError]
+/** Thrown when a job can't read its result back. See `step.verify`. */
+export class UnreadResult extends Error {
+  override readonly name = 'UnreadResult'
+  readonly reason: Reason
+  /** What the job's card should show besides the reason. */
+  soFar: Outcome | undefined
+
+  constructor({ reason }: Unobserved, options?: ErrorOptions) {
+    super(`the result could not be read: ${reason.kind}`, options)
+    this.reason = reason
+  }
+}
+
+/** Errors that end a job or a plan, or indicate a bug, and say nothing about the cluster. */
+const rethrownErrors = [Cancelled, LostJob, UnreadResult, UserError, TypeError, ReferenceError, RangeError]
+
+export const isFailedRequest = (error: unknown): boolean => !rethrownErrors.some((type) => error instanceof type)
 
 /** Awaits a request and wraps its result. A failure becomes an unknown result, unless it is one of `rethrownErrors`. */
 export async function observe<T>(request: Promise<T>): Promise<Observed<T>> {
   try {
     return known(await request)
   } catch (error) {
-    if (rethrownErrors.some((type) => error instanceof type)) throw error
+    if (!isFailedRequest(error)) throw error
     return unobservedAfter(error)
   }
 }

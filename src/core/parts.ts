@@ -17,7 +17,7 @@ export async function listLeftoversOfParts(
   { job, results, ...rest }: Omit<LeftoversContext, 'payload'>,
 ) {
   const leftoversByPart = parts.map(async ({ worker, payload }, i) => {
-    const partResults = results.child(i + 1).asOwnJob()
+    const partResults = results.part(i + 1).asOwnJob()
     if (partResults.isEmpty) return []
     const translate = createTranslate(worker.text[job.language].strings)
     const id = partJobId(job.id, i + 1)

@@ -68,9 +68,9 @@ function asker() {
     payload: z.object({}),
     locks: () => [],
     text: { en: { steps, done: 'Joined' }, es: { steps, done: 'Unido' } },
-    run: async ({ secret, runStep }) => {
+    run: async ({ secret, step }) => {
       const password = await secret('ask', { purpose: 'root-password', label: 'the root password of pve3' })
-      await runStep('use', async () => got.push(password.reveal()))
+      await step.run('use', async () => got.push(password.reveal()))
       return { verified: known(got.length) }
     },
   })

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { jobMarker } from '../../src/cluster/guests/create/own-guest.ts'
 import { UserError } from '../../src/core/errors.ts'
-import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
+import type { TaskRequest } from '../../src/core/step-runner.ts'
+import type { RunContext } from '../../src/core/worker.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
@@ -27,7 +28,7 @@ class Stopped extends Error {}
  */
 async function upToEffect(job: string, at: number, claimedByOthers: string[] = []) {
   let chosen: number | undefined
-  let look: TaskEffect | undefined
+  let look: TaskRequest | undefined
   const context = {
     payload: vmClone.payload.parse({ source: 9000, name: job, node: 'pve1', full: true }),
     job: { id: job, cluster: 'main', ordered: { node: 'pve1', at }, mayHaveActed: true },
@@ -37,7 +38,7 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
       if (typeof step !== 'string' && step.name === 'choose') chosen = (result as { vmid: number }).vmid
       return result
     },
-    async startTaskOnce(_: string, found: TaskEffect) {
+    async startTaskOnce(_: string, found: TaskRequest) {
       look = found
       throw new Stopped()
     },

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
-import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
+import type { TaskRequest } from '../../src/core/step-runner.ts'
+import type { RunContext } from '../../src/core/worker.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
 import { CommandHarness, strings } from './fixtures/harness.ts'
 
@@ -29,7 +30,7 @@ async function start(patience: RunContext<unknown, never>['pollUntil']) {
     job: { id: 'j-1', cluster: 'main' },
     proxmox: harness.proxmox,
     runStep: (_: string, work: () => Promise<unknown>) => work(),
-    startTaskOnce: (_: string, { send }: TaskEffect) => send(),
+    startTaskOnce: (_: string, { send }: TaskRequest) => send(),
     async waitForTask(_: string, upid: string) {
       await harness.ended(upid)
       return { upid, exit: 'OK', log: [], starttime: 0 }

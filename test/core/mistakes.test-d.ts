@@ -126,12 +126,12 @@ const findNode = defineStep('find').returning<string>()
 
 defineWorker({
   ...worker,
-  async run({ runStep }) {
+  async run({ step }) {
     // @ts-expect-error The step stores another type than it declares.
-    await runStep(findNode, async () => 100)
+    await step.run(findNode, async () => 100)
     // @ts-expect-error The worker has no such step.
-    await runStep(defineStep('fnid').returning<string>(), async () => 'pve1')
-    return { verified: known(true), values: { node: await runStep(findNode, async () => 'pve1') } }
+    await step.run(defineStep('fnid').returning<string>(), async () => 'pve1')
+    return { verified: known(true), values: { node: await step.run(findNode, async () => 'pve1') } }
   },
   async leftovers({ results }) {
     // @ts-expect-error The stored step is read as another type.

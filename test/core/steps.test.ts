@@ -15,7 +15,7 @@ const results = new StoredSteps({
 })
 
 test('a step is read under the id that running jobs have stored', () => {
-  expect([1, 2, 3].map((iteration) => results.get(choose.forIteration(iteration)))).toEqual([100, 101, undefined])
+  expect([1, 2, 3].map((iteration) => results.get(choose.withKey(iteration)))).toEqual([100, 101, undefined])
 })
 
 test('a step that returned nothing has still finished', () => {
@@ -23,17 +23,17 @@ test('a step that returned nothing has still finished', () => {
 })
 
 test('iterations are listed by number, without those of other steps or of child jobs', () => {
-  expect(results.listIterations('choose')).toEqual([1, 2, 10])
+  expect(results.listNumbers('choose')).toEqual([1, 2, 10])
 })
 
 test('a child job has only its own steps', () => {
-  expect([2, 12].map((n) => results.child(n).get(choose))).toEqual([200, 1200])
-  expect(results.child(1).isEmpty).toBe(true)
+  expect([2, 12].map((n) => results.part(n).get(choose))).toEqual([200, 1200])
+  expect(results.part(1).isEmpty).toBe(true)
 })
 
 test('child jobs are found at any depth, each with the prefix of its ids', () => {
   const listPrefixes = (steps: StoredSteps) => steps.listJobs().map(({ prefix }) => prefix)
 
   expect(listPrefixes(results)).toEqual(['', '2/', '2/1/', '12/'])
-  expect(listPrefixes(results.child(2).asOwnJob())).toEqual(['', '1/'])
+  expect(listPrefixes(results.part(2).asOwnJob())).toEqual(['', '1/'])
 })

@@ -38,11 +38,12 @@ export default defineWorker({
   // All jobs that take this lock run one at a time.
   locks: () => ['access'],
   text,
-  async run({ payload, job, access, runStep, applyOnce, translate }) {
+  steps: ['look', 'change', 'check'],
+  async run({ payload, job, access, step, translate }) {
     const { type, who, path, roles, propagate, remove } = payload
     const client = accessClient(access, job.cluster)
 
-    await runStep('look', async () => {
+    await step.run('look', async () => {
       const ownTokens = access.own(job.cluster)
       const concernsQuorum = affectsQuorumItself(payload, ownTokens, await client.accessGroups())
       // Repeat the command's check, because the command only knew the tokens that workers had reported, while we know
@@ -53,14 +54,14 @@ export default defineWorker({
 
     // The API parameter is named after the type: `users`, `groups` or `tokens`.
     const entry = { path, [`${type}s`]: who, roles: roles.join(',') }
-    await applyOnce('change', {
+    await step.change('change', {
       call: 'PUT /access/acl',
       id: `${path} ${who}`,
       isDone: async () => isApplied(await client.accessList(), payload),
       send: () => client.updateAccess(remove ? { ...entry, delete: true } : { ...entry, propagate }),
     })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const [acl, groups, allRoles] = await Promise.all([
         client.accessList(),
         client.accessGroups(),

@@ -30,7 +30,8 @@ export default defineWorker({
   needsPerson: ({ params }) => params.bind_dn !== undefined,
   locks: () => ['access'],
   text,
-  async run({ payload, job, access, runStep, secret, applyOnce, translate, userError }) {
+  steps: ['secret', 'add', 'check'],
+  async run({ payload, job, access, step, secret, translate, userError }) {
     const { realm, type, params, node, tries: testsConnection } = payload
     const client = accessClient(access, job.cluster)
     const server = String(params.server1 ?? '')
@@ -71,9 +72,9 @@ export default defineWorker({
     }
 
     // Sends the request only if `isAdded` is false, so a job that resumes after a crash doesn't add the realm twice.
-    await applyOnce('add', { call: 'POST /access/domains', id: realm, isDone: isAdded, send: addRealm })
+    await step.change('add', { call: 'POST /access/domains', id: realm, isDone: isAdded, send: addRealm })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const isListed = await isAdded()
       if (!isListed) throw new UserError('not-there-after', { what: realm })
       if (testsConnection) return { verified: known({ isListed }), values: { realm } }

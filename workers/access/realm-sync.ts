@@ -62,7 +62,8 @@ export default defineWorker({
   ],
   locks: () => ['access'],
   text,
-  async run({ payload, job, proxmox, access, runStep, startTaskOnce, waitForTask, strings, translate, userError }) {
+  steps: ['test', 'judge', 'sync', 'check'],
+  async run({ payload, job, proxmox, access, step, strings, translate, userError }) {
     const { realm, node, remove, enable, seen } = payload
     const client = accessClient(access, job.cluster)
     // The options to repeat in the commands that we suggest, such as ` remove:true`.
@@ -71,7 +72,7 @@ export default defineWorker({
 
     const dryRunUpid = await runTask('test')
     // Parse the dry run's log, and refuse to go on if the changes are unsafe or aren't the ones that the user reviewed.
-    const changes = await runStep('judge', async (): Promise<DryRunResult> => {
+    const changes = await step.run('judge', async (): Promise<DryRunResult> => {
       const { lines } = await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })
       const groups = await client.accessGroups()
       const dryRunChanges = parseRealmChanges(lines)
@@ -101,7 +102,7 @@ export default defineWorker({
 
     // Run the real sync, then check that it added and removed the accounts that the dry run listed.
     await runTask('sync')
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const [users, groups] = await Promise.all([client.users(), client.accessGroups()])
       // Use the same format as the dry run's lists, such as `user maria@school` or `group teachers-school`.
       const existingAccounts = [...users.map(({ id }) => `user ${id}`), ...groups.map(({ group }) => `group ${group}`)]
@@ -125,14 +126,14 @@ export default defineWorker({
     /** Starts the Proxmox task for the dry run or the real sync, waits for it, and returns its task ID (UPID). */
     async function runTask(name: 'test' | 'sync'): Promise<string> {
       const dry = name === 'test'
-      const upid = await startTaskOnce(name, {
+      const upid = await step.startTask(name, {
         node,
         types: [dry ? 'auth-realm-sync-test' : 'auth-realm-sync'],
         by: client,
         isOurs: async ({ id }) => id === realm,
         send: () => client.syncRealm(realm, syncParams({ remove, enable, dry }, version), { prefer: node }),
       })
-      await waitForTask(name, upid).catch(async (error: unknown) => {
+      await step.waitForTask(name, upid).catch(async (error: unknown) => {
         throw await explainFailure(error, client, realm)
       })
       return upid

@@ -30,16 +30,17 @@ import { text } from './backup-overwrite.text.ts'
 export default defineWorker({
   payload: RestorePayload.extend({ vmid: z.int().min(100) }),
   permissions: restorePermissions,
-  unstoppable: true,
+  onCancel: 'finish-task',
   needsRoot,
   interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: listGuestLocks,
   text,
+  steps: ['read', 'restore', 'expiry', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, applyOnce, strings } = context
+    const { payload, proxmox, step, strings } = context
     const { node, kind, vmid } = payload
     const guest = { node, kind, vmid }
-    const before = await runStep('read', async () => {
+    const before = await step.run('read', async () => {
       const { description, digest } = await proxmox.guestConfig(guest)
       return { expiresAt: parseExpiry(description), digest }
     })
@@ -62,9 +63,9 @@ export default defineWorker({
     // Write the expiry date back, because users may have changed or removed it since the backup was made. With
     // `tidiesUp`, this happens even if the job has been cancelled.
     const keepExpiry = expiryChange(proxmox, guest, before.expiresAt)
-    await applyOnce('expiry', { ...keepExpiry, tidiesUp: true })
+    await step.change('expiry', { ...keepExpiry, tidiesUp: true })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       if (!(await keepExpiry.isDone())) throw new UserError('not-there-after', { what: strings.guests.expires })
 
       const { name, status } = await proxmox.guestState(guest)

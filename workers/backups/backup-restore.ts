@@ -32,6 +32,7 @@ export default defineWorker({
   locks: listNamingLocks,
   hasActed: hasCreatedGuest,
   text,
+  steps: ['choose', 'create'],
   async run(context) {
     const { payload, translate, strings } = context
     const guest = await restoreCopy(context)

@@ -28,7 +28,7 @@ import { text } from './backup-run.text.ts'
 
 /**
  * `locateGuest` stores the guest's location as iteration 1 of the `find` step. The guest's state needs its own
- * iteration, or `runStep` would return that stored location.
+ * iteration, or `step.run` would return that stored location.
  */
 const stateIteration = 2
 
@@ -38,15 +38,16 @@ export default defineWorker({
   interrupts: ({ vmid, mode }) => (mode === 'snapshot' ? [] : [{ vmid, effect: 'restarts' }]),
   locks: listGuestLocks,
   text,
+  steps: ['find', 'backup', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, strings } = context
+    const { payload, proxmox, step, strings } = context
     const { storage, mode, vmid } = payload
     const guest = await locateGuest(context)
 
     // The `stop` and `suspend` modes interrupt a running guest, so we check afterwards that it is running again.
     const interruptsGuest =
       mode !== 'snapshot' &&
-      (await runStep('find', async () => isWorking(await proxmox.guestState(guest)), stateIteration))
+      (await step.run('find', async () => isWorking(await proxmox.guestState(guest)), stateIteration))
 
     // Pass `remove: false`, or Proxmox would delete older backups according to the storage's retention settings.
     const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
@@ -56,7 +57,7 @@ export default defineWorker({
       send: () => proxmox.backUp(guest, params),
     })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const volumes = await proxmox.storageContents(guest.node, storage, 'backup')
       const backup = volumes.findLast((volume) => volume.vmid === vmid && (volume.ctime ?? 0) >= starttime)
       if (!backup) throw new UserError('not-there-after', { what: `${strings.guests.backup} (${storage})` })

@@ -26,25 +26,26 @@ export default defineWorker({
   ],
   locks: () => ['backup-jobs'],
   text,
-  async run({ payload, proxmox, job, runStep, applyOnce, strings }) {
+  steps: ['name', 'create', 'check'],
+  async run({ payload, proxmox, job, step, strings }) {
     const comment = jobMarker(job.id)
     const findCreated = async () => (await proxmox.backupJobs()).find((backupJob) => backupJob.comment === comment)
 
-    const id = await runStep('name', async () => {
+    const id = await step.run('name', async () => {
       const usedNumbers = (await proxmox.backupJobs()).map((backupJob) =>
         Number(/^quorum-(\d+)$/.exec(backupJob.id)?.[1] ?? 0),
       )
       return `quorum-${Math.max(0, ...usedNumbers) + 1}`
     })
 
-    await applyOnce('create', {
+    await step.change('create', {
       call: 'POST /cluster/backup',
       id,
       isDone: async () => (await findCreated()) !== undefined,
       send: () => proxmox.createBackupJob({ ...payload, id, comment, 'notes-template': '{{guestname}}' }),
     })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const created = await findCreated()
       if (!created) throw new UserError('not-there-after', { what: id })
 

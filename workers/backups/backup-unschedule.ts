@@ -14,15 +14,16 @@ export default defineWorker({
   permissions: [{ path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] }],
   locks: () => ['backup-jobs'],
   text,
-  async run({ payload: { id }, proxmox, runStep, applyOnce, userError }) {
+  steps: ['remove', 'check'],
+  async run({ payload: { id }, proxmox, step, userError }) {
     const isDone = async () => (await proxmox.backupJobs()).every((job) => job.id !== id)
-    await applyOnce('remove', {
+    await step.change('remove', {
       call: 'DELETE /cluster/backup/{id}',
       id,
       isDone,
       send: () => proxmox.deleteBackupJob(id),
     })
-    const isRemoved = await runStep('check', isDone)
+    const isRemoved = await step.run('check', isDone)
     if (!isRemoved) throw userError('still-scheduled', { id })
     return { verified: known({ isRemoved }), values: { id } }
   },

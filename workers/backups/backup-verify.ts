@@ -25,7 +25,8 @@ import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { defineWorker, type RunContext, type TaskEnd, wholeJobId } from '../../src/core/worker.ts'
+import type { TaskEnd } from '../../src/core/step-runner.ts'
+import { defineWorker, type RunContext, wholeJobId } from '../../src/core/worker.ts'
 import { cleanUpCopy, deleteCopy, deletePermissions, noteCopy } from '../../src/features/restore-tests/copy.ts'
 import { isFailure } from '../../src/features/restore-tests/history.ts'
 import { TestPayload } from '../../src/features/restore-tests/plan-test.ts'
@@ -62,15 +63,16 @@ export default defineWorker({
   interruptible: true,
   locks: () => [restoreTestLock],
   text,
+  steps: ['prepare', 'choose', 'create', 'measure', 'isolate', 'start', 'boot', 'save', 'stop', 'delete'],
   async run(context) {
-    const { payload, proxmox, job, runStep, translate } = context
+    const { payload, proxmox, job, step, translate } = context
 
     // Check for room, save the test as unfinished, then restore the backup and record how long that took.
-    const initialTest = await runStep('prepare', () => beginTest(context))
+    const initialTest = await step.run('prepare', () => beginTest(context))
     const { copy, task } = await restore(context, initialTest)
     const guest = { node: copy.node, kind: copy.kind, vmid: copy.vmid }
 
-    const restoredTest = await runStep('measure', async () => {
+    const restoredTest = await step.run('measure', async () => {
       const endSeconds = task.endtime ?? (await proxmox.nodeTime(guest.node))
       return updateTest(context, initialTest, {
         level: 'restored',
@@ -80,7 +82,7 @@ export default defineWorker({
 
     // Try to boot the copy, and record how far it got. `reason: undefined` clears `unfinished` if the copy booted.
     const { result, warnings, reached } = await boot(context, guest, restoredTest)
-    const test = await runStep('save', async () => {
+    const test = await step.run('save', async () => {
       if (!restoredTest || !reached) return undefined
 
       const wasStarted = reached.reason !== 'shared-devices'
@@ -153,14 +155,14 @@ async function hasRestartedSince(proxmox: Proxmox, node: string, atSeconds: numb
 }
 
 /**
- * Returns a version of `waitForTask` that also saves a task's failure in the test record, with `reason`. A rejected
+ * Returns a version of `step.waitForTask` that also saves a task's failure in the test record, with `reason`. A rejected
  * request or a task that has vanished isn't recorded, because it says nothing about the backup.
  */
 const createFailureRecordingWait =
   (context: Context, test: RestoreTest | undefined, reason: RestoreTest['reason']): Context['waitForTask'] =>
   async (step, upid) => {
     try {
-      return await context.waitForTask(step, upid)
+      return await context.step.waitForTask(step, upid)
     } catch (error) {
       const hasTaskFailed = error instanceof UserError && !['task-vanished', 'vmid-taken'].includes(error.code)
       if (hasTaskFailed) await updateTest(context, test, { reason, error: error.code })
@@ -170,7 +172,7 @@ const createFailureRecordingWait =
 
 /** Restores the backup as a new guest, and returns that copy along with the finished restore task. */
 async function restore(context: Context, test: RestoreTest | undefined): Promise<{ copy: TestCopy; task: TaskEnd }> {
-  // `restoreCopy` doesn't return its task, so we capture it by wrapping `waitForTask`. The wrapper also registers the
+  // `restoreCopy` doesn't return its task, so we capture it by wrapping `step.waitForTask`. The wrapper also registers the
   // copy before waiting, so that it can be deleted even if the restore fails.
   const restores: { copy: TestCopy; task: TaskEnd }[] = []
   const waitForTask: Context['waitForTask'] = async (step, upid) => {
@@ -193,7 +195,7 @@ async function restore(context: Context, test: RestoreTest | undefined): Promise
  * devices or disks with the original, or has settings that only root can restore.
  */
 async function boot(context: Context, guest: GuestRef, test: RestoreTest | undefined): Promise<BootResult> {
-  const { payload, proxmox, runStep, applyOnce, expectChanges, translate } = context
+  const { payload, proxmox, step, expectChanges, translate } = context
   const describeNotStarted = (keys: string[]): BootResult => ({
     result: translate('restored'),
     warnings: [translate('shared', { keys: keys.join(', ') })],
@@ -204,7 +206,7 @@ async function boot(context: Context, guest: GuestRef, test: RestoreTest | undef
   // `isolationParams` returns the configuration changes that are still needed, so an empty object means we're done.
   const readIsolationChanges = async () => isolationParams(guest, await proxmox.guestConfig(guest))
   const isIsolated = async (): Promise<boolean> => Object.keys(await readIsolationChanges()).length === 0
-  await applyOnce('isolate', {
+  await step.change('isolate', {
     call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
     id: String(guest.vmid),
     isDone: isIsolated,
@@ -213,7 +215,7 @@ async function boot(context: Context, guest: GuestRef, test: RestoreTest | undef
 
   // Confirm the isolation. `shared` lists the configuration keys through which the copy would still use something that
   // belongs to the node or to another guest, such as a passed-through device.
-  const { shared, canAnswer } = await runStep('start', async () => {
+  const { shared, canAnswer } = await step.run('start', async () => {
     if (!(await isIsolated())) throw new UserError('not-there-after', { what: 'link_down=1' })
     const config = await proxmox.guestConfig(guest)
     return {
@@ -230,7 +232,7 @@ async function boot(context: Context, guest: GuestRef, test: RestoreTest | undef
     type: taskType(guest, 'start'),
     send: () => proxmox.guestPower(guest, 'start'),
   })
-  return runStep('boot', () => (canAnswer ? waitForAgent(context, guest) : waitWithoutAgent(context, guest)))
+  return step.run('boot', () => (canAnswer ? waitForAgent(context, guest) : waitWithoutAgent(context, guest)))
 }
 
 /** Polls the guest agent until it responds, which proves that the copy has booted, or until the timeout. */

@@ -18,6 +18,7 @@ export default defineWorker({
   permissions: deletePermissions,
   locks: () => [restoreTestLock],
   text,
+  steps: ['stop', 'delete'],
   async run(context) {
     const { payload, translate } = context
     const values = { vmid: payload.vmid }

@@ -64,17 +64,18 @@ export default defineWorker({
   interruptible: true,
   locks: () => [restoreTestLock],
   text,
+  steps: ['prepare', 'test', 'stop', 'delete'],
   async run(context) {
-    const { payload, runStep } = context
+    const { payload, step } = context
 
     const results: GuestResult[] = []
     for (const [i, { vmid }] of payload.queue.entries()) {
       const n = i + 1
       context.beginRound({ n, of: payload.queue.length })
-      const prepared = await runStep(prepareTest.forIteration(n), () => prepare(context, vmid))
+      const prepared = await step.run(prepareTest.withKey(n), () => prepare(context, vmid))
       if (prepared === 'window-ended') break
 
-      results.push(await runStep(finishTest.forIteration(n), () => testGuest(context, { n, vmid }, prepared)))
+      results.push(await step.run(finishTest.withKey(n), () => testGuest(context, { n, vmid }, prepared)))
     }
     return describeRun(context, results)
   },
@@ -84,8 +85,8 @@ export default defineWorker({
     const { job, results } = context
     const leftovers: Leftover[] = []
 
-    for (const n of results.listIterations('prepare')) {
-      const prepared = results.get(prepareTest.forIteration(n))
+    for (const n of results.listNumbers('prepare')) {
+      const prepared = results.get(prepareTest.withKey(n))
       if (typeof prepared !== 'object' || 'skipCode' in prepared) continue
 
       // A test is only stored as finished after its copy has been deleted, so all of its changes are undone. For an
@@ -94,7 +95,7 @@ export default defineWorker({
         ...context,
         payload: prepared,
         job: { ...job, id: partJobId(job.id, n) },
-        results: results.child(n),
+        results: results.part(n),
       }
       const childLeftovers = results.has('test', n)
         ? copySteps.map((undone) => ({ undone }))
@@ -148,12 +149,12 @@ async function testGuest(
   { n, vmid }: { n: number; vmid: number },
   prepared: TestPayload | Skip,
 ): Promise<GuestResult> {
-  const { payload, proxmox, job, runChild } = context
+  const { payload, proxmox, job, step } = context
   const { store } = context.restoreTests
 
   let skipCode = 'skipCode' in prepared ? prepared.skipCode : 'unread'
   try {
-    if (!('skipCode' in prepared)) await runChild({ n, of: payload.queue.length }, backupVerify.job(prepared))
+    if (!('skipCode' in prepared)) await step.runPart({ n, of: payload.queue.length }, backupVerify.job(prepared))
   } catch (error) {
     if (!(error instanceof UserError)) throw error
     skipCode = error.code

@@ -14,8 +14,9 @@ export default defineWorker({
   permissions: [],
   locks: () => [],
   text,
-  async run({ payload, job, runStep, restoreTests }) {
-    const { id, when } = await runStep('keep', () => restoreTests.addSchedule(job.id, payload))
+  steps: ['keep'],
+  async run({ payload, job, step, restoreTests }) {
+    const { id, when } = await step.run('keep', () => restoreTests.addSchedule(job.id, payload))
     return { verified: known(id), values: { when, id } }
   },
 })

@@ -52,7 +52,8 @@ export default defineWorker({
     ...new Set(payload.parts.map(toJobRequest).flatMap((request) => request.worker.locks(request.payload))),
   ],
   text,
-  async run({ payload, proxmox, job, runStep, runChild, addCardFields, translate }) {
+  steps: ['parts'],
+  async run({ payload, proxmox, job, step, addCardFields, translate }) {
     const warnings: string[] = []
     const verifications: Outcome['verified'][] = []
     for (const [i, part] of payload.parts.entries()) {
@@ -64,7 +65,7 @@ export default defineWorker({
       }
 
       // Store this check, so that after a crash we don't mistake the child's half-finished work for someone else's.
-      const exists = await runStep('parts', () => existsAlready(proxmox, part), i + 1).catch(markUnfinished)
+      const exists = await step.run('parts', () => existsAlready(proxmox, part), i + 1).catch(markUnfinished)
       if (exists) {
         verifications.push(known({ exists }))
         await addCardFields([{ name, value: translate('existed') }])
@@ -72,7 +73,7 @@ export default defineWorker({
       }
 
       const request = toJobRequest(part)
-      const outcome = await runChild({ n: i + 1, of: payload.parts.length }, request).catch(markUnfinished)
+      const outcome = await step.runPart({ n: i + 1, of: payload.parts.length }, request).catch(markUnfinished)
       // The worker depends on the payload, so the placeholders in its text can't be checked at compile time.
       const doneText = interpolateUnchecked(request.worker.text[job.language].done, outcome.values)
       // Prefer the part's own title, which it has if its result couldn't be verified.

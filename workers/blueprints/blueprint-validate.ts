@@ -38,7 +38,8 @@ export default defineWorker({
   parts: ({ drills }) => drills.map((expected) => drill.job(expected.drill)),
   locks: ({ drills }) => [...new Set(drills.flatMap((expected) => drill.locks(expected.drill)))],
   text,
-  async run({ payload, job, drills, runChild, runStep, readStopRequest, addCardFields, translate }) {
+  steps: ['drills'],
+  async run({ payload, job, drills, step, readStopRequest, addCardFields, translate }) {
     const { name } = payload
     const fields: Field[] = payload.drills.map(({ title }, i) => ({
       name: numbered(title, i),
@@ -52,14 +53,14 @@ export default defineWorker({
       const field = fields[i]!
       await addCardFields([{ ...field, value: translate('running') }])
       // Run the drill. It saves its report under the child job's ID, where we look it up to get the verdict.
-      await runChild({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill)).catch(async (error) => {
+      await step.runPart({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill)).catch(async (error) => {
         await addCardFields([{ ...field, value: translate('unfinished') }])
         throw error
       })
 
       const drillId = partJobId(job.id, i + 1)
       const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === drillId)
-      const { passed, lines } = await runStep(
+      const { passed, lines } = await step.run(
         'drills',
         async () => compareWithReport(expected, await findReport(), drillId),
         i + 1,
@@ -111,7 +112,7 @@ export default defineWorker({
     try {
       for (const [i, { drill: payload }] of context.payload.drills.entries()) {
         const job = { ...context.job, id: partJobId(context.job.id, i + 1) }
-        await reportFailedJob({ ...context, payload, job, translate }, results.child(i + 1), failure)
+        await reportFailedJob({ ...context, payload, job, translate }, results.part(i + 1), failure)
       }
     } finally {
       await cleanUpAfterStop(context, upids, results)

@@ -53,10 +53,11 @@ export default defineWorker({
     !hasRoot || customBucket !== undefined || newDisk === 'to-be-inserted',
   interruptible: true,
   locks: () => ['ceph'],
-  unstoppable: true,
+  onCancel: 'finish-task',
   text,
+  steps: ['addFirst', 'out', 'drain', 'stop', 'destroy', 'insert', 'osd', 'place', 'recover'],
   async run(context) {
-    const { payload, runStep, translate, postInThread, addCardFields } = context
+    const { payload, step, translate, postInThread, addCardFields } = context
     const { osdId, node, method, oldDisk, newDisk } = payload
     // The note that the old disk can be taken out. It is only shown once the old OSD has been destroyed.
     const oldDiskFields: Field[] = []
@@ -65,17 +66,17 @@ export default defineWorker({
 
     if (method === 'add-first') await addNewDisk('addFirst')
     await markOut(context)
-    if (method !== 'fewer-copies') await runStep('drain', () => waitUntilDrained(context))
-    await runStep('stop', () => stopOsd(context))
+    if (method !== 'fewer-copies') await step.run('drain', () => waitUntilDrained(context))
+    await step.run('stop', () => stopOsd(context))
     await destroyOsd(context)
     await addCardFields(oldDiskFields)
     if (method !== 'add-first') await addNewDisk('osd')
-    const redundancy = await runStep('recover', () => waitUntilWhole(context))
+    const redundancy = await step.run('recover', () => waitUntilWhole(context))
     return { verified: known(redundancy), values: { osdId, node } }
 
     /** Creates an OSD on the new disk, first waiting for the user to insert the disk if necessary. */
     async function addNewDisk(stepName: 'addFirst' | 'osd'): Promise<void> {
-      const disk = newDisk === 'to-be-inserted' ? await runStep('insert', askForDisk) : newDisk
+      const disk = newDisk === 'to-be-inserted' ? await step.run('insert', askForDisk) : newDisk
       await addCardFields([{ name: translate('newDisk'), value: describeDisk(disk) }])
       await addOsd(context, stepName, disk)
     }

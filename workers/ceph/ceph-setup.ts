@@ -65,17 +65,17 @@ export default defineWorker({
   needsPerson: ({ hasRoot }) => !hasRoot,
   // A cancel ends the job's waits until it has requested the pool. It never stops a running Proxmox task
   // (`unstoppable`).
-  interruptible: true,
-  pointOfNoReturn: 'pool',
+  interruptible: { until: 'pool' },
   // Lock the nodes too, so that no other job reboots one while we install its packages and create its OSDs.
   locks({ confirmedDisks }) {
     const disks = confirmedDisks === 'any-empty' ? [] : confirmedDisks
     return ['ceph', 'cluster', ...new Set(disks.map(({ node }) => `node:${node}`))]
   },
-  unstoppable: true,
+  onCancel: 'finish-task',
   text,
+  steps: ['check', 'install', 'init', 'monitor', 'manager', 'wipe', 'osd', 'pool', 'verify'],
   async run(context) {
-    const { payload, proxmox, job, runStep, translate, signal } = context
+    const { payload, proxmox, job, step, translate, signal } = context
     const { request, confirmedDisks, confirmedRelease } = payload
     // Work out what is missing, and check that it only uses confirmed disks. `keptOsds` holds warnings about existing
     // OSDs that are down, and is absent if an earlier release stored this step.
@@ -83,7 +83,7 @@ export default defineWorker({
       layout,
       installOptions,
       keptOsds = [],
-    } = await runStep('check', async () => {
+    } = await step.run('check', async () => {
       const survey = await readSurvey(proxmox, job.cluster, request.nodes, signal)
       const layout = planLayout(survey, request)
       const unconfirmedDisk = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
@@ -113,7 +113,7 @@ export default defineWorker({
     if (layout.storageStep === 'create-pool') await createPool(context, layout)
     if (layout.storageStep === 'add-storage') await addStorage(context, layout)
 
-    return runStep('verify', async () => {
+    return step.run('verify', async () => {
       const { fields, warnings } = await checkEveryNode(storage, context)
       const status = await waitForCeph(context, startTimeoutMs, () => readStatus(proxmox, layout.firstNode))
       if (!status) throw new UserError('ceph-not-answering')

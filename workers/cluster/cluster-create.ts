@@ -50,16 +50,17 @@ export default defineWorker({
   needsRoot: ({ asksForPassword }) => !asksForPassword,
   needsPerson: ({ asksForPassword }) => asksForPassword === true,
   locks: () => ['cluster'],
-  unstoppable: true,
+  onCancel: 'finish-task',
   text,
+  steps: ['look', 'password', 'create', 'quorum'],
   async run({
     payload,
     proxmox,
     root: configuredRoot,
     strings,
     job,
-    runStep,
-    startTaskOnce,
+    step,
+
     secret,
     pollUntil,
     translate,
@@ -68,7 +69,7 @@ export default defineWorker({
   }) {
     const { name, first, link0, link1 } = payload
 
-    const hostCheck = await runStep('look', () => checkHost(proxmox, payload))
+    const hostCheck = await step.run('look', () => checkHost(proxmox, payload))
     // Fall back to the payload's links if an earlier release stored this step, whose result was just `true`.
     const links = hostCheck.links ?? { link0, link1 }
 
@@ -89,7 +90,7 @@ export default defineWorker({
 
     try {
       await expectChanges(membershipChanges(first), { forMs: membershipTimeoutMs })
-      const upid = await startTaskOnce('create', {
+      const upid = await step.startTask('create', {
         node: first,
         types: ['clustercreate'],
         by: rootClient,
@@ -109,7 +110,7 @@ export default defineWorker({
         return undefined
       }
 
-      return await runStep('quorum', async () => {
+      return await step.run('quorum', async () => {
         const isQuorate = await pollUntil(checkQuorum, { intervalMs: 1000, timeoutMs: quorumTimeoutMs })
         // If the last poll got no response, we can't tell whether the cluster was created, so report it as unverified.
         if (status?.isKnown === false) return { verified: status }

@@ -31,11 +31,12 @@ export default defineWorker({
   // Don't use the `cluster` lock, because a failover drill whose node hasn't come back holds it for hours.
   locks: () => ['expected-votes'],
   text,
+  steps: ['check', 'wait'],
   async run(context) {
-    const { payload, proxmox, powerDevices, runStep, pollUntil, translate, userError } = context
+    const { payload, proxmox, powerDevices, step, pollUntil, translate, userError } = context
     const { node, voteCount, offline } = payload
     // Throws if a dead node still has power, and returns the nodes whose BMC couldn't be read.
-    const unreadNodes = await runStep('check', () => refuseIfPowered(powerDevices, offline))
+    const unreadNodes = await step.run('check', () => refuseIfPowered(powerDevices, offline))
 
     const findQuorum = async (): Promise<ClusterStatus | undefined> => {
       const status = await proxmox.clusterStatus({ avoid: offline })
@@ -44,7 +45,7 @@ export default defineWorker({
       return status.cluster?.quorate ? status : undefined
     }
 
-    return runStep('wait', async () => {
+    return step.run('wait', async () => {
       const request = {
         node,
         lines: [`pvecm expected ${voteCount}`],

@@ -44,7 +44,7 @@ export default defineWorker({
   permissions: [{ path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
   // Cancelling a join halfway leaves a member without a vote, which can cost the cluster its quorum.
-  unstoppable: true,
+  onCancel: 'finish-task',
   text: {
     en: {
       ...en,
@@ -57,15 +57,16 @@ export default defineWorker({
       errors: { 'root-password': wrongPasswordEs, 'entered-root-password': wrongPasswordEs },
     },
   },
+  steps: ['identify', 'cluster', 'host', 'password', 'join', 'vote', 'complete', 'repair', 'repaired'],
   async run(context) {
-    const { payload, proxmox, job, runStep } = context
+    const { payload, proxmox, job, step } = context
     const { endpoint, fingerprint } = payload
     const address = formatAddress(endpoint)
     // `identify` saves the password here so that we only ask once. Returning it from the step would store it in Redis.
     let password: Secret | undefined
 
     try {
-      const name = await runStep(identifyHost, identify)
+      const name = await step.run(identifyHost, identify)
       // Replace `context.root`, which would use configured passwords, with logins that only use entered ones.
       const root = openNewHostAccess(payload, proxmox, { name, password })
       return await clusterJoin.run({ ...context, root, payload: { ...payload, host: name } })

@@ -42,13 +42,14 @@ export default defineWorker({
   // The number of votes is about to change, so make other joins and drills wait for this job.
   locks: () => ['cluster'],
   // Cancelling a join halfway leaves a member without a vote, which can make the cluster lose quorum.
-  unstoppable: true,
+  onCancel: 'finish-task',
   text,
+  steps: ['cluster', 'host', 'password', 'join', 'vote', 'complete', 'repair', 'repaired'],
   async run(context) {
-    const { payload, proxmox, root, job, runStep, addCardFields, translate } = context
+    const { payload, proxmox, root, job, step, addCardFields, translate } = context
     const { host } = payload
 
-    const { name: cluster, member, look: clusterToJoin } = await runStep('cluster', () => readCluster(context))
+    const { name: cluster, member, look: clusterToJoin } = await step.run('cluster', () => readCluster(context))
     const wasMember = clusterToJoin === undefined
     const names = { host, cluster, member, job: job.id }
     const {
@@ -60,9 +61,9 @@ export default defineWorker({
     try {
       // If the vote never arrives, `waitForVote` throws and the job fails. An unresponsive API doesn't throw:
       // `waitUntilComplete` returns `answers: false`, and we try to repair the node.
-      const membership = await runStep('vote', () => waitForVote(context, names, task))
+      const membership = await step.run('vote', () => waitForVote(context, names, task))
 
-      const afterJoin = await runStep('complete', () => waitUntilComplete(context, 'clusterjoin', { wasMember }))
+      const afterJoin = await step.run('complete', () => waitUntilComplete(context, 'clusterjoin', { wasMember }))
       const { failure } = afterJoin
       const needsRepair = !afterJoin.answers
       const node = needsRepair ? await createCertificate(context, names, { task, failure }) : afterJoin

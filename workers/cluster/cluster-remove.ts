@@ -27,14 +27,15 @@ export default defineWorker({
   permissions: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster', 'ha'],
   text,
+  steps: ['look', 'password', 'replication', 'failback', 'remove', 'check'],
   async run({
     payload,
     proxmox,
     root,
     strings,
     job,
-    runStep,
-    applyOnce,
+    step,
+
     secret,
     pollUntil,
     translate,
@@ -50,7 +51,7 @@ export default defineWorker({
       witnesses,
       replicationJobs,
       failbacks = [],
-    } = await runStep('look', () => checkRemoval(proxmox, node, { replication }))
+    } = await step.run('look', () => checkRemoval(proxmox, node, { replication }))
 
     // One member removes the node, and another one confirms the result.
     const [actingNode, confirmingNode] = witnesses
@@ -65,7 +66,7 @@ export default defineWorker({
       for (const [i, id] of replicationJobs.entries()) {
         const isDone = async () => !(await proxmox.replicationPlans()).some((plan) => plan.id === id)
         const send = () => rootClient.deleteReplication(id)
-        await applyOnce('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
+        await step.change('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
       }
 
       // `what` and `id` say where failback was disabled, such as `resource` and `vm:100`. The drain left a marker in
@@ -74,11 +75,11 @@ export default defineWorker({
         const { what, id } = failback
         const isDone = async (): Promise<boolean> => !(await isMarkedByDrain(proxmox, failback, node))
         const send = (): Promise<void> => releaseFailback(rootClient, failback, node)
-        await applyOnce('failback', { call: `PUT /cluster/ha/${what}s/${id}`, id, isDone, send }, i + 1)
+        await step.change('failback', { call: `PUT /cluster/ha/${what}s/${id}`, id, isDone, send }, i + 1)
       }
 
       await expectChanges(membershipChanges(node), { forMs: membershipTimeoutMs })
-      await applyOnce('remove', {
+      await step.change('remove', {
         call: 'DELETE /cluster/config/nodes/{node}',
         id: node,
         isDone: () => isGone([node]),
@@ -88,7 +89,7 @@ export default defineWorker({
       await rootClient.close()
     }
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const checkGone = async () => (await isGone([node, actingNode])) || undefined
       const isRemoved = await pollUntil(checkGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
       if (!isRemoved) throw userError('still-listed', { node, by: confirmingNode, seconds: goneTimeoutMs / 1000 })

@@ -25,12 +25,12 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
   // A cancel ends the job's waits, until it has sent its first request in the step that shuts down the nodes.
-  interruptible: true,
-  pointOfNoReturn: 'nodes',
+  interruptible: { until: 'nodes' },
   // On battery power, there is no time to wait for other jobs to release their locks.
   startsOnlyWhatRan: true,
   locks: ({ orderedBy }) => (orderedBy === 'ups' ? ['power'] : ['ceph', 'cluster', 'ha', 'power']),
   text: shutdownTexts,
+  steps: ['tasks', 'remember', 'ha', 'guests', 'ceph', 'nodes', 'down'],
   run: runShutdown,
   cleanUp: suggestNextSteps,
   leftovers: listShutdownLeftovers,

@@ -38,19 +38,19 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
   // A cancel ends the job's waits, until it has sent its first request in the step that restores HA.
-  interruptible: true,
-  pointOfNoReturn: 'ha',
+  interruptible: { until: 'ha' },
   startsOnlyWhatRan: true,
   locks: () => ['power'],
   // Interrupting a guest's start task would kill the guest.
-  unstoppable: true,
+  onCancel: 'finish-task',
   text: startTexts,
+  steps: ['read', 'nodes', 'ceph', 'guests', 'stop', 'ha', 'check'],
   async run(context) {
-    const { payload, job, power, runStep, translate } = context
+    const { payload, job, power, step, translate } = context
     const { cluster } = job
 
     // Store a copy of the record, because the job removes entries from the original once they are restored.
-    const record = await runStep('read', () => power.readShutdown(cluster))
+    const record = await step.run('read', () => power.readShutdown(cluster))
     if (!record || record.phase === 'started')
       return { verified: known(record?.phase), values: { cluster }, isSkipped: true }
     // An automatic start after a power outage must not undo a shutdown that a user requested.
@@ -64,13 +64,13 @@ export default defineWorker({
 
     // Each phase returns what it found, such as the guests that couldn't be started (`obstacles`), for the later phases
     // and the final report.
-    const missingNodes = await runStep('nodes', () => bringNodesBack(context, record))
-    const ceph = await runStep('ceph', () => restoreCeph(context, record, missingNodes))
-    const obstacles = await runStep('guests', () => startGuests(context, record, { missingNodes, ceph }))
-    const unwanted = await runStep('stop', () => stopGuestsStartedAtBoot(context, record))
-    const ha = await runStep('ha', () => restoreHa(context, record, obstacles))
+    const missingNodes = await step.run('nodes', () => bringNodesBack(context, record))
+    const ceph = await step.run('ceph', () => restoreCeph(context, record, missingNodes))
+    const obstacles = await step.run('guests', () => startGuests(context, record, { missingNodes, ceph }))
+    const unwanted = await step.run('stop', () => stopGuestsStartedAtBoot(context, record))
+    const ha = await step.run('ha', () => restoreHa(context, record, obstacles))
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const report = await readStartReport(context, record, { missingNodes, ceph, obstacles, unwanted, ha })
       await updateRecord(context, () => findRemainingWork(record, report))
       return describeReport(report, context)

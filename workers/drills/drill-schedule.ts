@@ -18,8 +18,9 @@ export default defineWorker({
   permissions: [],
   locks: () => [],
   text,
-  async run({ payload, job, runStep, drills, strings }) {
-    const schedule = await runStep('keep', () => drills.addSchedule(job.id, payload))
+  steps: ['keep'],
+  async run({ payload, job, step, drills, strings }) {
+    const schedule = await step.run('keep', () => drills.addSchedule(job.id, payload))
     const { id, when, order } = schedule
     const nextRunAt = nextOpenRun(schedule, Date.now())
     const next = nextRunAt === undefined ? strings.schedules.none : formatRunTime(schedule, nextRunAt, job)

@@ -45,13 +45,31 @@ export default defineWorker({
     ...nodeGuardPermissions,
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
-  restores: true,
+  onCancel: 'restore',
   // Block jobs that change HA or the cluster's membership. This includes other drills, since taking down a second node
   // could make the cluster lose quorum.
   startsOnlyWhatRan: true,
   locks: () => ['ha', 'cluster'],
   text: drillJobTexts,
 
+  steps: [
+    'check',
+    'noout',
+    'expect',
+    'announce',
+    'replicate',
+    'guard',
+    'inject',
+    'release',
+    'measure',
+    'restore',
+    'boot',
+    'restart',
+    'stop',
+    'verify',
+    'report',
+    'redundancy',
+  ],
   async run(context) {
     const isOnBattery = async (): Promise<boolean> => isPowerEnding(await context.power.readUps(context.job.cluster))
     const guard = new NodeGuard(context, context.payload, { isInUse: isOnBattery, job: 'gives-up' })
@@ -125,7 +143,7 @@ async function breakAndRestore(drill: Drill): Promise<DrillResult> {
     return { restored, ...verified }
   } catch (error) {
     // Store the probes' samples before rethrowing. They only exist in memory, and the failed job's report needs them.
-    await drill.context.runStep(probedStep, async () => drill.probes.addTo(measurements))
+    await drill.context.step.run(probedStep, async () => drill.probes.addTo(measurements))
     throw error
   }
 }

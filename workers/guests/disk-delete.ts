@@ -28,12 +28,13 @@ export default defineWorker({
   permissions: [...diskPermissions, readPermissions.storages],
   locks: listGuestLocks,
   text,
+  steps: ['find', 'delete', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, applyOnce } = context
+    const { payload, proxmox, step } = context
     const { disk, volid, digest, vmid } = payload
     const guest = await locateGuest(context)
 
-    await applyOnce('delete', {
+    await step.change('delete', {
       call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
       id: String(vmid),
       isDone: async () =>
@@ -41,7 +42,7 @@ export default defineWorker({
       send: () => proxmox.updateGuest(guest, { delete: disk, digest }),
     })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const isListed = (await findVolume(proxmox, guest.node, volid)) !== undefined
       if (isListed) throw new UserError('still-set', { what: volid, vmid })
       return { verified: known({ isListed }), values: { guest: guestTitle(payload), volid } }

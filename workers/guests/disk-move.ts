@@ -36,15 +36,16 @@ export default defineWorker({
   permissions: [...diskPermissions, readPermissions.storages],
   locks: listGuestLocks,
   text,
+  steps: ['find', 'move', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep } = context
+    const { payload, proxmox, step } = context
     const { disk, storage, format, digest } = payload
     const guest = await locateGuest(context)
 
     const send = () => proxmox.moveDisk(guest, disk, { storage, format, digest, delete: true })
     await runTask(context, 'move', { guest, type: guest.kind === 'qemu' ? 'qmmove' : 'move_volume', send })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const { drives } = parseConfig(await proxmox.guestConfig(guest))
       const movedDisk = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
       if (movedDisk?.storage !== storage) throw new UserError('not-there-after', { what: `${disk}: ${storage}` })

@@ -25,9 +25,10 @@ import { text } from './disk-resize.text.ts'
 export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), bytes: z.number(), digest: z.string().optional() }),
   permissions: diskPermissions,
-  unstoppable: true,
+  onCancel: 'finish-task',
   locks: listGuestLocks,
   text,
+  steps: ['find', 'resize'],
   async run(context) {
     const { payload, translate, strings } = context
     const bytes = await growDisk(context, await locateGuest(context), payload)

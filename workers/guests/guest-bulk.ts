@@ -62,9 +62,10 @@ export default defineWorker({
     return worker.precedence?.(childPayload)
   },
   text,
-  async run({ payload, runChildren, translate, strings, userError }) {
+  steps: ['each'],
+  async run({ payload, step, translate, strings, userError }) {
     const { guests, title, limit } = payload
-    const results = await runChildren(runEach, listChildJobs(payload), limit)
+    const results = await step.runParts(runEach, listChildJobs(payload), limit)
 
     const errors = results.flatMap(({ error }) => error ?? [])
     if (errors.length === guests.length) throw explainTotalFailure(guests, errors, { strings, userError })
@@ -92,10 +93,10 @@ export default defineWorker({
   /** After a failure or cancellation, lists the guests by status: done, failed, begun or not begun. */
   async leftovers({ payload, results, translate, strings }) {
     const getChildState = (n: number) => {
-      const stored = results.get(runEach.forIteration(n))
+      const stored = results.get(runEach.withKey(n))
       if (stored) return stored.error ? 'leftFailed' : 'leftDone'
       // Every child worker begins with a `find` step, so a child without one hasn't done anything.
-      return results.child(n).has('find') ? 'leftBegun' : 'leftWaiting'
+      return results.part(n).has('find') ? 'leftBegun' : 'leftWaiting'
     }
 
     return (['leftDone', 'leftFailed', 'leftBegun', 'leftWaiting'] as const).flatMap((state) => {

@@ -44,8 +44,9 @@ export default defineWorker({
     return name === undefined ? listGuestLocks(payload) : listNamingLocks({ ...payload, name })
   },
   text,
+  steps: ['find', 'change', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, applyOnce, translate, strings } = context
+    const { payload, proxmox, step, translate, strings } = context
     const { changes, digest } = payload
     const guest = await locateGuest(context)
 
@@ -53,7 +54,7 @@ export default defineWorker({
       const config = await proxmox.guestConfig(guest)
       return changes.find((setting) => !hasChange(config, setting))
     }
-    await applyOnce('change', {
+    await step.change('change', {
       call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
       id: String(guest.vmid),
       isDone: async () => !(await findMissingChange()),
@@ -61,7 +62,7 @@ export default defineWorker({
     })
 
     // Verify that the changes were saved. For a running guest, also report which of them only apply after a reboot.
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const [missing, pending, { status }] = await Promise.all([
         findMissingChange(),
         proxmox.pendingChanges(guest),

@@ -30,9 +30,10 @@ export default defineWorker({
   interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: ({ vmid }) => [`guest:${vmid}`],
   text,
-  async run({ payload, proxmox, job, runStep, startTaskOnce, waitForTask, pollUntil, userError }) {
+  steps: ['find', 'delete', 'check'],
+  async run({ payload, proxmox, job, step, pollUntil, userError }) {
     const { vmid, kind, name, digest } = payload
-    const { node } = await runStep('find', async () => {
+    const { node } = await step.run('find', async () => {
       const guest = await findSameGuest(proxmox, payload, job.cluster)
       const [config, state] = await Promise.all([proxmox.guestConfig(guest), proxmox.guestState(guest)])
       if (config.digest !== digest || state.haManaged) throw userError('changed-since', { name, vmid })
@@ -40,15 +41,15 @@ export default defineWorker({
       return { node: guest.node }
     })
 
-    const upid = await startTaskOnce('delete', {
+    const upid = await step.startTask('delete', {
       node,
       types: [kind === 'qemu' ? 'qmdestroy' : 'vzdestroy'],
       id: String(vmid),
       send: () => proxmox.deleteGuest({ node, kind, vmid }, { purge: true, 'destroy-unreferenced-disks': false }),
     })
-    await waitForTask('delete', upid)
+    await step.waitForTask('delete', upid)
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const isGone = async () => {
         const { guests } = await proxmox.resources()
         // Compare the node and name too, because another job may already have reused the VMID for a new guest.

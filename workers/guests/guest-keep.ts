@@ -20,7 +20,8 @@ import { GuestId, listGuestLocks, locateGuest } from '../../src/cluster/guests/g
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
-import { type ChangeEffect, defineWorker } from '../../src/core/worker.ts'
+import type { ChangeRequest } from '../../src/core/step-runner.ts'
+import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../src/proxmox/port.ts'
 import { text } from './guest-keep.text.ts'
 
@@ -37,8 +38,9 @@ export default defineWorker({
     snapshot === undefined && lifetime !== undefined ? [{ vmid, effect: 'expires' }] : [],
   locks: listGuestLocks,
   text,
+  steps: ['find', 'change', 'check'],
   async run(context) {
-    const { payload, proxmox, job, expiries, runStep, applyOnce, strings } = context
+    const { payload, proxmox, job, expiries, step, strings } = context
     const { snapshot, vmid } = payload
     const expiresAt = computeExpiry(context)
     const guest = await locateGuest(context)
@@ -47,9 +49,9 @@ export default defineWorker({
       snapshot === undefined
         ? expiryChange(proxmox, guest, expiresAt)
         : snapshotExpiryChange(proxmox, guest, snapshot, expiresAt)
-    await applyOnce('change', effect)
+    await step.change('change', effect)
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const hasDate = await effect.isDone()
       if (!hasDate) throw new UserError('not-there-after', { what: strings.guests.expires })
       // Remove the old reminder. Otherwise a restore that brings back the old date would make it apply again.
@@ -70,7 +72,7 @@ function snapshotExpiryChange(
   guest: GuestRef,
   snapshot: string,
   expiresAt: number | undefined,
-): ChangeEffect {
+): ChangeRequest {
   const readDescription = async (): Promise<string | undefined> =>
     findSnapshot(await proxmox.snapshots(guest), snapshot, guest.vmid).description
   return {

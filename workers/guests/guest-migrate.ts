@@ -38,13 +38,14 @@ export default defineWorker({
   interrupts: ({ vmid, kind, running }) => (running && kind === 'lxc' ? [{ vmid, effect: 'restarts' }] : []),
   locks: listGuestLocks,
   text,
+  steps: ['find', 'move', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, strings } = context
+    const { payload, proxmox, step, strings } = context
     const { target, running } = payload
     const guest = await locateGuest(context)
     // The guest can already be on the target if it was migrated by an earlier attempt whose progress Redis has lost.
     if (guest.node !== target) await migrateGuest(context, guest, payload)
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const { status } = await proxmox.guestState({ ...guest, node: target })
       const hasStopped = running && status === 'stopped'
       return {

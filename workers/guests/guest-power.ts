@@ -31,7 +31,8 @@ import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { isHaMoving, mayHaStart } from '../../src/core/evidence/ha-protection.ts'
 import { known } from '../../src/core/observed.ts'
-import { defineWorker, type OutcomeWith, type RunContext, type TaskEnd } from '../../src/core/worker.ts'
+import type { TaskEnd } from '../../src/core/step-runner.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import type { Guest, GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './guest-power.text.ts'
 
@@ -94,11 +95,12 @@ export default defineWorker({
     return isGracefulAction(action) ? 'yields' : undefined
   },
   text,
+  steps: ['find', 'act', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, startTaskOnce } = context
+    const { payload, proxmox, step } = context
     const { vmid, kind, action, timeoutSeconds, force } = payload
 
-    const initial = await runStep('find', () => readInitialState(context))
+    const initial = await step.run('find', () => readInitialState(context))
     const { node, before, isSkipped, wasFrozen } = initial
     // Only the children of a bulk job are skipped. Their titles are never shown, so this one is a placeholder.
     if (isSkipped) return { verified: known(initial), title: guestTitle(payload), isSkipped }
@@ -108,7 +110,7 @@ export default defineWorker({
       return describeResult(context, before, node)
 
     const guest = { node, kind, vmid }
-    const upid = await startTaskOnce('act', {
+    const upid = await step.startTask('act', {
       node,
       types: listTaskTypes(kind, action),
       id: String(vmid),
@@ -117,7 +119,7 @@ export default defineWorker({
     const end = await waitForPowerTask(context, guest, upid)
     if (end.kind === 'overruled') return describeForcedStop(context)
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       if (isDoneByHa(end.task)) return waitForHa(context, guest, end.task)
 
       if (wasFrozen) await checkNotFrozenAgain(context, guest)
@@ -184,7 +186,7 @@ async function waitForPowerTask(
   upid: string,
 ): Promise<{ kind: 'finished'; task: TaskEnd } | { kind: 'overruled' }> {
   try {
-    return { kind: 'finished', task: await context.waitForTask('act', upid) }
+    return { kind: 'finished', task: await context.step.waitForTask('act', upid) }
   } catch (error) {
     if (await wasForcedOff(context, guest, error)) return { kind: 'overruled' }
     throw error

@@ -61,13 +61,15 @@ export default defineWorker({
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text,
+  steps: ['download', 'choose', 'create', 'resize', 'start', 'address'],
   async run(context) {
-    const { payload, proxmox, runStep, startTaskOnce, waitForTask, strings, translate } = context
+    const { payload, proxmox, step, strings, translate } = context
     const { kind, name, params, download, diskBytes, user } = payload
 
     // Create the guest, unless this is a retry and the failed run has already created it.
     const guest = await resumeOrCreate(context, async () => {
-      if (download) await waitForTask('download', await startTaskOnce('download', downloadEffect(context, download)))
+      if (download)
+        await step.waitForTask('download', await step.startTask('download', downloadEffect(context, download)))
       return createGuest(context, { kind, action: 'create', params })
     })
     const { vmid, node } = guest
@@ -89,7 +91,7 @@ export default defineWorker({
       return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, strings)] }
 
     await startNewGuest(context, guest)
-    return runStep('address', async () => {
+    return step.run('address', async () => {
       const address = payload.address ?? (await waitForAddress(context, guest))
       const startOutcome = await describeStartedGuest(context, guest, { address, user })
       if (address === undefined && startOutcome.warnings.length === 0)

@@ -26,8 +26,9 @@ export default defineWorker({
   permissions: replicationPermissions,
   locks: ({ replication }) => [`replication:${replication}`],
   text,
+  steps: ['find', 'enable', 'schedule', 'wait'],
   async run(context) {
-    const { payload, proxmox, job, runStep, applyOnce, pollUntil, userError } = context
+    const { payload, proxmox, job, step, pollUntil, userError } = context
     const { replication: id } = payload
     const { node } = await locateGuest(context)
     const readRun = async (): Promise<ReplicationRun> => {
@@ -38,7 +39,7 @@ export default defineWorker({
     }
 
     if (payload.mayEnable) {
-      await applyOnce('enable', {
+      await step.change('enable', {
         call: `PUT /cluster/replication/${id}`,
         isDone: async () => !(await readRun()).isDisabled,
         send: () => proxmox.enableReplication(id),
@@ -47,9 +48,9 @@ export default defineWorker({
 
     // Whether the latest attempt began after the user entered the command.
     const hasBegun = ({ lastTrySeconds }: ReplicationRun): boolean => lastTrySeconds >= job.ordered.at
-    await applyOnce('schedule', buildReplicationRequest(proxmox, { node, id, sinceSeconds: job.ordered.at }))
+    await step.change('schedule', buildReplicationRequest(proxmox, { node, id, sinceSeconds: job.ordered.at }))
 
-    return runStep('wait', async () => {
+    return step.run('wait', async () => {
       const findFinishedRun = async (): Promise<ReplicationRun | undefined> => {
         const run = await readRun()
         return hasBegun(run) && !run.isRunning ? run : undefined

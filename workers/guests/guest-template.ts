@@ -25,11 +25,12 @@ const conversionTimeoutMs = 120_000
 export default defineWorker({
   payload: GuestId,
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
-  unstoppable: true,
+  onCancel: 'finish-task',
   locks: listGuestLocks,
   text,
+  steps: ['find', 'convert', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, applyOnce, pollUntil, strings } = context
+    const { payload, proxmox, step, pollUntil, strings } = context
     const guest = await locateGuest(context)
 
     const isDone = async () => (await proxmox.guestConfig(guest)).template === '1'
@@ -37,7 +38,7 @@ export default defineWorker({
     if (guest.kind === 'qemu') {
       await runTask(context, 'convert', { guest, type: 'qmtemplate', send: async () => (await send())! })
     } else {
-      await applyOnce('convert', {
+      await step.change('convert', {
         call: 'POST /nodes/{node}/lxc/{vmid}/template',
         id: String(guest.vmid),
         isDone,
@@ -45,7 +46,7 @@ export default defineWorker({
       })
     }
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const isConverted = await pollUntil(async () => (await isDone()) || undefined, {
         intervalMs: 1000,
         timeoutMs: conversionTimeoutMs,

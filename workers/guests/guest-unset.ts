@@ -25,8 +25,9 @@ export default defineWorker({
   permissions: [{ rootOnly: 'PUT /nodes/{node}/qemu/{vmid}/config skiplock=1' }],
   locks: listGuestLocks,
   text,
+  steps: ['find', 'password', 'remove', 'check'],
   async run(context) {
-    const { payload, proxmox, root, job, runStep, applyOnce, translate, strings } = context
+    const { payload, proxmox, root, job, step, translate, strings } = context
     const { key, digest } = payload
     const guest = await locateGuest(context)
     const isDone = async () => (await proxmox.guestConfig(guest))[key] === undefined
@@ -34,7 +35,7 @@ export default defineWorker({
     const login = { host: guest.node, cluster: job.cluster }
     const rootClient = await logInAsRoot(root, login, await readRootPassword(context, 'password', login))
     try {
-      await applyOnce('remove', {
+      await step.change('remove', {
         call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
         id: String(guest.vmid),
         isDone,
@@ -45,7 +46,7 @@ export default defineWorker({
       await rootClient.close()
     }
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const isRemoved = await isDone()
       if (!isRemoved) throw new UserError('still-set', { what: key, vmid: guest.vmid })
 

@@ -34,11 +34,12 @@ export default defineWorker({
     lifetime: z.int().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
-  unstoppable: true,
+  onCancel: 'finish-task',
   locks: listGuestLocks,
   text,
+  steps: ['find', 'take', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, strings } = context
+    const { payload, proxmox, step, strings } = context
     const { snapshot } = payload
     const guest = await locateGuest(context)
 
@@ -54,7 +55,7 @@ export default defineWorker({
       send: () => proxmox.createSnapshot(guest, params),
     })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const createdSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
       if (!createdSnapshot) throw new UserError('not-there-after', { what: snapshot })
       return {

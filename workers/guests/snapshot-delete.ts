@@ -24,17 +24,18 @@ import { text } from './snapshot-delete.text.ts'
 export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string() }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
-  unstoppable: true,
+  onCancel: 'finish-task',
   locks: listGuestLocks,
   text,
+  steps: ['find', 'delete', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep } = context
+    const { payload, proxmox, step } = context
     const { snapshot, vmid } = payload
     const values = { guest: guestTitle(payload), snapshot }
     const guest = await locateGuest(context)
 
     const exists = async () => (await readGuestSnapshot(proxmox, guest, snapshot)) !== undefined
-    const wasListed = await runStep('delete', exists)
+    const wasListed = await step.run('delete', exists)
     if (!wasListed) return { verified: known({ wasListed }), values, isSkipped: true }
 
     await runTask(context, 'delete', {
@@ -43,7 +44,7 @@ export default defineWorker({
       send: () => proxmox.deleteSnapshot(guest, snapshot),
     })
 
-    const isListed = await runStep('check', exists)
+    const isListed = await step.run('check', exists)
     if (isListed) throw new UserError('still-set', { what: snapshot, vmid })
     return { verified: known({ isListed }), values }
   },

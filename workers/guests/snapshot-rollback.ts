@@ -34,19 +34,20 @@ const startTimeoutMs = 60_000
 export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string(), start: z.boolean() }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot', 'VM.PowerMgmt'] }],
-  unstoppable: true,
+  onCancel: 'finish-task',
   interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: listGuestLocks,
   text,
+  steps: ['find', 'rollback', 'check'],
   async run(context) {
-    const { payload, proxmox, job, runStep, pollUntil, strings } = context
+    const { payload, proxmox, job, step, pollUntil, strings } = context
     const { snapshot, start } = payload
     const guest = await locateGuest(context)
 
     const send = () => proxmox.rollBack(guest, snapshot, { start: start || undefined })
     await runTask(context, 'rollback', { guest, type: taskType(guest, 'rollback'), send })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const targetSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
       // `isCurrent` means that the guest's present state is based on this snapshot.
       if (!targetSnapshot?.isCurrent) throw new UserError('not-there-after', { what: snapshot })

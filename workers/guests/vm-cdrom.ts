@@ -38,7 +38,8 @@ export default defineWorker({
   ],
   locks: ({ vmid }) => [`guest:${vmid}`],
   text,
-  async run({ payload, proxmox, job, runStep, applyOnce, translate, strings, userError }) {
+  steps: ['change', 'check'],
+  async run({ payload, proxmox, job, step, translate, strings, userError }) {
     const { vmid, name, drive, was: oldDisc, to: newDisc, addsToBootOrder } = payload
 
     const describeDisc = (disc: string | undefined) => {
@@ -54,7 +55,7 @@ export default defineWorker({
       return discIn(config, drive) === newDisc && !lacksBootEntry
     }
 
-    await applyOnce('change', {
+    await step.change('change', {
       call: 'PUT /nodes/{node}/qemu/{vmid}/config',
       id: String(vmid),
       isDone: async () => hasRequestedConfig((await readVm()).config),
@@ -74,7 +75,7 @@ export default defineWorker({
       },
     })
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const { guest, config } = await readVm()
       if (!hasRequestedConfig(config)) {
         throw new UserError('not-there-after', { what: `${name} (${vmid}) ${drive}: ${describeDisc(newDisc)}` })

@@ -31,6 +31,7 @@ export default defineWorker({
   },
   hasActed: hasCreatedGuest,
   text,
+  steps: ['find', 'choose', 'clone', 'check', 'onboot'],
   async run(context) {
     const { payload, translate, strings } = context
     const clone = await cloneGuest(context)
@@ -52,9 +53,9 @@ const readBackIteration = 2
  * Turns off `onboot` if the clone has inherited it. Proxmox's clone request has no parameter for that.
  * @throws UserError if Proxmox accepts the change but the configuration doesn't show it
  */
-async function clearOnboot({ proxmox, applyOnce, runStep }: Context, clone: GuestRef): Promise<void> {
+async function clearOnboot({ proxmox, step }: Context, clone: GuestRef): Promise<void> {
   const isDone = async (): Promise<boolean> => !parseConfig(await proxmox.guestConfig(clone)).startsOnBoot
-  const result = await applyOnce('onboot', {
+  const result = await step.change('onboot', {
     call: `PUT /nodes/{node}/${clone.kind}/{vmid}/config`,
     id: String(clone.vmid),
     isDone,
@@ -64,6 +65,6 @@ async function clearOnboot({ proxmox, applyOnce, runStep }: Context, clone: Gues
   })
   if (result === 'there') return
 
-  const isCleared = await runStep('onboot', isDone, readBackIteration)
+  const isCleared = await step.run('onboot', isDone, readBackIteration)
   if (!isCleared) throw new UserError('not-there-after', { what: 'onboot' })
 }

@@ -71,8 +71,9 @@ export default defineWorker({
   // job's VM for a different one with the same name.
   hasActed: hasCreatedGuest,
   text,
+  steps: ['drivers', 'choose', 'create', 'start', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, translate, strings } = context
+    const { payload, proxmox, step, translate, strings } = context
 
     const drivers = payload.drivers ?? (await searchForDrivers())
     const { version } = await proxmox.capabilities()
@@ -82,11 +83,11 @@ export default defineWorker({
 
     const guest = await createGuest(context, { kind: 'qemu', action: 'create', params })
     if (payload.start) await startNewGuest(context, guest)
-    return runStep('check', finish)
+    return step.run('check', finish)
 
     async function searchForDrivers(): Promise<string | undefined> {
       if (!payload.findDrivers) return undefined
-      const volid = await runStep('drivers', async () => {
+      const volid = await step.run('drivers', async () => {
         const { storages } = await proxmox.resources()
         // Use `null` for "not found", because step results are stored as JSON, which can't represent `undefined`.
         return (await findDrivers(proxmox, storages, payload.node))?.volid ?? null

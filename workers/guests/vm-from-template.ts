@@ -47,8 +47,9 @@ export default defineWorker({
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text,
+  steps: ['find', 'choose', 'clone', 'check', 'configure', 'resize', 'start', 'address'],
   async run(context) {
-    const { payload, runStep, strings } = context
+    const { payload, step, strings } = context
     const { name, user } = payload
 
     const guest = await resumeOrCreate(context, () => cloneGuest(context))
@@ -62,7 +63,7 @@ export default defineWorker({
     if (!payload.start) return { verified: known(guest), values, fields, actions }
 
     await startNewGuest(context, guest)
-    return runStep('address', async () => {
+    return step.run('address', async () => {
       // Use the static address from the payload if there is one. Only a guest agent can report a DHCP address, so don't
       // wait for one if the VM has no agent.
       const address = payload.address ?? (payload.hasAgent ? await waitForAddress(context, guest) : undefined)
@@ -81,17 +82,17 @@ type Context = RunContext<TemplatePayload, { steps: { configure: string }; done:
  * Sends the settings that differ from the template's, then reads the configuration back to verify them.
  * @throws UserError if Proxmox accepts the settings but they don't appear in the VM's configuration
  */
-async function applySettings({ payload, proxmox, applyOnce, runStep }: Context, guest: GuestRef): Promise<void> {
+async function applySettings({ payload, proxmox, step }: Context, guest: GuestRef): Promise<void> {
   const readMissing = async () => findMissingSettings(payload, await proxmox.guestConfig(guest))
 
-  await applyOnce('configure', {
+  await step.change('configure', {
     call: 'PUT /nodes/{node}/qemu/{vmid}/config',
     id: String(guest.vmid),
     isDone: async () => Object.keys(await readMissing()).length === 0,
     send: async () => proxmox.updateGuest(guest, await readMissing()),
   })
 
-  const missingKeys = await runStep('configure', async () => Object.keys(await readMissing()), readBackIteration)
+  const missingKeys = await step.run('configure', async () => Object.keys(await readMissing()), readBackIteration)
   if (missingKeys.length > 0) throw new UserError('not-there-after', { what: missingKeys.join(', ') })
 }
 

@@ -44,7 +44,8 @@ export default defineWorker({
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
   locks: () => ['ha'],
   text,
-  async run({ payload, proxmox, job, power, applyOnce, runStep, pollUntil, translate, expectChanges }) {
+  steps: ['ask', 'done'],
+  async run({ payload, proxmox, job, power, step, pollUntil, translate, expectChanges }) {
     /**
      * Sets the `ignored` guests to `started`, and returns how many of `sids` are in that state afterwards. A guest that
      * someone has removed from HA or set to another state is left alone.
@@ -55,7 +56,7 @@ export default defineWorker({
       const statesBefore = await readHaStates(proxmox)
       for (const sid of sids.filter((sid) => statesBefore.get(sid) === 'ignored')) {
         const effect = buildStateChange({ proxmox, job }, { sid, from: 'ignored', to: 'started' })
-        await applyOnce('ask', effect, vmidOfSid(sid))
+        await step.change('ask', effect, vmidOfSid(sid))
       }
 
       const statesAfter = await readHaStates(proxmox)
@@ -85,7 +86,7 @@ export default defineWorker({
     }
 
     const sids = payload.to === 'armed' ? payload.sids : undefined
-    const count = sids ? await runStep('ask', () => returnToHa(sids), returnIteration) : 0
+    const count = sids ? await step.run('ask', () => returnToHa(sids), returnIteration) : 0
     const fields = optionalField(translate('returned'), count > 0 && translate('starts', { count }))
     // The state is `unknown` on Proxmox versions that can't disarm HA, so there is nothing left to do there.
     const isAlwaysArmed = sids !== undefined && (await readArming(proxmox)).state === 'unknown'
@@ -93,9 +94,9 @@ export default defineWorker({
 
     // Don't alert on the change, even after the job ends. HA is meant to stay disarmed until someone arms it.
     await expectChanges([{ kinds: ['ha.disarmed', 'ha.armed'], remains: true }], { forMs: stateTimeoutMs })
-    await applyOnce('ask', payload.to === 'armed' ? armEffect(proxmox) : disarmEffect(proxmox, payload.mode))
+    await step.change('ask', payload.to === 'armed' ? armEffect(proxmox) : disarmEffect(proxmox, payload.mode))
 
-    return runStep('done', async () => {
+    return step.run('done', async () => {
       const checkDone = async () => (await hasRequestedState()) || undefined
       // `verified` is unknown if HA's status couldn't be read. Its value is `undefined` if the wait timed out.
       const verified = await observe(pollUntil(checkDone, { intervalMs: 1000, timeoutMs: stateTimeoutMs }))

@@ -88,8 +88,9 @@ export default defineWorker({
   // Make other HA changes and drills wait until this job has finished, including its migrations.
   locks: () => ['ha'],
   text,
+  steps: ['change', 'taken', 'moved'],
   async run(context) {
-    const { payload, job, proxmox, drafts, runStep } = context
+    const { payload, job, proxmox, drafts, step } = context
     const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
 
     // Write to Proxmox first, so that the drafts stay untouched if it rejects a change.
@@ -103,7 +104,7 @@ export default defineWorker({
 
     // Find the migrations that the changes cause, and wait for them. `observe` turns a failed request into an "unknown"
     // result. Returning that as `verified` makes the job finish with a warning instead of failing.
-    const pendingMoves = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), dueMovesIteration)
+    const pendingMoves = await step.run('taken', () => observe(readDueMoves(proxmox, changes)), dueMovesIteration)
     const moves = await waitForMoves(context, pendingMoves.isKnown ? pendingMoves.value : [])
     if (!moves.isKnown) return { verified: moves, values }
     const { fields, warnings } = await describeMoves(context, moves.value)
@@ -114,7 +115,7 @@ export default defineWorker({
     const outcome =
       !awaits || hasStuckGuest
         ? { verified: pendingMoves.isKnown ? verified : pendingMoves, values, fields, warnings }
-        : await runStep('taken', () => waitForState(context, awaits, { verified, fields }))
+        : await step.run('taken', () => waitForState(context, awaits, { verified, fields }))
     return addGuestResults(context, outcome, moves.value)
   },
   // On a retry, keep the original plan if a guest is between its two stages. Planning again would assume that its
@@ -197,7 +198,7 @@ async function writeChanges(context: Context): Promise<Observed<'shown'>> {
     }
     // Give each change its own iteration of the step, or all but the first would be skipped as already done. Start at
     // 1, because `confirmChange` uses iteration 0.
-    await context.applyOnce('change', request, index + 1)
+    await context.step.change('change', request, index + 1)
   }
 
   const notSavedError = context.userError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
@@ -229,7 +230,7 @@ async function waitForMoves(
   if (pendingMoves.length === 0) return known([])
   // Register the migrations as expected, so that they're shown in the job's thread instead of triggering alerts.
   await context.expectChanges(expectMoves(pendingMoves.map(({ sid }) => sid)), { forMs: followTimeoutMs })
-  return context.runStep('moved', () => observe(followMoves(context, context.payload.changes, pendingMoves)))
+  return context.step.run('moved', () => observe(followMoves(context, context.payload.changes, pendingMoves)))
 }
 
 async function describeMoves(context: Context, moves: FollowedMove[]) {

@@ -54,12 +54,13 @@ export default defineWorker({
       .map((moved) => ({ vmid: vmidOfSid(moved), effect: 'restarts' })),
   locks: ({ sid, along }) => ['ha', ...[sid, ...along].map((moved) => `guest:${vmidOfSid(moved)}`)],
   text,
+  steps: ['ask', 'taken', 'moved'],
   async run({
     payload,
     proxmox,
     job,
-    applyOnce,
-    runStep,
+    step,
+
     pollUntil,
     addCardFields,
     translate,
@@ -75,7 +76,7 @@ export default defineWorker({
     const readLocation = () => readHaPlace(proxmox, sid, retries)
 
     await expectChanges(expectMoves([sid, ...along]), { forMs: endTimeoutMs })
-    await applyOnce('ask', {
+    await step.change('ask', {
       call: `POST /cluster/ha/resources/${sid}/${how}`,
       id: sid,
       // `heading` is the node that the guest is moving to, or its current node if it isn't moving.
@@ -89,7 +90,7 @@ export default defineWorker({
       appearTimeoutMs: beginTimeoutMs,
     })
 
-    await runStep('taken', async () => {
+    await step.run('taken', async () => {
       const hasBegun = async () => ((await readLocation())?.heading === target ? true : undefined)
       if (await pollUntil(hasBegun, { intervalMs: 1000, timeoutMs: beginTimeoutMs })) return true
 
@@ -98,7 +99,7 @@ export default defineWorker({
       throw userError('not-taken', values, { raw })
     })
 
-    return runStep('moved', async () => {
+    return step.run('moved', async () => {
       const findSettledLocation = async () => {
         const location = await readLocation()
         return location?.settled || location?.isFailing || location?.state === 'error' ? location : undefined

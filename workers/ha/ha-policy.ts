@@ -20,12 +20,13 @@ export default defineWorker({
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Modify'] }],
   locks: () => ['ha'],
   text,
-  async run({ payload, proxmox, applyOnce, runStep, pollUntil, userError }) {
+  steps: ['set'],
+  async run({ payload, proxmox, step, pollUntil, userError }) {
     const { was, to } = payload
     const readPolicy = async () => (await proxmox.clusterOptions()).shutdownPolicy ?? 'conditional'
     const isDone = async () => (await readPolicy()) === to
 
-    await applyOnce('set', {
+    await step.change('set', {
       call: 'PUT /cluster/options',
       isDone,
       send: async () => {
@@ -35,7 +36,7 @@ export default defineWorker({
     })
 
     // Read the option back, and throw the given error if it doesn't show the new policy.
-    const verified = await confirmChange({ runStep, pollUntil }, 'set', isDone, userError('policy-not-saved', { to }))
+    const verified = await confirmChange({ step, pollUntil }, 'set', isDone, userError('policy-not-saved', { to }))
     return { verified, values: { to } }
   },
 })

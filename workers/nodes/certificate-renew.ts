@@ -25,15 +25,16 @@ export default defineWorker({
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
   text,
-  async run({ payload: { node, oldEndSeconds }, proxmox, job, runStep, startTaskOnce, waitForTask, translate }) {
-    const upid = await startTaskOnce('renew', {
+  steps: ['renew', 'check'],
+  async run({ payload: { node, oldEndSeconds }, proxmox, job, step, translate }) {
+    const upid = await step.startTask('renew', {
       node,
       types: ['acmerenew'],
       send: () => proxmox.renewCertificate(node),
     })
-    await waitForTask('renew', upid)
+    await step.waitForTask('renew', upid)
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const endSeconds = await readProxyCertificateEnd(proxmox, node)
       if (endSeconds === undefined || endSeconds === oldEndSeconds)
         throw new UserError('not-there-after', { what: proxyCertificate })

@@ -41,12 +41,13 @@ export default defineWorker({
   interrupts: ({ moves }) => listRestarts(moves),
   locks: ({ node, moves }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${vmidOfSid(sid)}`)],
   text,
+  steps: ['mark', 'failbacks', 'look', 'move', 'moved', 'check'],
   async run(context) {
-    const { proxmox, job, drains, runStep, applyOnce, translate, expectChanges } = context
+    const { proxmox, job, drains, step, translate, expectChanges } = context
     const { node, moves, failbacks } = context.payload
 
     // Mark the node as drained first, so that no new guests are placed on it and a partial drain can be reversed.
-    await runStep('mark', async () => {
+    await step.run('mark', async () => {
       const earlierDrain = (await drains.list(job.cluster)).find((drain) => drain.node === node)
       const seenAtSeconds = await proxmox.nodeTime(node)
       // Keep the guests of an earlier drain of this node, except those that we're about to record again.
@@ -64,13 +65,13 @@ export default defineWorker({
         isDone: () => isFailbackHeld(proxmox, failback, node),
         send: () => holdFailback(proxmox, failback, node),
       }
-      await applyOnce('failbacks', disableFailback, i + 1)
+      await step.change('failbacks', disableFailback, i + 1)
     }
 
     const movesFromNode = moves.map((move) => ({ ...move, source: node }))
     const { failures, warnings: guestWarnings } = await moveGuests(context, movesFromNode)
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const remainingGuests = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
       const remainingSids = remainingGuests.map(sidOf)
       const moved = moves.filter(({ sid }) => !remainingSids.includes(sid))

@@ -48,16 +48,16 @@ export default defineWorker({
   }),
   permissions: [readPermissions.cluster, readPermissions.guests, { path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   // An interrupted reload could leave the node without a network.
-  unstoppable: true,
+  onCancel: 'finish-task',
   locks: ({ nodes }) => ['ha', ...nodes.map(({ node }) => `node:${node}`)],
   text,
+  steps: ['before', 'note', 'show', 'apply', 'back'],
   async run({
     payload,
     job,
     proxmox,
-    runStep,
-    applyOnce,
-    startTaskOnce,
+    step,
+
     pollUntil,
     addCardFields,
     translate,
@@ -80,7 +80,7 @@ export default defineWorker({
         // With `isAlone`, a cluster that doesn't respond is reported as this node being offline, instead of throwing.
         return readNodeState(proxmox, node, { isAlone: true })
       }
-      const stateBefore = await runStep('before', checkNode, iteration)
+      const stateBefore = await step.run('before', checkNode, iteration)
 
       // Save the change as pending, then read the diff that a reload would apply.
       const request = {
@@ -89,15 +89,15 @@ export default defineWorker({
         isDone: () => isConfigured(proxmox, nodeChange),
         send: () => writePendingChange(proxmox, nodeChange),
       }
-      await applyOnce('note', request, iteration)
+      await step.change('note', request, iteration)
 
-      const pendingDiff = await runStep('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', iteration)
+      const pendingDiff = await step.run('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', iteration)
       // Skip the reload if there is nothing to apply on this node.
       if (pendingDiff === '') continue
       await addCardFields([{ name: translate('diff', { node }), value: pendingDiff }])
 
       await expectChanges(membershipChanges(node), { forMs: rejoinTimeoutMs })
-      const upid = await startTaskOnce(
+      const upid = await step.startTask(
         'apply',
         { node, types: ['srvreload'], send: () => proxmox.applyNetwork(node) },
         iteration,
@@ -112,7 +112,7 @@ export default defineWorker({
         await requireConfigured(proxmox, nodeChange)
         return true
       }
-      await runStep('back', waitUntilBack, iteration)
+      await step.run('back', waitUntilBack, iteration)
     }
 
     return { verified: known(settings), values: { iface, nodes: nodes.map(({ node }) => node).join(', ') } }

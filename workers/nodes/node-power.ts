@@ -103,8 +103,9 @@ export default defineWorker({
   // While we wait for the node to return, users must still be able to run `node wake` and change the HA configuration.
   sharesLocksWith: listWorkersForAbsentNode,
   text,
+  steps: ['tasks', 'predict', 'noout', 'replicate', 'act', 'down', 'release', 'recovered', 'back', 'redundancy'],
   async run(context) {
-    const { payload, job, proxmox, power, runStep, signal } = context
+    const { payload, job, proxmox, power, step, signal } = context
     const { node, action } = payload
 
     // On battery a shutdown saves power, so it goes on despite running tasks. A reboot can be done later.
@@ -117,13 +118,13 @@ export default defineWorker({
       },
     )
     // Wait before the prediction, because a migration that ends meanwhile changes which guests are on the node.
-    if (!context.hasFinishedStep('predict', 1)) await runStep('tasks', () => guard.waitForTasks())
+    if (!context.step.hasFinished('predict', 1)) await step.run('tasks', () => guard.waitForTasks())
 
-    const prediction = await runStep('predict', () => predictImpact(proxmox, payload, signal))
+    const prediction = await step.run('predict', () => predictImpact(proxmox, payload, signal))
     // Store the time before the command, so that after a crash we can tell whether the node has rebooted since. If
     // Redis has lost that step, use the signed time of the user's request instead.
     const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
-    const startTime = await runStep('predict', readStartTime, iterations.startTime)
+    const startTime = await step.run('predict', readStartTime, iterations.startTime)
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
     const outage = { context, prediction, command, guard }
 
@@ -134,7 +135,7 @@ export default defineWorker({
     const delivery = await new CommandSender(outage).sendOnce()
 
     await expectOutage(outage, downTimeoutMs)
-    const { seenBy } = await runStep('down', () => waitUntilDown(outage))
+    const { seenBy } = await step.run('down', () => waitUntilDown(outage))
     await guard.release()
 
     const outcome = await (action === 'shutdown'
@@ -213,7 +214,7 @@ class CommandSender {
 
   async sendOnce(): Promise<Delivery> {
     const { node, action } = this.#outage.command
-    const result = await this.#outage.context.applyOnce('act', {
+    const result = await this.#outage.context.step.change('act', {
       call: `POST /nodes/${node}/status`,
       id: `${action} ${node}`,
       isDone: () => this.#isNodeDown(),
@@ -274,11 +275,11 @@ async function finishShutdown(
   delivery: Delivery,
   seenBy: string | undefined,
 ): Promise<PowerOutcome> {
-  const { payload, job, runStep, translate } = context
+  const { payload, job, step, translate } = context
   const { node } = payload
 
-  const power = await runStep('down', () => waitUntilOff(context, node), iterations.powerOff)
-  const unrecovered = await runStep('recovered', () => waitForRecovery(context, node, prediction))
+  const power = await step.run('down', () => waitUntilOff(context, node), iterations.powerOff)
+  const unrecovered = await step.run('recovered', () => waitForRecovery(context, node, prediction))
 
   const warnings = unrecovered.map((guest) => describeUnrecovered(context, guest))
   const verified = known(power)
@@ -312,7 +313,7 @@ function describeUnrecovered({ job, translate }: Context, { name, sid, unread }:
 /** Waits for the node to return, clears `noout` if this job set it, and builds the job's result. */
 async function finishReboot(outage: Outage, nooutOwner: NooutOwner): Promise<PowerOutcome> {
   await expectOutage(outage, bootLimitMs)
-  const rebootOutcome = await outage.context.runStep('back', () => waitUntilBack(outage))
+  const rebootOutcome = await outage.context.step.run('back', () => waitUntilBack(outage))
 
   await expectUntilJobEnds(outage, bootLimitMs)
   const ceph = await releaseNoout(outage.context, nooutOwner)

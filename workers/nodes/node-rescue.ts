@@ -39,8 +39,9 @@ export default defineWorker({
   interruptible: true,
   locks: ({ guests }) => guests.map(({ vmid }) => `guest:${vmid}`),
   text,
+  steps: ['check', 'wait', 'verify'],
   async run(context) {
-    const { payload, proxmox, powerDevices, runStep, pollUntil, translate, signal, userError } = context
+    const { payload, proxmox, powerDevices, step, pollUntil, translate, signal, userError } = context
     const { node, target, guests } = payload
 
     // When HA is told to ignore a guest, its manager keeps tracking it until the next round. Wait for that, or the
@@ -49,7 +50,7 @@ export default defineWorker({
       const { services } = await proxmox.managerStatus({ avoid: [node] })
       return guests.every((guest) => !(sidOf(guest) in services)) || undefined
     }
-    const unreadNodes = await runStep('check', async () => {
+    const unreadNodes = await step.run('check', async () => {
       await pollUntil(hasHaReleasedGuests, { intervalMs: 1000, timeoutMs: haRoundsTimeoutMs })
       // Throws if the node's BMC reports that it's on, and returns the node if its BMC couldn't be read.
       return refuseIfPowered(powerDevices, [node])
@@ -64,7 +65,7 @@ export default defineWorker({
       if (listRemainingNodes(current.nodes).includes(node)) throw userError('node-returned', { node })
       return undefined
     }
-    const arrived = await runStep('wait', async () => {
+    const arrived = await step.run('wait', async () => {
       const request = {
         node: target,
         lines: guests.map((guest) => moveConfigLine(guest, node, target)),
@@ -76,7 +77,7 @@ export default defineWorker({
     })
     if (arrived.length === 0) throw userError('not-rescued', { node, target })
 
-    return runStep('verify', async () => {
+    return step.run('verify', async () => {
       const configuredGuests = await requestEach(arrived, async (guest) => ({
         guest,
         config: await proxmox.guestConfig({ ...guest, node: target }),

@@ -14,9 +14,10 @@ export default defineWorker({
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
   text,
-  async run({ payload: { node }, proxmox, applyOnce, runStep, pollUntil, userError }) {
+  steps: ['revert'],
+  async run({ payload: { node }, proxmox, step, pollUntil, userError }) {
     const isDone = async () => (await proxmox.hostNetwork(node)).changes === undefined
-    await applyOnce('revert', {
+    await step.change('revert', {
       call: `DELETE /nodes/${node}/network`,
       isDone,
       send: () => proxmox.revertNetwork(node),
@@ -24,7 +25,7 @@ export default defineWorker({
 
     // Poll until the pending changes are gone, and throw the given error if they remain.
     const verified = await confirmChange(
-      { runStep, pollUntil },
+      { step, pollUntil },
       'revert',
       isDone,
       userError('network-still-pending', { node }),

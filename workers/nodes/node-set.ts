@@ -38,7 +38,8 @@ export default defineWorker({
   ],
   locks: (payload) => [payload, ...(payload.others ?? [])].map(({ node }) => `node:${node}`),
   text,
-  async run({ payload, proxmox, applyOnce, runStep, powerDevices, job, translate, userError }) {
+  steps: ['wake', 'enable', 'disable', 'check'],
+  async run({ payload, proxmox, step, powerDevices, job, translate, userError }) {
     const { node, wakeonlan, repository, others = [] } = payload
     const changes = [payload, ...others]
 
@@ -48,7 +49,7 @@ export default defineWorker({
     if (wakeonlan) {
       const isDone = async () => (await proxmox.wakeAddress(node)) === wakeonlan
       checks.push({ node, what: 'wakeonlan', isDone })
-      await applyOnce('wake', {
+      await step.change('wake', {
         call: `PUT /nodes/${node}/config`,
         isDone,
         send: () => proxmox.setWakeAddress(node, wakeonlan),
@@ -64,7 +65,7 @@ export default defineWorker({
       const isDone = async () => (await proxmox.repositories(node)).some((entry) => entry.handle === handle && entry.on)
       const send = () => proxmox.addRepository(node, handle)
       checks.push({ node, what: handle, isDone })
-      await applyOnce('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
+      await step.change('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
     }
 
     const repositoriesToDisable = changes.flatMap(({ node, disable }) => disable.map((entry) => ({ node, ...entry })))
@@ -73,10 +74,10 @@ export default defineWorker({
         !(await proxmox.enterpriseRepositories(node)).some((entry) => entry.path === path && entry.index === index)
       const send = () => proxmox.disableRepository(node, path, index)
       checks.push({ node, what: path, isDone })
-      await applyOnce('disable', { call: `POST /nodes/${node}/apt/repositories`, id: path, isDone, send }, i + 1)
+      await step.change('disable', { call: `POST /nodes/${node}/apt/repositories`, id: path, isDone, send }, i + 1)
     }
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       for (const { node, what, isDone } of checks) {
         if (!(await isDone())) throw userError('node-not-saved', { node, what })
       }

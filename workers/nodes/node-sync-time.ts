@@ -14,11 +14,15 @@ export default defineWorker({
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
   text,
-  async run({ payload: { node }, proxmox, runStep, startTaskOnce, waitForTask, userError }) {
+  steps: ['restart', 'check'],
+  async run({ payload: { node }, proxmox, step, userError }) {
     const send = () => proxmox.restartChrony(node)
-    await waitForTask('restart', await startTaskOnce('restart', { node, types: ['srvrestart'], id: 'chrony', send }))
+    await step.waitForTask(
+      'restart',
+      await step.startTask('restart', { node, types: ['srvrestart'], id: 'chrony', send }),
+    )
 
-    const state = await runStep('check', () => proxmox.chronyState(node))
+    const state = await step.run('check', () => proxmox.chronyState(node))
     if (state !== 'running') throw userError('chrony-not-running', { node, state })
     return { verified: known(state), values: { node } }
   },

@@ -40,8 +40,9 @@ export default defineWorker({
   interrupts: ({ moves = [] }) => listRestarts(moves),
   locks: ({ node, moves = [] }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${vmidOfSid(sid)}`)],
   text,
+  steps: ['restore', 'look', 'move', 'moved', 'check'],
   async run(context) {
-    const { proxmox, job, drains, applyOnce, runStep, translate, expectChanges, userError } = context
+    const { proxmox, job, drains, step, translate, expectChanges, userError } = context
     const { node, failbacks, moves = [] } = context.payload
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
@@ -57,12 +58,12 @@ export default defineWorker({
           await releaseFailback(proxmox, failback, node)
         },
       }
-      await applyOnce('restore', enableFailback, i + 1)
+      await step.change('restore', enableFailback, i + 1)
     }
 
     const { failures, warnings: guestWarnings } = await moveGuests(context, moves)
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const presentSids = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
       await drains.delete(job.cluster, node)
 

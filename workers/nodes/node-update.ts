@@ -44,12 +44,13 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
   needsRoot: ({ usesRoot }) => usesRoot,
   needsPerson: ({ usesRoot }) => !usesRoot,
   // A cancel ends the job's waits (`interruptible`), but never stops a running Proxmox task (`unstoppable`).
-  unstoppable: true,
+  onCancel: 'finish-task',
   interruptible: true,
   startsOnlyWhatRan: true,
   locks: ({ nodes }) => ['ceph', 'cluster', 'ha', ...nodes.flatMap((node) => [`node:${node}`, `apt:${node}`])],
   sharesLocksWith: listWorkersForAbsentNode,
   text: updateTexts,
+  steps: ['refresh', 'check', 'drained', 'time', 'install', 'kernel', 'healthy', 'start', 'stop', 'return', 'verify'],
   async run(context) {
     const { payload, addCardFields, translate } = context
 
@@ -104,7 +105,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
 
     // A node is still drained if its drain began (the `mark` step) and its undrain didn't finish (the `check` step).
     const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
-      results.child(partNumber(payload.nodes, node, phase)).has(step)
+      results.part(partNumber(payload.nodes, node, phase)).has(step)
     const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
     // `stayingSids` are the guests that can't migrate, and so are shut down with their node.
     const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && !isWorking(guest))
@@ -124,7 +125,11 @@ export default update
 async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeResult> {
   try {
     const nodeUpdate = new NodeUpdate(context, { update, drain, power, undrain }, work)
-    const result = await context.runStep('verify', () => nodeUpdate.run(), context.payload.nodes.indexOf(work.node) + 1)
+    const result = await context.step.run(
+      'verify',
+      () => nodeUpdate.run(),
+      context.payload.nodes.indexOf(work.node) + 1,
+    )
     await context.addCardFields([
       { name: work.node, value: result.summary, tone: result.warnings.length > 0 ? 'warning' : 'good' },
     ])

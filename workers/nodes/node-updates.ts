@@ -26,14 +26,15 @@ export default defineWorker({
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ nodes }) => nodes.map((node) => `apt:${node}`),
   text,
-  async run({ payload: { nodes, skipped = [] }, job, proxmox, runStep, startTaskOnce, waitForTask, translate }) {
+  steps: ['refresh', 'list'],
+  async run({ payload: { nodes, skipped = [] }, job, proxmox, step, translate }) {
     const failures = new Map<string, string>()
     for (const [i, node] of nodes.entries()) {
-      const aptError = await refreshPackageLists({ proxmox, startTaskOnce, waitForTask }, node, i + 1)
+      const aptError = await refreshPackageLists({ proxmox, step }, node, i + 1)
       if (aptError !== undefined) failures.set(node, aptError)
     }
 
-    return runStep('list', async () => {
+    return step.run('list', async () => {
       const updatesPerNode = await Promise.all(nodes.map((node) => proxmox.updates(node)))
       const fields = nodes.map((name, i) => {
         const list = updatesPerNode[i] ?? []

@@ -32,13 +32,14 @@ export default defineWorker({
   permissions: [readPermissions.cluster, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }],
   locks: ({ node }) => [`node:${node}`],
   text,
+  steps: ['send', 'back'],
   async run({
     payload: { node, isClusterSilent = false },
     job,
     proxmox,
     powerDevices,
-    applyOnce,
-    runStep,
+    step,
+
     pollUntil,
     addCardFields,
     translate,
@@ -52,11 +53,11 @@ export default defineWorker({
     // Redfish is the API of a BMC. If it reports that the node is already on, tell the user, since the command won't
     // help.
     if (powerControl.restore === 'redfish') {
-      const powerState = await runStep('send', () => powerDevices.readPower(node), powerStateIteration)
+      const powerState = await step.run('send', () => powerDevices.readPower(node), powerStateIteration)
       if (powerState === 'on') await addCardFields([{ name: 'BMC', value: translate('wasOn', { node }) }])
     }
 
-    await applyOnce('send', {
+    await step.change('send', {
       call: hasDevice ? `power ${node} on` : `POST /nodes/${node}/wakeonlan`,
       id: node,
       isDone: async () => (await readState()).online,
@@ -76,7 +77,7 @@ export default defineWorker({
       appearTimeoutMs: powerControl.restore === 'webhook' ? webhookBootMs : 1000,
     })
 
-    return runStep('back', async () => {
+    return step.run('back', async () => {
       const findOnlineState = async () => {
         const state = await readState()
         // This node's vote may not be enough for quorum. In that case, treat it as back once another member reports it,

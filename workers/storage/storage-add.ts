@@ -62,12 +62,13 @@ export default defineWorker({
   needsPerson: ({ secret }) => secret !== undefined,
   locks: () => ['storage'],
   text,
-  async run({ payload, proxmox, runStep, secret, applyOnce, pollUntil, strings, translate }) {
+  steps: ['look', 'secret', 'add', 'reach'],
+  async run({ payload, proxmox, step, secret, pollUntil, strings, translate }) {
     const { id, params, lun, node, secret: purpose } = payload
     const exists = () => isStorageThere(proxmox, payload)
     const alreadyExists = await exists()
     // Check that the export, iSCSI target, volume group or pool exists before we ask for a secret.
-    if (!alreadyExists) await runStep('look', () => refuseMissing(proxmox, payload))
+    if (!alreadyExists) await step.run('look', () => refuseMissing(proxmox, payload))
 
     const user = String(params.username ?? params['fs-name'] ?? 'admin')
     const secretValue =
@@ -85,21 +86,21 @@ export default defineWorker({
       ...secretParams(payload, user, secretValue),
     }
 
-    await applyOnce('add', {
+    await step.change('add', {
       call: 'POST /storage',
       id,
       isDone: exists,
       send: async () => {
         await proxmox.createStorage(request, { prefer: node }).catch(async (error) => {
           const sideEffect = findSideEffect(error, currentLun)
-          if (sideEffect) await runStep(rememberSideEffect, async () => sideEffect)
+          if (sideEffect) await step.run(rememberSideEffect, async () => sideEffect)
           // If a CIFS share turns out not to exist, report that instead of Proxmox's error.
           throw (await findMissingShare(proxmox, payload)) ?? error
         })
       },
     })
 
-    return runStep('reach', async () => {
+    return step.run('reach', async () => {
       const { summary, fields, warnings } = await checkEveryNode(id, { proxmox, strings, pollUntil })
       if (currentLun?.holds === 'ours') {
         const values = { lun: currentLun.volid, size: formatSize(currentLun.size), vg }

@@ -28,11 +28,12 @@ export default defineWorker({
   permissions: [readPermissions.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
   locks: ({ storage, vmid }) => [`volumes:${storage}`, ...listGuestLocks({ vmid })],
   text,
-  async run({ payload, proxmox, runStep, applyOnce, startTaskOnce, waitForTask, userError }) {
+  steps: ['unprotect', 'delete', 'check'],
+  async run({ payload, proxmox, step, userError }) {
     const { node, storage, volid, vmid } = payload
 
     if (payload.unprotect) {
-      await applyOnce('unprotect', {
+      await step.change('unprotect', {
         call: `PUT /nodes/${node}/storage/${storage}/content`,
         id: volid,
         isDone: async () => !(await findVolume(proxmox, node, volid))?.protected,
@@ -40,15 +41,15 @@ export default defineWorker({
       })
     }
 
-    const upid = await startTaskOnce('delete', {
+    const upid = await step.startTask('delete', {
       node,
       types: ['imgdel'],
       id: vmid === undefined ? storage : `${vmid}@${storage}`,
       send: () => proxmox.deleteVolume(node, volid),
     })
-    await waitForTask('delete', upid)
+    await step.waitForTask('delete', upid)
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const isListed = (await findVolume(proxmox, node, volid)) !== undefined
       if (isListed) throw userError('volume-still-there', { volid, storage })
       return { verified: known({ isListed }), values: { volid } }

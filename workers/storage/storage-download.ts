@@ -17,10 +17,11 @@ import { UserError } from '../../src/core/errors.ts'
 import { formButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
+import type { TaskRequest } from '../../src/core/step-runner.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { isDiskImage } from '../../src/core/values/disk-images.ts'
 import type { HiddenUrls } from '../../src/core/values/hidden-urls.ts'
-import { defineWorker, type Leftover, type OutcomeWith, type TaskEffect } from '../../src/core/worker.ts'
+import { defineWorker, type Leftover, type OutcomeWith } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 import { text } from './storage-download.text.ts'
 
@@ -36,11 +37,11 @@ const Download = z.object({
   from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
 })
 
-/** Describes the download for `startTaskOnce`: how to start its task, and how to recognize the task after a crash. */
+/** Describes the download for `step.startTask`: how to start its task, and how to recognize the task after a crash. */
 export const downloadEffect = (
   { proxmox, urls }: { proxmox: ProxmoxWriter; urls: HiddenUrls },
   { node, storage, content, name, checksum, compression, from }: z.output<typeof Download>,
-): TaskEffect => ({
+): TaskRequest => ({
   node,
   types: ['download'],
   id: name,
@@ -80,13 +81,13 @@ export default defineWorker({
   ],
   locks: ({ storage, content, name }) => [`file:${storage}:${content}/${name}`],
   text,
+  steps: ['look', 'fetch', 'check'],
   async run(context) {
-    const { payload, proxmox, runStep, startTaskOnce, waitForTask, addCardFields, strings, translate, userError } =
-      context
+    const { payload, proxmox, step, addCardFields, strings, translate, userError } = context
     const { node, storage, content, name, checksum, compression, from } = payload
     const volid = `${storage}:${content}/${name}`
 
-    await runStep('look', async () => {
+    await step.run('look', async () => {
       if (!('url' in from)) return
       const announced = await proxmox.urlFacts(node, await context.urls.reveal(from.url))
       const { mime, size } = announced
@@ -109,10 +110,10 @@ export default defineWorker({
       }
     })
 
-    const upid = await startTaskOnce('fetch', downloadEffect(context, payload))
-    await waitForTask('fetch', upid)
+    const upid = await step.startTask('fetch', downloadEffect(context, payload))
+    await step.waitForTask('fetch', upid)
 
-    return runStep('check', async () => {
+    return step.run('check', async () => {
       const volume = await findVolume(proxmox, node, volid)
       if (!volume) throw new UserError('not-there-after', { what: volid })
 

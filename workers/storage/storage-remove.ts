@@ -23,7 +23,8 @@ export default defineWorker({
   permissions: [readPermissions.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
   locks: () => ['storage'],
   text,
-  async run({ payload, proxmox, applyOnce, runStep, pollUntil, userError }) {
+  steps: ['remove'],
+  async run({ payload, proxmox, step, pollUntil, userError }) {
     const { id, type, params } = payload
     // Throws `storage-other` if the name now belongs to a different storage.
     const isRemoved = async (): Promise<boolean> => {
@@ -36,7 +37,7 @@ export default defineWorker({
     // Don't store this check as a step, so that it runs again after a crash.
     if (!(await isRemoved())) await refuseUsedStorage(proxmox, id)
 
-    await applyOnce('remove', {
+    await step.change('remove', {
       call: 'DELETE /storage/{storage}',
       id,
       isDone: isRemoved,
@@ -44,7 +45,7 @@ export default defineWorker({
     })
 
     const verified = await confirmChange(
-      { runStep, pollUntil },
+      { step, pollUntil },
       'remove',
       isRemoved,
       userError('storage-still-there', { id }),

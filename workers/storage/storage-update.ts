@@ -37,7 +37,8 @@ export default defineWorker({
   ],
   locks: () => ['storage'],
   text,
-  async run({ payload, proxmox, runStep, applyOnce, pollUntil, strings, userError }) {
+  steps: ['update', 'reach'],
+  async run({ payload, proxmox, step, pollUntil, strings, userError }) {
     const { storage, set, digest, node } = payload
     const params = {
       content: set.content?.join(','),
@@ -54,13 +55,13 @@ export default defineWorker({
     // Don't store this check as a step, so that it runs again after a crash.
     if (!(await hasWantedSettings())) await refuseUsedStorage(proxmox, storage, { changes: set })
 
-    await applyOnce('update', {
+    await step.change('update', {
       call: 'PUT /storage/{storage}',
       id: storage,
       isDone: hasWantedSettings,
       send: () => proxmox.updateStorage(storage, params, { prefer: node }),
     })
-    return runStep('reach', async () => {
+    return step.run('reach', async () => {
       if (!(await hasWantedSettings())) throw userError('storage-not-saved', { storage })
 
       const { summary, fields, warnings } = await checkEveryNode(storage, { proxmox, strings, pollUntil })

@@ -95,21 +95,21 @@ export async function withRestoreRights<Step extends string, Payload extends Res
   step: Step,
   restore: (context: Context<Step, Payload>) => Promise<GuestRef>,
 ): Promise<GuestRef> {
-  const { payload, job, root, startTaskOnce, applyOnce } = context
+  const { payload, job, root, step } = context
   if (!needsRoot(payload)) return restore(context)
 
   const loginTarget = { host: payload.node, cluster: job.cluster }
   const proxmox = await logInAsRoot(root, loginTarget, await readRootPassword(context, step, loginTarget))
 
   try {
-    // Pass the root client as `by`, so that `startTaskOnce` looks for an earlier attempt among root's tasks.
+    // Pass the root client as `by`, so that `step.startTask` looks for an earlier attempt among root's tasks.
     const guest = await restore({
       ...context,
       proxmox,
-      startTaskOnce: (name, options, iteration) => startTaskOnce(name, { ...options, by: proxmox }, iteration),
+      startTaskOnce: (name, options, iteration) => step.startTask(name, { ...options, by: proxmox }, iteration),
     })
 
-    // Add the bind mounts. `applyOnce` sends nothing if the guest has them all, which is also the case if there are
+    // Add the bind mounts. `step.change` sends nothing if the guest has them all, which is also the case if there are
     // none.
     const { hostMounts = {} } = payload
     const isDone = async (): Promise<boolean> => {
@@ -117,7 +117,7 @@ export async function withRestoreRights<Step extends string, Payload extends Res
       return Object.keys(hostMounts).every((key) => key in config)
     }
     const send = (): Promise<unknown> => proxmox.updateGuest(guest, hostMounts)
-    await applyOnce(
+    await step.change(
       step,
       { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send },
       configIteration,

@@ -1,15 +1,15 @@
 /** Sets and clears Ceph's cluster-wide flags, such as `noout`, from within a job. */
-import type { ChangeEffect } from '../../core/worker.ts'
+import type { ChangeRequest } from '../../core/step-runner.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { ProxmoxWriter } from '../../proxmox/port.ts'
 
-/** Builds the change that sets or clears a Ceph flag, for a worker to pass to `applyOnce`. */
+/** Builds the change that sets or clears a Ceph flag, for a worker to pass to `step.change`. */
 export function buildFlagChange(
   proxmox: ProxmoxWriter,
   flag: string,
   action: 'set' | 'unset',
   options?: CallOptions,
-): ChangeEffect {
+): ChangeRequest {
   const value = action === 'set'
   return {
     call: `PUT /cluster/ceph/flags/${flag}`,

@@ -47,7 +47,7 @@ export const nooutTexts = defineTexts({
 
 type Context = Pick<
   RunContext<{ node: string }, { steps: { noout: string; redundancy: string }; done: string }>,
-  'payload' | 'proxmox' | 'job' | 'runStep' | 'applyOnce' | 'pollUntil' | 'readStopRequest'
+  'payload' | 'proxmox' | 'job' | 'step' | 'pollUntil' | 'readStopRequest'
 >
 
 /** Who set the flag: this job, or an admin beforehand (`person`). It is `nobody` if the job doesn't stop any OSD. */
@@ -84,12 +84,12 @@ async function mayFlagBeSet(proxmox: ProxmoxWriterPort): Promise<boolean> {
  * Sets the flag unless it is already set, and returns its owner. Call this before the node goes down. The worker must
  * also use `cleanUpNoout` and `listNooutLeftovers`.
  */
-export async function setNoout({ payload, proxmox, runStep, applyOnce }: Context): Promise<NooutOwner> {
-  const owner = await runStep(findOwner, async () => ((await isFlagSet(proxmox)) ? 'person' : 'job'))
+export async function setNoout({ payload, proxmox, step }: Context): Promise<NooutOwner> {
+  const owner = await step.run(findOwner, async () => ((await isFlagSet(proxmox)) ? 'person' : 'job'))
   if (owner === 'person') return owner
 
-  await runStep(rememberNode, async () => payload.node)
-  await applyOnce('noout', buildFlagChange(proxmox, 'noout', 'set'), iterations.setFlag)
+  await step.run(rememberNode, async () => payload.node)
+  await step.change('noout', buildFlagChange(proxmox, 'noout', 'set'), iterations.setFlag)
   return owner
 }
 
@@ -103,15 +103,15 @@ export async function releaseNoout(
 ): Promise<Required<Pick<Outcome, 'fields' | 'warnings'>>> {
   if (owner === 'nobody') return { fields: [], warnings: [] }
 
-  const { isWhole, text } = await context.runStep('redundancy', () => waitForRedundancy(context))
+  const { isWhole, text } = await context.step.run('redundancy', () => waitForRedundancy(context))
   const clearFlag = buildFlagChange(context.proxmox, 'noout', 'unset')
   // `tidiesUp` sends the request even if the job has been cancelled. Then read the flag back, and warn if it may
   // remain.
-  if (owner === 'job') await context.applyOnce('redundancy', { ...clearFlag, tidiesUp: true }, iterations.clearFlag)
+  if (owner === 'job') await context.step.change('redundancy', { ...clearFlag, tidiesUp: true }, iterations.clearFlag)
 
   const mayRemain =
     owner === 'job' &&
-    (await context.runStep('redundancy', () => mayFlagBeSet(context.proxmox), iterations.recheckFlag))
+    (await context.step.run('redundancy', () => mayFlagBeSet(context.proxmox), iterations.recheckFlag))
   if (mayRemain) return { fields: [], warnings: [`Ceph: ${text} ${nooutTexts[context.job.language].left}`] }
 
   const summary = `${text} ${nooutTexts[context.job.language][owner]}`
@@ -167,7 +167,7 @@ async function findAbsentNode(
  * flag, directly or in a child job.
  */
 export async function cleanUpNoout(
-  { proxmox, applyOnce, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'applyOnce' | 'pollUntil'>,
+  { proxmox, step, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'step' | 'pollUntil'>,
   _upids: readonly string[],
   results: StoredSteps,
 ): Promise<void> {
@@ -176,7 +176,7 @@ export async function cleanUpNoout(
 
   // Wait for the monitors' election to finish. Any response, true or false, shows that it has.
   await pollUntil(() => isFlagSet(proxmox), electionPolling)
-  await applyOnce('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), iterations.clearFlagAfterFailure)
+  await step.change('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), iterations.clearFlagAfterFailure)
 }
 
 /**

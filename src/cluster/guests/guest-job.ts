@@ -13,7 +13,8 @@ import { type Action, commandButton } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { type Permission, readPermissions } from '../../core/permissions.ts'
 import type { Strings } from '../../core/ports.ts'
-import type { RunContext, TaskEnd } from '../../core/worker.ts'
+import type { TaskEnd } from '../../core/step-runner.ts'
+import type { RunContext } from '../../core/worker.ts'
 import type { Guest, GuestRef } from '../../proxmox/port.ts'
 import { describeStatus } from './describe-guest.ts'
 import { findSameGuest, guestTitle } from './guest.ts'
@@ -58,25 +59,15 @@ export const createPermissions: Permission[] = [
 /** The job context of any worker that has these steps. */
 export type WithSteps<Step extends string, Payload = unknown> = Pick<
   RunContext<Payload, { steps: Record<Step, string>; done: string }>,
-  | 'payload'
-  | 'job'
-  | 'proxmox'
-  | 'runStep'
-  | 'hasFinishedStep'
-  | 'startTaskOnce'
-  | 'waitForTask'
-  | 'pollUntil'
-  | 'claim'
-  | 'inStorageTurn'
-  | 'addCardFields'
+  'payload' | 'job' | 'proxmox' | 'step' | 'pollUntil' | 'claim' | 'addCardFields'
 >
 
 /**
  * Runs the `find` step, which looks up the guest's current node in case it has migrated since the job was planned.
  * @throws UserError the same errors as `findSameGuest`
  */
-export const locateGuest = ({ payload, proxmox, job, runStep }: WithSteps<'find', GuestId>): Promise<GuestRef> =>
-  runStep('find', async () => {
+export const locateGuest = ({ payload, proxmox, job, step }: WithSteps<'find', GuestId>): Promise<GuestRef> =>
+  step.run('find', async () => {
     const { node, kind, vmid } = await findSameGuest(proxmox, payload, job.cluster)
     return { node, kind, vmid }
   })
@@ -106,13 +97,13 @@ export const taskType = ({ kind }: Pick<GuestRef, 'kind'>, action: string): stri
  * @throws UserError if the task fails
  */
 export async function runTask<Step extends string>(
-  { startTaskOnce, waitForTask }: WithSteps<NoInfer<Step>>,
+  { step }: WithSteps<NoInfer<Step>>,
   step: Step,
   { guest, type, send, iteration }: { guest: GuestRef; type: string; send(): Promise<string>; iteration?: number },
 ): Promise<TaskEnd> {
-  return waitForTask(
+  return step.waitForTask(
     step,
-    await startTaskOnce(step, { node: guest.node, types: [type], id: String(guest.vmid), send }, iteration),
+    await step.startTask(step, { node: guest.node, types: [type], id: String(guest.vmid), send }, iteration),
   )
 }
 

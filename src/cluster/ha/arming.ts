@@ -8,7 +8,7 @@
  * check that reads the HA status. The same check keeps a job that resumes after a crash from sending the request again.
  */
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
-import type { ChangeEffect } from '../../core/worker.ts'
+import type { ChangeRequest } from '../../core/step-runner.ts'
 import type { HaEntry } from '../../proxmox/port.ts'
 
 type DisarmMode = 'freeze' | 'ignore'
@@ -37,7 +37,7 @@ export const isArmed = ({ state }: Arming): boolean => state === 'armed' || stat
 export const isDisarmedWith = (wanted: DisarmMode, { state, mode }: Arming): boolean =>
   state === 'disarmed' && mode === wanted
 
-export const armEffect = (proxmox: ProxmoxWriterPort): ChangeEffect => ({
+export const armEffect = (proxmox: ProxmoxWriterPort): ChangeRequest => ({
   call: 'POST /cluster/ha/status/arm-ha',
   isDone: async () => isArmed(await readArming(proxmox)),
   send: () => proxmox.armHa(),
@@ -45,7 +45,7 @@ export const armEffect = (proxmox: ProxmoxWriterPort): ChangeEffect => ({
 })
 
 /** Builds the step that disarms HA. It counts as done as soon as HA has started to disarm. */
-export const disarmEffect = (proxmox: ProxmoxWriterPort, mode: DisarmMode): ChangeEffect => ({
+export const disarmEffect = (proxmox: ProxmoxWriterPort, mode: DisarmMode): ChangeRequest => ({
   call: 'POST /cluster/ha/status/disarm-ha',
   isDone: async () => (await readArming(proxmox)).mode === mode,
   send: () => proxmox.disarmHa(mode),

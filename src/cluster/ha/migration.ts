@@ -5,7 +5,7 @@
  * After a crash, `migrateGuest` finds the task that it had started and waits for it, instead of starting a second one.
  */
 import { shellOptions } from '../../core/shell.ts'
-import type { TaskEnd } from '../../core/worker.ts'
+import type { TaskEnd } from '../../core/step-runner.ts'
 import type { Params } from '../../proxmox/http/params.ts'
 import type { Guest, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import type { Disk } from '../guests/config/drives.ts'

@@ -34,36 +34,33 @@ export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'u
 /** A typed handle for the step `act`. `forIteration(n)` selects the stored entry `act#n`. */
 const storeCommand = defineStep('act').returning<PowerCommand>()
 
-type Context = Pick<
-  RunContext<unknown, { steps: { act: string }; done: string }>,
-  'job' | 'runStep' | 'hasFinishedStep'
->
+type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'step'>
 
 /**
  * Stores the command and then sends it. Each attempt of the job uses two iterations of the step `act`: the even one
  * holds the command, and the following odd one is only stored if the command certainly didn't reach the node.
  */
 export async function sendPowerCommand(
-  { job, runStep }: Context,
+  { job, step }: Context,
   command: PowerCommand,
   send: () => Promise<unknown>,
 ): Promise<void> {
-  // `runStep` stores what its callback returns. Here it does no work, and only records the command before we send it.
-  await runStep(storeCommand.forIteration(2 * job.attempt), async () => command)
+  // `step.run` stores what its callback returns. Here it does no work, and only records the command before we send it.
+  await step.run(storeCommand.withKey(2 * job.attempt), async () => command)
   try {
     await send()
   } catch (error) {
-    if (!mayHaveArrived(error)) await runStep('act', async () => 'not-sent', 2 * job.attempt + 1)
+    if (!mayHaveArrived(error)) await step.run('act', async () => 'not-sent', 2 * job.attempt + 1)
     throw error
   }
 }
 
 /** Returns whether an earlier run has finished the step `act`, or has stored a command that may have arrived. */
-export function mayHaveSentCommand({ job, hasFinishedStep }: Context): boolean {
+export function mayHaveSentCommand({ job, step }: Context): boolean {
   const attempts = Array.from({ length: job.attempt }, (_, index) => index + 1)
   const mayHaveSent = (attempt: number): boolean =>
-    hasFinishedStep('act', 2 * attempt) && !hasFinishedStep('act', 2 * attempt + 1)
-  return hasFinishedStep('act', 1) || attempts.some(mayHaveSent)
+    step.hasFinished('act', 2 * attempt) && !step.hasFinished('act', 2 * attempt + 1)
+  return step.hasFinished('act', 1) || attempts.some(mayHaveSent)
 }
 
 /** Returns whether the request may have reached the node despite the error. */
@@ -79,9 +76,9 @@ export function findOpenCommand(results: StoredSteps): PowerCommand | undefined 
   for (const job of results.listJobs()) {
     if (job.has('back')) continue
 
-    for (const iteration of job.listIterations('act')) {
+    for (const iteration of job.listNumbers('act')) {
       const isSentCommand = iteration % 2 === 0 && !job.has('act', iteration + 1)
-      const command = isSentCommand ? job.get(storeCommand.forIteration(iteration)) : undefined
+      const command = isSentCommand ? job.get(storeCommand.withKey(iteration)) : undefined
       // Check the shape, because an earlier release may have stored something else under this step ID.
       if (command?.since !== undefined) return command
     }

@@ -51,7 +51,7 @@ const listVmids = (guests: readonly Guest[]): number[] => guests.map(({ vmid }) 
 
 type UndoContext = Pick<
   RunContext<unknown, { steps: { stop: string }; done: string }>,
-  'proxmox' | 'runStep' | 'startTaskOnce' | 'waitForTask' | 'pollUntil'
+  'proxmox' | 'step' | 'pollUntil'
 >
 
 /**
@@ -64,7 +64,7 @@ export async function stopGuestsStartedByBoot(
 ): Promise<Observed<UnwantedGuest[]>> {
   if (before.offVmids.length === 0) return known([])
 
-  const { proxmox, runStep, startTaskOnce, waitForTask, pollUntil } = context
+  const { proxmox, step, pollUntil } = context
   const undo: BootUndo = {
     proxmox,
     waitUntil: (isMet, timeoutMs) =>
@@ -72,13 +72,13 @@ export async function stopGuestsStartedByBoot(
     async shutDown(guest, { timeoutSeconds, iteration }) {
       const send = () => proxmox.guestPower(guest, 'shutdown', { timeout: timeoutSeconds })
       const task = { node: guest.node, types: [taskType(guest, 'shutdown')], id: String(guest.vmid), send }
-      await waitForTask('stop', await startTaskOnce('stop', task, iteration))
+      await step.waitForTask('stop', await step.startTask('stop', task, iteration))
     },
     // After one of these errors, carry on with the other guests.
     concernsOneGuest: (error) => error instanceof UserError || error instanceof PveError,
   }
 
-  const unwanted = await runStep('stop', () => observe(findUnwantedGuests(undo, before)))
+  const unwanted = await step.run('stop', () => observe(findUnwantedGuests(undo, before)))
   if (unwanted.isKnown) await stopUnwantedGuests(undo, unwanted.value)
   return unwanted
 }

@@ -9,7 +9,7 @@
  * minutes.
  */
 import type { Strings } from '../../core/ports.ts'
-import type { ChangeEffect } from '../../core/worker.ts'
+import type { ChangeRequest } from '../../core/step-runner.ts'
 import { switchOnByDevice } from './power-device.ts'
 
 /** How long a node must be unresponsive before we assume that it is off, since a webhook can't report that. */
@@ -26,8 +26,8 @@ export interface PowerOnAttempt {
   /** How long the node has been unresponsive. */
   silentMs: number
   isAwake(): Promise<boolean>
-  /** Runs the effect that sends the request, usually through the job's `applyOnce`. */
-  apply(effect: ChangeEffect): Promise<unknown>
+  /** Runs the effect that sends the request, usually through the job's `step.change`. */
+  apply(effect: ChangeRequest): Promise<unknown>
 }
 
 export class WebhookSwitch {

@@ -1,32 +1,30 @@
 /**
- * Verifies a change that has no Proxmox task by reading it back. `applyOnce()` returns as soon as Proxmox responds with
+ * Verifies a change that has no Proxmox task by reading it back. `step.change` returns as soon as Proxmox responds with
  * 200, which doesn't prove that the setting took effect.
  */
 import type { UserError } from '../errors.ts'
-import { type Observed, observe } from '../observed.ts'
-import type { RunContext } from '../worker.ts'
-
-/** The iteration that stores the read-back. Changes count from 1, so it can share their step name without a clash. */
-const readBackIteration = 0
+import type { Verified } from '../step-runner.ts'
+import type { Outcome, RunContext } from '../worker.ts'
 
 /** How long to wait for the change. The request may go to another node, which gets the new files slightly later. */
 const appearTimeoutMs = 3000
 
 /**
- * Polls `isDone` until the cluster shows the change. Returns an unknown reading if the cluster can't be read.
- *
- * The result is stored as iteration 0 of the step, because a later part of the job may change the same setting again.
+ * Polls `isDone` until the cluster shows the change, in a `step.verify` that shares the change's label. The result is
+ * stored, because a later part of the job may change the same setting again.
+ * @param soFar what the card should still show if the cluster can't be read
  * @throws `notAppliedError` if the cluster responds but doesn't show the change
  */
-export function confirmChange<Step extends string>(
+export function confirmChange<Name extends string>(
   {
-    runStep,
+    step,
     pollUntil,
-  }: Pick<RunContext<unknown, { steps: Record<NoInfer<Step>, string>; done: string }>, 'runStep' | 'pollUntil'>,
-  name: Step,
+  }: Pick<RunContext<unknown, { steps: Record<NoInfer<Name>, string>; done: string }>, 'step' | 'pollUntil'>,
+  name: Name,
   isDone: () => Promise<boolean>,
   notAppliedError: UserError,
-): Promise<Observed<'shown'>> {
+  soFar: Outcome = {},
+): Promise<Verified<'shown'>> {
   async function waitUntilShown(): Promise<'shown'> {
     const isShown = await pollUntil(async () => (await isDone()) || undefined, {
       intervalMs: 500,
@@ -36,5 +34,5 @@ export function confirmChange<Step extends string>(
     return 'shown'
   }
 
-  return runStep(name, () => observe(waitUntilShown()), readBackIteration)
+  return step.verify(name, waitUntilShown, { key: 'read-back', soFar })
 }

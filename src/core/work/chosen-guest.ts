@@ -16,6 +16,6 @@ export const chooseGuest = defineStep('choose').returning<ChosenGuest>()
  * are ignored because they belong to someone else.
  */
 export function findChosenGuest(results: StoredSteps): ChosenGuest | undefined {
-  const attempts = results.listIterations('choose')
-  return attempts.flatMap((attempt) => results.get(chooseGuest.forIteration(attempt)) ?? []).at(-1)
+  const attempts = results.listNumbers('choose')
+  return attempts.flatMap((attempt) => results.get(chooseGuest.withKey(attempt)) ?? []).at(-1)
 }

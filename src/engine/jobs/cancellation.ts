@@ -102,15 +102,19 @@ export class Cancellation {
 
   /**
    * Returns a signal that aborts when the job is cancelled, unless this part has sent a change by then and must wait
-   * for its result. An `interruptible` worker is aborted even in that case, unless it has sent its `pointOfNoReturn`
-   * step.
+   * for its result. An `interruptible` worker is aborted even in that case, unless it has sent the step that it
+   * names in `until`.
    */
-  createInterruption(part: number, { interruptible, pointOfNoReturn }: Worker): AbortSignal {
+  createInterruption(part: number, { interruptible }: Worker): AbortSignal {
+    const mustKeepRunning = (): boolean => {
+      if (interruptible === undefined) return this.hasSent(part)
+      if (interruptible === true) return false
+      return this.#sentSteps.some((sent) => sent.part === part && sent.name === interruptible.until)
+    }
+
     const interruption = new AbortController()
     const interrupt = (): void => {
-      const isPastPointOfNoReturn = this.#sentSteps.some((sent) => sent.part === part && sent.name === pointOfNoReturn)
-      const keepsRunning = interruptible ? isPastPointOfNoReturn : this.hasSent(part)
-      if (!keepsRunning) interruption.abort(this.#error)
+      if (!mustKeepRunning()) interruption.abort(this.#error)
     }
 
     if (this.isRequested) interrupt()
@@ -130,7 +134,7 @@ const findWorkerOfStep = ({ worker, payload }: JobRequest, step: string): Worker
 export function isStoppable(job: JobRequest, { step, upid }: { step: string; upid: string }): boolean {
   // The sixth field of a UPID is the task type.
   const isHaRequest = upid.split(':')[5]?.startsWith('ha')
-  return !isHaRequest && !findWorkerOfStep(job, step).unstoppable
+  return !isHaRequest && findWorkerOfStep(job, step).onCancel !== 'finish-task'
 }
 
 /** Predicts from the job's latest write what cancelling will do, so that we can tell the user what to expect. */
@@ -145,6 +149,6 @@ export function predictCourse(job: JobRequest, stored: StoredRun): CancelCourse 
   if (upid !== undefined) return isStoppable(job, { step, upid }) ? 'stopping' : 'finishing'
 
   // A request that has no response yet may still start a task, which we could then stop.
-  const mayBeStopped = state === 'open' && !findWorkerOfStep(job, step).unstoppable
+  const mayBeStopped = state === 'open' && findWorkerOfStep(job, step).onCancel !== 'finish-task'
   return mayBeStopped ? 'stopping' : 'finishing'
 }

@@ -18,7 +18,7 @@
 import type { AuditEntry } from '../../core/audit.ts'
 import { Cancelled, LostJob, Unavailable, UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { ChangeEffect, TaskEffect } from '../../core/worker.ts'
+import type { ChangeRequest, TaskRequest } from '../../core/step-runner.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import { withSendCheck } from '../../proxmox/http/send-check.ts'
 import { takeover } from '../store/queues.ts'
@@ -86,7 +86,7 @@ export class Effects {
    * task instead, with `adopted` set.
    * @throws Unavailable `outcome-unknown` if the request was sent but no task can be found
    */
-  async startTaskOnce(step: string, effect: TaskEffect): Promise<{ upid: string; adopted: boolean }> {
+  async startTaskOnce(step: string, effect: TaskRequest): Promise<{ upid: string; adopted: boolean }> {
     const { cancellation, ports, record, stored, token } = this.#run
     const storedUpid = stored.read<string>(`upid:${step}`)
     if (storedUpid) return { upid: storedUpid, adopted: false }
@@ -113,7 +113,7 @@ export class Effects {
    * state.
    * @throws Unavailable `outcome-unknown` if the request was sent but the change doesn't become visible
    */
-  async applyOnce(step: string, effect: ChangeEffect): Promise<'made' | 'there'> {
+  async applyOnce(step: string, effect: ChangeRequest): Promise<'made' | 'there'> {
     const { ports, record, stored } = this.#run
     if (await effect.isDone()) return 'there'
 
@@ -172,7 +172,7 @@ export class Effects {
   }
 
   /** Returns the UPID of a task that an earlier run started for this effect, if there is one. */
-  async #findEarlierTask(effect: TaskEffect, intent: Intent | undefined): Promise<string | undefined> {
+  async #findEarlierTask(effect: TaskRequest, intent: Intent | undefined): Promise<string | undefined> {
     const { hasBegun, ports, record } = this.#run
     if (intent) return this.#poll(() => findOwnTask(effect, this.#run), remainingRequestMs(intent, ports.now()))
 
@@ -182,7 +182,7 @@ export class Effects {
     return hasBegun || isRetry ? findOwnTask(effect, this.#run) : undefined
   }
 
-  async #startTask(step: string, effect: TaskEffect): Promise<string> {
+  async #startTask(step: string, effect: TaskRequest): Promise<string> {
     const delivery = await this.#sendWithIntent(step, {
       purpose: 'change',
       subject: effect.id || effect.node,
@@ -316,7 +316,7 @@ export class Effects {
     if (endedInAudit !== undefined && endedInAudit !== 'cancelled') throw new AlreadyEnded(endedInAudit)
   }
 
-  #waitForChange(effect: ChangeEffect, atLeastMs = 0): Promise<'shown' | undefined> {
+  #waitForChange(effect: ChangeRequest, atLeastMs = 0): Promise<'shown' | undefined> {
     return this.#poll(() => findChange(effect), Math.max(atLeastMs, effect.appearTimeoutMs ?? appearTimeoutMs))
   }
 
@@ -354,7 +354,7 @@ function mayHaveReachedDevice(error: unknown): boolean {
  * Returns whether a write that failed with status 500 may have been saved anyway. Proxmox responds with 500 wherever
  * its code dies, which can be after saving, so check the actual state. If that check fails too, assume it was saved.
  */
-async function mayHaveSavedBeforeFailing(error: unknown, effect: ChangeEffect): Promise<boolean> {
+async function mayHaveSavedBeforeFailing(error: unknown, effect: ChangeRequest): Promise<boolean> {
   const isServerError = error instanceof PveError && error.method !== 'GET' && error.status === 500
   if (!isServerError) return false
 
@@ -362,12 +362,12 @@ async function mayHaveSavedBeforeFailing(error: unknown, effect: ChangeEffect): 
 }
 
 /** Returns `shown` if the change is visible in the cluster, or `undefined` if it isn't yet or the check fails. */
-async function findChange(effect: ChangeEffect): Promise<'shown' | undefined> {
+async function findChange(effect: ChangeRequest): Promise<'shown' | undefined> {
   const isDone = await bestEffort(effect.isDone(), 'the intent stays in the journal as perhaps done')
   return isDone ? 'shown' : undefined
 }
 
-const describeTask = (step: string, { node, types, id }: TaskEffect) => ({ step, node, types, id })
+const describeTask = (step: string, { node, types, id }: TaskRequest) => ({ step, node, types, id })
 
 /** Returns how many more milliseconds Proxmox may be processing the intent's request. */
 function remainingRequestMs({ sentAt, state }: Intent, nowMs: number): number {

@@ -11,7 +11,7 @@
 import { bestEffort } from '../../core/observed.ts'
 import { noNode } from '../../core/order.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
-import type { TaskEffect } from '../../core/worker.ts'
+import type { TaskRequest } from '../../core/step-runner.ts'
 import type { RunOptions } from './run-options.ts'
 
 /** Allowance for the error in comparing two nodes' clocks, which we can't read at exactly the same moment. */
@@ -26,7 +26,7 @@ export const hostSlackSeconds = 30
  * The search starts from the time of the order, which is part of the signed job. So it also works if Redis has lost the
  * intent (the record that we store before sending a request).
  */
-export async function findOwnTask(effect: TaskEffect, options: RunOptions): Promise<string | undefined> {
+export async function findOwnTask(effect: TaskRequest, options: RunOptions): Promise<string | undefined> {
   const { ports, record, proxmox } = options
   const { by: client = proxmox() } = effect
 
@@ -75,7 +75,7 @@ async function readOrderTime(
   return nodeTime - ageSeconds - hostSlackSeconds
 }
 
-async function listTasks(client: Pick<ProxmoxWriterPort, 'tasks'>, effect: TaskEffect, sinceSeconds: number) {
+async function listTasks(client: Pick<ProxmoxWriterPort, 'tasks'>, effect: TaskRequest, sinceSeconds: number) {
   // Proxmox can only filter by VMID. The caller compares other kinds of ID, such as file names.
   const isVmid = /^\d+$/.test(effect.id ?? '')
 

@@ -71,9 +71,9 @@ export function transition(attempt: number, event: JobEvent): JobState {
       return { name: isHarmless ? 'ok' : 'warning', answer }
     }
     case 'finished': {
-      const { verified, warnings = [] } = event.outcome
-      // `isKnown` is false if the worker couldn't read its result back from the cluster.
-      return { name: verified?.isKnown !== false && warnings.length === 0 ? 'ok' : 'warning', outcome: event.outcome }
+      // A result that couldn't be read back has a warning too (see read-back.ts).
+      const { warnings = [] } = event.outcome
+      return { name: warnings.length === 0 ? 'ok' : 'warning', outcome: event.outcome }
     }
     case 'error':
       return event.error instanceof Unavailable && attempt < maxJobAttempts

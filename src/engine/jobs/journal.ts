@@ -9,7 +9,7 @@
 import type { Intent, StoredRun } from './runs.ts'
 
 export interface Write extends Pick<Intent, 'label' | 'subject'> {
-  /** The ID under which the step is stored. For example, `2/apply#3` is iteration 3 of the step `apply` in part 2. */
+  /** The ID under which the step is stored. For example, `2/apply#3` is the step `apply` with key 3 in part 2. */
   step: string
   /**
    * What we know about the write:

@@ -140,8 +140,8 @@ function provesUndone(entry: Leftover, { step, state }: Write): boolean {
   // A write that may still take effect can't be considered undone, whatever the worker has seen.
   if (typeof entry === 'string' || state === 'open') return false
 
-  if (entry.iteration === undefined) return step.split('#')[0] === entry.undone
-  return step === toStepId(entry.undone, entry.iteration)
+  if (entry.key === undefined) return step.split('#')[0] === entry.undone
+  return step === toStepId(entry.undone, entry.key)
 }
 
 function describeWrites(writes: readonly Write[], run: EndedRun, { common }: Strings): string[] {

@@ -1,84 +1,104 @@
 /**
- * Handles jobs that have changed the cluster but then fail to read from it.
+ * Decides how a job ends if it has changed the cluster but then fails to read from it.
  *
- * Most jobs finish by reading their result back from Proxmox. If Proxmox accepted `vm start` and that read fails, we
- * have no grounds to report either "failed" or "started". So we retry the job, which repeats only its unfinished steps.
- * If the final check keeps failing, the job finishes with a warning that its result is unknown.
+ * If Proxmox accepted `vm start` and the VM's state can't be read, we have no grounds to report either "failed" or
+ * "started". So we retry the job, which repeats only its unfinished steps. If `step.verify` keeps failing, the job
+ * finishes with a warning that its result is unknown. If an earlier read keeps failing, the job's work is incomplete,
+ * so it fails.
  */
 
 import { Unavailable } from '../../core/errors.ts'
-import { interpolate, type Language } from '../../core/language.ts'
-import { describeReason, unobservedAfter } from '../../core/observed.ts'
-import type { Strings } from '../../core/ports.ts'
-import type { Outcome, WorkerStrings } from '../../core/worker.ts'
-import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors/errors.ts'
+import { interpolate } from '../../core/language.ts'
+import { describeReason, isTimeout, type Reason, UnreadResult } from '../../core/observed.ts'
+import type { Outcome } from '../../core/worker.ts'
+import { BadReply, PveError, TruncatedReply, Unreachable } from '../../proxmox/errors/errors.ts'
 import { isMissingObject } from '../../proxmox/errors/faults.ts'
+import { wholeJob } from './cancellation.ts'
 import { maxJobAttempts } from './job-state.ts'
-import { listWrites } from './journal.ts'
+import { listWrites, parseStep } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
 
 /** Lower than the attempt limit for outages, because Proxmox also responds with 500 for permanent faults. */
 const attemptsAfterServerError = 3
 
-/** Returns whether Proxmox failed to report the cluster's state. "Does not exist" is a result, not a failure. */
-function isFailedRead(error: unknown): error is Error {
-  if (error instanceof Unreachable || error instanceof TruncatedReply) return true
-  if (!(error instanceof PveError) || error.method !== 'GET') return false
-
-  // 501 means that this Proxmox version doesn't have the API call, which retrying won't change.
-  return error.status >= 500 && error.status !== 501 && !isMissingObject(error)
+/** How a worker has ended, unless it failed. */
+export interface WorkerEnd {
+  outcome: Outcome
+  /** Why the worker couldn't read its result back. `outcome` then has only what it had read before. */
+  unread?: Reason | undefined
 }
 
-/** Returns whether `step` is the worker's last step and only verifies the result (it is named `check` or `reach`). */
-function isFinalCheck(step: string | undefined, { steps }: WorkerStrings): boolean {
-  return (step === 'check' || step === 'reach') && Object.keys(steps).at(-1) === step
+/** Where in its job a worker runs. */
+export interface WorkerPosition {
+  /** The job's attempt, starting at 1. */
+  attempt: number
+  part: number
+  /** Set if other parts run at the same time. */
+  isParallel?: true
 }
 
 /**
- * If the outcome couldn't be verified, returns a copy with a warning that explains why and a title that doesn't claim
- * success. Returns any other outcome unchanged.
+ * Handles an error from a job or one of its parts, so that a failed read doesn't make an accepted change look like a
+ * failure.
+ * @throws An error that makes the job retry, while attempts remain. Otherwise throws the original error, unless it came
+ *   from `step.verify`.
  */
-export function markUnverified(
-  outcome: Outcome,
-  job: { title: string; language: Language },
-  { common }: Strings,
-): Outcome {
-  // An outcome that was stored by an earlier release may have no `verified` field. Its check succeeded, so treat it as
-  // verified.
-  const { verified, warnings = [] } = outcome
-  if (verified === undefined || verified.isKnown) return outcome
+export async function recoverFromFailedRead(
+  thrown: unknown,
+  at: WorkerPosition,
+  options: RunOptions,
+): Promise<WorkerEnd> {
+  const unread = thrown instanceof UnreadResult ? thrown : undefined
+  // A worker that throws `UnreadResult` itself has already decided that the result is unknown.
+  if (unread && unread.cause === undefined) return { outcome: unread.soFar ?? {}, unread: unread.reason }
 
-  const warning = interpolate(common.unconfirmed, { reason: describeReason(verified.reason, job.language) })
+  const error = unread ? unread.cause : thrown
+  if (!isFailedRead(error) || !(await hasWritten(at.part, options))) throw error
+
+  // A retry interrupts all parallel parts, so it is only worthwhile if none of them can reach the cluster.
+  const isWorthRetrying = at.isParallel ? error instanceof Unreachable : mayPass(error)
+  if (isWorthRetrying) retryIfAttemptsRemain(error, at.attempt, options)
+
+  if (!unread) throw error
+  return { outcome: unread.soFar ?? {}, unread: unread.reason }
+}
+
+/** Returns the outcome to show. If the result is unknown, a warning explains why and the title claims no success. */
+export function describeEnd({ outcome, unread }: WorkerEnd, { record, ports }: RunOptions): Outcome {
+  if (!unread) return outcome
+
+  const { common } = ports.strings[record.language]
+  const warning = interpolate(common.unconfirmed, { reason: describeReason(unread, record.language) })
   return {
     ...outcome,
-    title: interpolate(common.unconfirmedTitle, { title: job.title }),
-    warnings: [...new Set([...warnings, warning])],
+    title: interpolate(common.unconfirmedTitle, { title: record.title }),
+    warnings: [...new Set([...(outcome.warnings ?? []), warning])],
   }
 }
 
-/**
- * Handles an error from a job so that a failed read doesn't make an accepted change look like a failure. While attempts
- * remain, it throws an error that makes the job retry. After that, it returns an unverified outcome if only the final
- * check failed.
- * @throws The original error if it isn't a failed read, the job hasn't written anything, or the attempts ran out before
- *   the final check.
- */
-export async function recoverFromFailedRead(
-  error: unknown,
-  { attempt, step }: { attempt: number; step: string | undefined },
-  { ports, record, worker }: RunOptions,
-): Promise<Outcome> {
-  if (!isFailedRead(error)) throw error
-  if (listWrites(await ports.runs.open(record.id)).length === 0) throw error
+/** Returns whether Proxmox failed to report the cluster's state. "Does not exist" is a result, not a failure. */
+function isFailedRead(error: unknown): error is Error {
+  if (error instanceof PveError) return error.method === 'GET' && !isMissingObject(error)
+  return error instanceof Unreachable || error instanceof BadReply || isTimeout(error)
+}
 
+/** Returns whether the same read may succeed later. It won't if the token lacks a privilege, for example. */
+function mayPass(error: Error): boolean {
+  // 501 means that this Proxmox version doesn't have the API call, which retrying won't change.
+  if (error instanceof PveError) return error.status >= 500 && error.status !== 501
+  return error instanceof Unreachable || error instanceof TruncatedReply
+}
+
+async function hasWritten(part: number, { ports, record }: RunOptions): Promise<boolean> {
+  const writes = listWrites(await ports.runs.open(record.id))
+  return writes.some(({ step }) => part === wholeJob || parseStep(step).part === part)
+}
+
+function retryIfAttemptsRemain(error: Error, attempt: number, { ports, record }: RunOptions): void {
   const isOutage = ports.explain(error) instanceof Unavailable
   // The runner only retries `Unavailable` errors. An outage already maps to one, but a server error must be wrapped.
   if (isOutage && attempt < maxJobAttempts) throw error
   if (!isOutage && attempt < attemptsAfterServerError) {
     throw new Unavailable('read-failed', { service: `Proxmox ${record.cluster}`, cause: error })
   }
-  // We are out of attempts. If only the final check failed, report the result as unknown instead of failing the job.
-  if (!isFinalCheck(step, worker.text[record.language] as WorkerStrings)) throw error
-
-  return { verified: unobservedAfter(error) }
 }

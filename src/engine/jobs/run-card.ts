@@ -16,7 +16,7 @@ import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../core/cards/replies.ts'
 import type { Field, Message, Progress } from '../../core/message.ts'
 import { steadyNow } from '../../core/time.ts'
-import type { WorkerStrings } from '../../core/worker.ts'
+import type { Worker, WorkerStrings } from '../../core/worker.ts'
 import { parseStep } from './journal.ts'
 import type { RunPorts } from './run-options.ts'
 import { type JobRecord, jobCard, type View } from './runs.ts'
@@ -30,14 +30,17 @@ const shownLogLines = 5
  */
 const lastCallWins = Number.MAX_SAFE_INTEGER
 
+type WorkerSteps = Pick<Worker, 'steps' | 'text'>
+
 export class RunCard {
   /** The current part, numbered from 1. Only set while parts run sequentially. */
-  part: { n: number; of: number; strings: WorkerStrings } | undefined
+  part: { n: number; of: number; worker: WorkerSteps } | undefined
   /** The texts of each part that has started, so that a report of leftovers can label the steps of earlier parts. */
   readonly stringsByPart = new Map<number, WorkerStrings>()
   /** The current round, numbered from 1, in a job that repeats its steps for each node or guest. */
   round: { n: number; of: number } | undefined
   readonly #record: JobRecord
+  readonly #worker: WorkerSteps
   readonly #strings: WorkerStrings
   readonly #ports: RunPorts
   readonly #addedFields = new Map<string, Field>()
@@ -53,16 +56,18 @@ export class RunCard {
   #hasParallelParts = false
 
   /** @param shownProgress the last progress that an earlier attempt at this job showed */
-  constructor(record: JobRecord, strings: WorkerStrings, ports: RunPorts, shownProgress?: Progress) {
+  constructor(record: JobRecord, worker: WorkerSteps, ports: RunPorts, shownProgress?: Progress) {
     this.#progress = shownProgress
     this.#record = record
-    this.#strings = strings
+    this.#worker = worker
+    this.#strings = this.#stringsOf(worker)
     this.#ports = ports
   }
 
   /** The texts for user errors. Those of the current part override the job's. */
   get errors(): WorkerStrings['errors'] {
-    return { ...this.#strings.errors, ...this.part?.strings.errors }
+    if (!this.part) return this.#strings.errors
+    return { ...this.#strings.errors, ...this.#stringsOf(this.part.worker).errors }
   }
 
   get progress(): Progress | undefined {
@@ -85,7 +90,7 @@ export class RunCard {
     this.#scheduleUpdate()
   }
 
-  /** Returns the display label for a stored step ID such as `2/apply#3` (part 2, step `apply`, iteration 3). */
+  /** Returns the display label for a stored step ID such as `2/apply#3` (part 2, step `apply`, key 3). */
   labelOf = (step: string): string => {
     const { part, name } = parseStep(step)
     return (this.stringsByPart.get(part) ?? this.#strings).steps[name] ?? name
@@ -169,6 +174,10 @@ export class RunCard {
     clearTimeout(this.#timer)
   }
 
+  #stringsOf(worker: WorkerSteps): WorkerStrings {
+    return worker.text[this.#record.language] as WorkerStrings
+  }
+
   /** Shows `next`, but keeps the displayed step number and percentage if `next` is behind them. */
   #advance(next: Progress): void {
     const shown = this.#progress
@@ -183,13 +192,12 @@ export class RunCard {
   /** Returns the job's progress when a step is `stepPercent` done. Steps, parts and rounds are weighted equally. */
   #progressAt(step: string, stepPercent: number): Progress {
     const { part } = this
-    // A worker lists its step labels in execution order. The steps of a part have its number as a prefix, as in
-    // `2/name`.
-    const labels = (part?.strings ?? this.#strings).steps
+    const worker = part?.worker ?? this.#worker
+    // The steps of a part have its number as a prefix, as in `2/name`.
     const name = part ? step.slice(step.indexOf('/') + 1) : step
-    const label = labels[name] ?? name
+    const label = this.#stringsOf(worker).steps[name] ?? name
 
-    const names = Object.keys(labels)
+    const names = worker.steps
     const index = Math.max(0, names.indexOf(name))
     const doneFraction = (index + stepPercent / 100) / names.length
     // In a job with parts or rounds, count those instead of steps. Halfway through part 2 of 4 is (1 + 0.5) / 4 = 38%.

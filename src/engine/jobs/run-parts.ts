@@ -1,11 +1,9 @@
 /**
- * Runs other workers as parts (child jobs) of one job. For example, `vm stop tag:lab` runs one `guest-power` part per
- * guest.
+ * Runs other workers as parts of one job. For example, `vm stop tag:lab` runs one `guest-power` part per guest.
  *
- * Parts don't go through the queue. Each gets the parent's context with its own number prefixed to every step name, so
- * that the same worker can run many times in one job: the step `act` of part 2 is stored as `2/act`. Sequential parts
- * run under the locks of the whole job, while a parallel part's locks are held only while it runs (see
- * locking/guest-turns.ts).
+ * Parts don't go through the queue. In a BullMQ flow they would run before their parent, which must first lock all
+ * guests and check that they still match the confirmed list. Sequential parts run under the locks of the whole job,
+ * while a parallel part's locks are held only while it runs (see locking/guest-turns.ts).
  *
  * After a crash, a sequential part is replayed from the top and reuses its stored steps. A parallel part is itself a
  * step, so it isn't run again once it has finished, even if it finished with an error.
@@ -13,7 +11,7 @@
 import { Cancelled, type Unavailable, UserError } from '../../core/errors.ts'
 import { createTranslate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import type { Unobserved } from '../../core/observed.ts'
+import { UnreadResult } from '../../core/observed.ts'
 import { mapParallel } from '../../core/parallel.ts'
 import { toStepId } from '../../core/steps.ts'
 import {
@@ -28,60 +26,60 @@ import { withSharedResources } from '../../proxmox/cache.ts'
 import { concernsOneCall } from '../../proxmox/errors/errors.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
 import { GuestTurns } from './locking/guest-turns.ts'
-import { markUnverified } from './read-back.ts'
-import type { RunCard } from './run-card.ts'
-import type { RunPorts, RunScope } from './run-options.ts'
-import type { JobRecord } from './runs.ts'
+import { describeEnd, recoverFromFailedRead, type WorkerEnd, type WorkerPosition } from './read-back.ts'
+import type { ParentRun, RunScope } from './run-options.ts'
 
 type Context = RunContext<unknown, WorkerStrings>
 
-/** What this module needs from the run of the parent job. */
-interface Parent {
-  record: JobRecord
-  request: JobRequest
-  scope: RunScope
-  card: RunCard
-  ports: RunPorts
-  /** Collects the reason for each sequential part whose result couldn't be verified. */
-  unverifiedParts: Unobserved[]
-  /** Returns and clears the warnings of the part's Proxmox tasks. */
-  takeTaskWarnings(part: number): string[]
-  /** Builds a context for this run that has the payload and the permissions of `request`. */
-  contextFor(request: JobRequest, part?: number): Context
-}
-
 /** Runs `request` as sequential part number `position.n`, and shows its steps on the parent's card. */
 export async function runPart(
-  parent: Parent,
+  parent: ParentRun,
   position: { n: number; of: number },
   request: JobRequest,
 ): Promise<Outcome> {
-  const { card, record } = parent
-  card.part = { ...position, strings: request.worker.text[record.language] as WorkerStrings }
+  const { scope, attempt } = parent
+  const { card } = scope
+  card.part = { ...position, worker: request.worker }
   const context = createPartContext(parent, position.n, request)
-  const outcome = await request.worker.run(context)
+  const end = await runWorker(request, context, { attempt, part: position.n }, scope)
   await context.endExpectation({ succeeded: true })
-  card.updateFields(numberFields(position.n, outcome.fields ?? []))
+  card.updateFields(numberFields(position.n, end.outcome.fields ?? []))
   card.part = undefined
 
-  if (outcome.verified?.isKnown === false) parent.unverifiedParts.push(outcome.verified)
-  return markUnverified(outcome, record, context.strings)
+  if (end.unread) parent.unreadParts.push(end.unread)
+  return describeEnd(end, scope)
+}
+
+/** Runs a part's worker. Other errors than an unread result are left to the job, whose worker may handle them. */
+async function runWorker(
+  { worker }: JobRequest,
+  context: Context,
+  at: WorkerPosition,
+  scope: RunScope,
+): Promise<WorkerEnd> {
+  try {
+    return { outcome: await worker.run(context) }
+  } catch (error) {
+    if (!(error instanceof UnreadResult)) throw error
+    return recoverFromFailedRead(error, at, scope)
+  }
 }
 
 /**
- * Implements `RunContext.runChildren`: runs the requests in parallel, at most `atOnce` at a time, and returns their
+ * Implements `step.runParts`: runs the requests in parallel, at most `atOnce` at a time, and returns their
  * results. The card shows how many parts have finished.
  */
 export async function runParallelParts(
-  parent: Parent,
+  parent: ParentRun,
   stepName: string,
   requests: readonly JobRequest[],
   atOnce: number,
 ): Promise<PartResult[]> {
-  const { runStep, proxmox } = parent.contextFor(parent.request)
+  const { card, record } = parent.scope
+  const { step, proxmox } = parent.contextFor(parent.request)
   const sharedProxmox = withSharedResources(proxmox)
   let finishedCount = 0
-  parent.card.showCount(stepName, finishedCount, requests.length)
+  card.showCount(stepName, finishedCount, requests.length)
 
   const findStoredResult = (part: number): PartResult | undefined =>
     parent.scope.stored.read<{ result: PartResult }>(`step:${toStepId(stepName, part)}`)?.result
@@ -99,9 +97,9 @@ export async function runParallelParts(
     }
 
     try {
-      const result = await runStep(stepName, lockAndRunPart, index + 1)
+      const result = await step.run(stepName, lockAndRunPart, index + 1)
       await turns.endTurn(index + 1, result)
-      parent.card.showCount(stepName, ++finishedCount, requests.length)
+      card.showCount(stepName, ++finishedCount, requests.length)
       return result
     } catch (error) {
       // Don't throw on a cancel until all parts have been visited. After a crash, a later part may still have a running
@@ -112,7 +110,7 @@ export async function runParallelParts(
   })
 
   if (results.every((result) => result !== 'cancelled')) return results
-  throw new Cancelled(parent.record.id)
+  throw new Cancelled(record.id)
 }
 
 /**
@@ -120,19 +118,21 @@ export async function runParallelParts(
  * @throws Errors that affect all parts: the job was cancelled or lost, the whole cluster is unreachable, or a bug.
  */
 async function tryPart(
-  { record, ports, takeTaskWarnings }: Parent,
-  { worker }: JobRequest,
+  { scope, tasks, attempt }: ParentRun,
+  request: JobRequest,
   context: Context,
   part: number,
 ): Promise<PartResult> {
+  const { record, ports } = scope
   try {
-    const { warnings = [], isSkipped } = markUnverified(await worker.run(context), record, context.strings)
-    const allWarnings = [...warnings, ...takeTaskWarnings(part)]
+    const end = await runWorker(request, context, { attempt, part, isParallel: true }, scope)
+    const { warnings = [], isSkipped } = describeEnd(end, scope)
+    const allWarnings = [...warnings, ...tasks.takeWarnings(`${part}/`)]
     return isSkipped ? { warnings: allWarnings, isSkipped } : { warnings: allWarnings }
   } catch (thrown) {
     const error = ports.explain(thrown)
     if (!error || !concernsOnePart(error)) throw thrown
-    const { errors } = worker.text[record.language] as WorkerStrings
+    const { errors } = request.worker.text[record.language] as WorkerStrings
     return { error: toMessageError(context.strings, errors, error, { job: record.id, command: record.path }) }
   }
 }
@@ -142,29 +142,20 @@ const concernsOnePart = (error: UserError | Unavailable): boolean =>
   error instanceof UserError || concernsOneCall(error)
 
 /**
- * Builds the context for part `n`. It prefixes step names with the part number (`2/act`), numbers the part's card
- * fields, and translates with the texts of the part's worker.
+ * Builds the context for part `n`. It numbers the part's card fields and thread messages, and translates with the texts
+ * of the part's worker.
  */
-function createPartContext({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {
+function createPartContext({ scope, contextFor }: ParentRun, n: number, request: JobRequest): Context {
+  const { record, card } = scope
   const context = contextFor(request, n)
   const texts = request.worker.text[record.language] as WorkerStrings
   card.stringsByPart.set(n, texts)
 
-  const withPartPrefix = (name: string) => `${n}/${name}`
   return {
     ...context,
     job: { ...context.job, id: partJobId(record.id, n) },
-    runStep: (step, work, iteration) =>
-      typeof step === 'string'
-        ? context.runStep(withPartPrefix(step), work, iteration)
-        : context.runStep(withPartPrefix(step.name), work, step.iteration),
-    hasFinishedStep: (name, iteration) => context.hasFinishedStep(withPartPrefix(name), iteration),
-    startTaskOnce: (name, effect, iteration) => context.startTaskOnce(withPartPrefix(name), effect, iteration),
-    applyOnce: (name, effect, iteration) => context.applyOnce(withPartPrefix(name), effect, iteration),
-    secret: (name, ask) => context.secret(withPartPrefix(name), ask),
-    waitForTask: (name, upid) => context.waitForTask(withPartPrefix(name), upid),
     addCardFields: (fields) => context.addCardFields(numberFields(n, fields)),
-    postInThread: (name, message, options) => context.postInThread(withPartPrefix(name), message, options),
+    postInThread: (name, message, options) => context.postInThread(`${n}/${name}`, message, options),
     translate: createTranslate(texts.strings),
   }
 }

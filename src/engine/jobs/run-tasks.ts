@@ -12,7 +12,7 @@ import { hasFailed, hasSucceeded, isTaskErrorLine } from '../../core/evidence/ta
 import { interpolate } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { pause } from '../../core/pause.ts'
-import type { TaskEnd } from '../../core/worker.ts'
+import type { TaskEnd } from '../../core/step-runner.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import { readTaskError } from '../../proxmox/tasks/task-error.ts'
 import type { TaskState } from '../../proxmox/tasks/task-poller.ts'

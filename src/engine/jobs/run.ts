@@ -3,55 +3,43 @@
  * runs the worker.
  *
  * A job can have several runs, because its worker starts again from the top after a crash or a temporary failure.
- * `runStep` then returns the stored result of each finished step and reruns an unfinished one. Changes to Proxmox go
- * through `Effects`, which looks for an earlier request instead of repeating it. See docs/develop/architecture.md,
- * "Replay".
+ * run-steps.ts then returns the stored result of each finished step and reruns an unfinished one. Changes to Proxmox go
+ * through `Effects`, which looks for an earlier request instead of repeating it.
  *
  * If another process takes over the job, the run is aborted and the worker's next step throws. If a user cancels the
  * job, `Cancellation` decides how much of the work continues.
  */
 import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
-import { requireSameGuests } from '../../core/guests/guest-identity.ts'
 import { createTranslate, interpolate } from '../../core/language.ts'
 import type { MessageError } from '../../core/message.ts'
-import type { Unobserved } from '../../core/observed.ts'
+import type { Reason } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
-import { toStepId } from '../../core/steps.ts'
 import {
-  type ChangeEffect,
   type JobRequest,
   mustRestore,
   type Outcome,
   type RunContext,
   type StopRequest,
-  type TaskEffect,
-  type TaskEnd,
   type WorkerStrings,
 } from '../../core/worker.ts'
-import { guestsOfJob } from '../../orders/order-guests.ts'
-import { askForSecret } from './ask-secret.ts'
 import { Cancellation, predictCourse, wholeJob } from './cancellation.ts'
 import { Effects } from './effects.ts'
-import { parseStep } from './journal.ts'
 import { describeLeftovers } from './leftovers.ts'
 import { LockRetries } from './lock-retries.ts'
 import { forEachGuest } from './locking/guest-turns.ts'
-import { markUnverified, recoverFromFailedRead } from './read-back.ts'
+import { describeEnd, recoverFromFailedRead, type WorkerEnd } from './read-back.ts'
 import { RunCard } from './run-card.ts'
-import type { RunOptions, RunScope } from './run-options.ts'
-import { runParallelParts, runPart } from './run-parts.ts'
+import type { ParentRun, RunOptions, RunScope } from './run-options.ts'
 import { grantAccess, grantRoot } from './run-rights.ts'
+import { RunSteps } from './run-steps.ts'
 import { RunTasks } from './run-tasks.ts'
 import { firstJobOf, type JobRecord } from './runs.ts'
-import { inStorageTurn } from './storage-turns.ts'
 import { waitFor } from './wait-for.ts'
 
 const cleanUpTimeoutMs = 120_000
 const maxSavedLogLines = 1000
-/** How long a first run trusts its fresh plan. During this time, changes skip the check for a reused VMID. */
-const planFreshMs = 30_000
 
 type Context = RunContext<unknown, WorkerStrings>
 
@@ -68,19 +56,16 @@ export class Run {
   /** Retries requests that timed out waiting for one of Proxmox's own locks. */
   readonly #retries: LockRetries
   readonly #openedAtMs = performance.now()
-  /**
-   * One entry for each part (child job) that couldn't read back its result. Any entry makes the whole job unverified.
-   */
-  readonly #unverifiedParts: Unobserved[] = []
+  /** Why each part couldn't read its result back. Any entry makes the result of the whole job unknown. */
+  readonly #unreadParts: Reason[] = []
   /** The error code passed to `askToStop`, if it has been called. */
   #stopCode: string | undefined
-  #currentStep: string | undefined
 
   constructor(options: RunOptions) {
     const { record, worker, ports } = options
     this.record = record
     this.#strings = worker.text[record.language] as WorkerStrings
-    this.card = new RunCard(record, this.#strings, ports, options.stored.progress)
+    this.card = new RunCard(record, worker, ports, options.stored.progress)
     this.cancellation = new Cancellation(record.id, options.stored)
 
     this.scope = { ...options, card: this.card, signal: this.signal, cancellation: this.cancellation }
@@ -102,24 +87,20 @@ export class Run {
       if (this.cancellation.hasCutShort) throw new Cancelled(this.record.id)
     }
 
-    const outcome = await this.scope.worker.run(context).catch((error: unknown) => {
-      throwIfInterrupted()
-      // Rethrow the error, unless a change was sent and only the final check keeps failing to read the result. In that
-      // case the job finishes with a warning.
-      return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.scope)
-    })
+    const { outcome, unread } = await this.scope.worker.run(context).then(
+      (verified): WorkerEnd => ({ outcome: verified }),
+      (error: unknown) => {
+        throwIfInterrupted()
+        return recoverFromFailedRead(error, { attempt, part: wholeJob }, this.scope)
+      },
+    )
     throwIfInterrupted()
 
     const warnings = [...new Set([...(outcome.warnings ?? []), ...this.tasks.takeWarnings()])]
     // The job completed although a user asked to cancel it, so say that first.
     if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.tasks.stopFailures)
 
-    const verified = this.#unverifiedParts[0] ?? outcome.verified
-    return markUnverified(
-      { ...outcome, warnings, verified },
-      this.record,
-      this.scope.ports.strings[this.record.language],
-    )
+    return describeEnd({ outcome: { ...outcome, warnings }, unread: this.#unreadParts[0] ?? unread }, this.scope)
   }
 
   /** Aborts the run, so that its next step throws `reason`. If called more than once, the first reason is used. */
@@ -220,22 +201,22 @@ export class Run {
    */
   #createContext(attempt: number, request: JobRequest, part: number = wholeJob): Context {
     const signal = AbortSignal.any([this.signal, this.cancellation.createInterruption(part, request.worker)])
-    const { ports, proxmox, record, stored } = this.scope
+    const { ports, proxmox, record } = this.scope
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
     const clients = ports.guard(
       { proxmox: proxmox(), root: clusterPorts.root },
       { record, worker: request.worker, signal },
     )
-    // What run-parts.ts needs to run child jobs as parts of this one.
-    const parent = {
-      record,
-      request,
+    const parent: ParentRun = {
       scope: this.scope,
-      card: this.card,
-      ports,
-      unverifiedParts: this.#unverifiedParts,
-      takeTaskWarnings: (partNumber: number) => this.tasks.takeWarnings(`${partNumber}/`),
-      contextFor: (job: JobRequest, partNumber?: number) => this.#createContext(attempt, job, partNumber),
+      request,
+      attempt,
+      effects: this.effects,
+      tasks: this.tasks,
+      retries: this.#retries,
+      openedAtMs: this.#openedAtMs,
+      unreadParts: this.#unreadParts,
+      contextFor: (job, partNumber) => this.#createContext(attempt, job, partNumber),
     }
 
     return {
@@ -245,24 +226,13 @@ export class Run {
       // Using `root` or `access` throws unless the worker has declared that it needs them.
       root: grantRoot(request, { ...this.scope, ports: { ...clusterPorts, root: clients.root } }),
       access: grantAccess(request, this.scope),
-      runStep: (step, work, iteration) =>
-        typeof step === 'string'
-          ? this.#runStep(step, work, iteration, signal)
-          : this.#runStep(step.name, work, step.iteration, signal),
-      hasFinishedStep: (name, iteration) => stored.read(`step:${toStepId(name, iteration)}`) !== undefined,
-      startTaskOnce: (name, effect, iteration) => this.#startTaskOnce(name, effect, iteration),
-      applyOnce: (name, effect, iteration) => this.#applyOnce(name, effect, iteration),
-      secret: async (step, ask) => {
-        this.#beginStep(step)
-        return askForSecret({ step, ...ask }, this.scope)
-      },
+      step: new RunSteps(parent, { part, signal }),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
       readStopRequest: () => this.#readStopRequest(),
       // Reserve a name such as `vmid:105` under the original job's ID, so that a manual retry of the job can use it
       // too.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
-      inStorageTurn: (turn, work) => inStorageTurn(this.scope, turn, work),
       pollUntil: (read, { intervalMs, timeoutMs, outlastsCancel }) => {
         const timing = { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }
         // If the job is cancelled, give up after two minutes of failed reads, so that it doesn't hold its locks while
@@ -270,10 +240,7 @@ export class Run {
         const limitedRead = this.cancellation.limitSilence(read, ports.steadyNow)
         return waitFor(limitedRead, timing, { signal: outlastsCancel ? this.signal : signal, now: ports.steadyNow })
       },
-      waitForTask: (name, upid) => this.#waitForTask(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
-      runChild: (place, job) => runPart(parent, place, job),
-      runChildren: ({ name }, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       forEachGuest: (vmids, work) => forEachGuest(this.scope, part, vmids, work),
       beginRound: (round) => {
         // Only show rounds for the top-level job, where a part counts as one unit of progress. If there is just one
@@ -294,72 +261,6 @@ export class Run {
       userError: UserError.unchecked,
       signal,
     }
-  }
-
-  #beginStep(step: string): void {
-    this.signal.throwIfAborted()
-    this.#currentStep = step
-    this.card.showStep(step)
-  }
-
-  /** Runs `work` and stores its result, or returns the stored result if an earlier run has finished this step. */
-  async #runStep<T>(name: string, work: () => Promise<T>, iteration?: number, signal = this.signal): Promise<T> {
-    this.#beginStep(name)
-    const field = `step:${toStepId(name, iteration)}` as const
-    const stored = this.scope.stored.read<{ result: T }>(field)
-    if (stored) return stored.result
-
-    // Stop here if the job was cancelled, unless the worker has already sent a change and needs to read back the
-    // result.
-    if (!this.cancellation.hasSent(parseStep(name).part)) this.cancellation.throwIfRequested()
-    const result = await work()
-    // Don't store the result of interrupted work. It may be incomplete, and every later run would trust it.
-    signal.throwIfAborted()
-    await this.scope.ports.runs.write(this.record.id, this.scope.token, field, { result })
-    return result
-  }
-
-  /**
-   * Starts a Proxmox task and returns its UPID. After a crash, returns the task that an earlier run started instead of
-   * starting a second one.
-   */
-  async #startTaskOnce(name: string, effect: TaskEffect, iteration?: number): Promise<string> {
-    this.#beginStep(name)
-    return this.#retries.startTask(toStepId(name, iteration), async (attemptId) => {
-      const { upid, adopted } = await this.effects.startTaskOnce(attemptId, this.#withGuestCheck(effect))
-      if (adopted) this.card.note = this.scope.ports.strings[this.record.language].common.adopted
-      return upid
-    })
-  }
-
-  /** Makes a change that has no Proxmox task. Its result is stored as a step, so a later run doesn't send it again. */
-  #applyOnce(name: string, effect: ChangeEffect, iteration?: number): Promise<'made' | 'there'> {
-    const step = toStepId(name, iteration)
-    const apply = () => this.effects.applyOnce(step, this.#withGuestCheck(effect))
-    return this.#runStep(name, () => this.#retries.sendCall(step, apply), iteration)
-  }
-
-  /**
-   * Wraps an effect so that its `send` first checks that the guest is still the one in the plan. Proxmox reuses VMIDs,
-   * so if guest 100 has been deleted and recreated since then, `send` throws instead of changing the new guest.
-   */
-  #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
-    const isPlanFresh = !this.scope.hasBegun && performance.now() - this.#openedAtMs < planFreshMs
-    if (isPlanFresh) return effect
-
-    const plannedGuests = guestsOfJob(this.record, this.scope.worker)
-    // Only check the guest that this effect targets. Its ID can be a plain VMID or have a prefix, as in `vm:100`.
-    const vmids = plannedGuests.vmids.filter((vmid) => String(vmid) === effect.id?.replace(/^(?:vm|ct):/, ''))
-    const send = async (): Promise<unknown> => {
-      await requireSameGuests(this.scope.proxmox(), { ...plannedGuests, vmids })
-      return effect.send()
-    }
-    return { ...effect, send }
-  }
-
-  async #waitForTask(step: string, upid: string): Promise<TaskEnd> {
-    this.#beginStep(step)
-    return this.#retries.followTask(upid, (latestUpid) => this.tasks.waitForTask(step, latestUpid))
   }
 
   async #saveTaskLog(upid: string, lines: readonly string[]): Promise<void> {

@@ -9,7 +9,7 @@
  */
 import { interpolate } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
-import type { StorageLoad } from '../../core/worker.ts'
+import type { StorageLoad } from '../../core/step-runner.ts'
 import type { RunScope } from './run-options.ts'
 
 const maxConcurrentJobs: Record<StorageLoad, number> = { copies: 2, allocates: 4 }
@@ -34,7 +34,7 @@ redis.call('PEXPIRE', KEYS[1], ARGV[2])
 return redis.call('ZRANK', KEYS[1], ARGV[1])`
 
 /**
- * Implements `RunContext.inStorageTurn`: waits for a turn on each of the job's storages, then runs `work`. It recurses
+ * Implements `step.limitStorageLoad`: waits for a turn on each of the job's storages, then runs `work`. It recurses
  * once per storage, in alphabetical order, so that two jobs can't deadlock. The last parameter is only for that
  * recursion, and holds the storages that are left.
  */

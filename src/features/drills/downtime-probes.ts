@@ -38,11 +38,11 @@ export interface DowntimeProbes {
  * the drill, so it isn't polled and is reported as `probeSilent`.
  */
 export async function startProbes(
-  { runStep, drills, pollUntil, readStopRequest }: DrillContext,
+  { step, drills, pollUntil, readStopRequest }: DrillContext,
   guests: readonly BaselineGuest[],
   observer: DrillObserver,
 ): Promise<DowntimeProbes> {
-  // After a crash, `runStep` returns the stored result without calling the function, so this stays false.
+  // After a crash, `step.run` returns the stored result without calling the function, so this stays false.
   let isFirstAttempt = false
   const probeBeforeFault = async () => {
     isFirstAttempt = true
@@ -52,7 +52,7 @@ export async function startProbes(
     const secondAnswers = await drills.probe(notAnswering)
     return { ...answers, ...secondAnswers }
   }
-  const answers: Record<string, boolean> = await runStep('guard', probeBeforeFault, firstProbeIteration)
+  const answers: Record<string, boolean> = await step.run('guard', probeBeforeFault, firstProbeIteration)
   const answering = Object.keys(answers).filter((sid) => answers[sid])
 
   // Take a first snapshot of the cluster, which initializes the clock that we measure with.

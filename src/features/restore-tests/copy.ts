@@ -56,11 +56,11 @@ type CopyState = 'gone' | 'other-guest' | { node: string; isRunning: boolean }
  * @throws UserError `still-set` if the copy still exists afterwards, or the error of a failed task
  */
 export async function deleteCopy(context: Context, copy: TestCopy, iteration: number): Promise<'gone' | 'other-guest'> {
-  const { proxmox, job, runStep, restoreTests } = context
+  const { proxmox, job, step, restoreTests } = context
   const { vmid, kind } = copy
 
   // A job begun by an earlier release stored only a boolean, which says whether the copy is running.
-  const stored = await runStep<CopyState | boolean>('stop', () => readCopyState(proxmox, copy), iteration)
+  const stored = await step.run<CopyState | boolean>('stop', () => readCopyState(proxmox, copy), iteration)
   const state = typeof stored === 'boolean' ? { node: copy.node, isRunning: stored } : stored
 
   if (typeof state === 'object') {

@@ -251,11 +251,11 @@ export async function restartGuests(
   node: string,
   guests: readonly GuestLabel[],
 ): Promise<void> {
-  const { proxmox, runStep } = context
+  const { proxmox, step } = context
   if (guests.length === 0) return
 
   // Wait for the boot to finish, and then list the guests that are still stopped and that HA won't start.
-  const stopped = await runStep('start', async () => {
+  const stopped = await step.run('start', async () => {
     await requireBoot(context, node)
 
     const haResources = await proxmox.haResources()

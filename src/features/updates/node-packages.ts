@@ -62,7 +62,7 @@ export async function findWork(context: UpdateContext, node: string, iteration: 
       wasDrained: (await drains.list(job.cluster)).some((drain) => drain.node === node),
     }
   }
-  return context.runStep('refresh', read, iteration)
+  return context.step.run('refresh', read, iteration)
 }
 
 export async function readPendingKernel(proxmox: Proxmox, node: string): Promise<string | undefined> {
@@ -78,7 +78,7 @@ export const upgradeLine = (node: string): string =>
 export async function upgradeAsRoot(context: UpdateContext, work: NodeWork): Promise<void> {
   const installation = buildInstallation(context, work)
   if (work.packages.length > 0) return installAsRoot(context, installation)
-  await context.runStep('install', () => requireAptFinished(context, installation))
+  await context.step.run('install', () => requireAptFinished(context, installation))
 }
 
 /**
@@ -93,7 +93,7 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
   // There is nothing to wait for, unless an earlier update may have left apt running or a package unconfigured.
   if (packages.length === 0 && !work.wasDrained && (await areInstalled(proxmox, work))) return
 
-  const since = await context.runStep('time', () => proxmox.nodeTime(node))
+  const since = await context.step.run('time', () => proxmox.nodeTime(node))
   let installedAtSeconds: number | undefined
   // Track the pending updates from poll to poll, with times in seconds on the node's clock. `changedAfter` is the time
   // of the last poll before their number dropped. A refresh from before then can't mark the end of apt's run.

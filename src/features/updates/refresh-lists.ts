@@ -8,18 +8,15 @@ import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
 import type { RunContext } from '../../core/worker.ts'
 
-type Context = Pick<
-  RunContext<unknown, { steps: { refresh: string }; done: string }>,
-  'proxmox' | 'startTaskOnce' | 'waitForTask'
->
+type Context = Pick<RunContext<unknown, { steps: { refresh: string }; done: string }>, 'proxmox' | 'step'>
 
 /** Runs `apt-get update` as the job step `refresh`. Returns the error message if it failed, or else `undefined`. */
 export async function refreshPackageLists(
-  { proxmox, startTaskOnce, waitForTask }: Context,
+  { proxmox, step }: Context,
   node: string,
   iteration: number,
 ): Promise<string | undefined> {
-  const upid = await startTaskOnce(
+  const upid = await step.startTask(
     'refresh',
     { node, types: ['aptupdate'], send: () => proxmox.refreshUpdates(node) },
     iteration,
@@ -27,7 +24,7 @@ export async function refreshPackageLists(
 
   let taskError: string | undefined
   try {
-    await waitForTask('refresh', upid)
+    await step.waitForTask('refresh', upid)
   } catch (error) {
     if (!(error instanceof UserError)) throw error
     taskError = error.raw ?? error.code

@@ -26,7 +26,8 @@ import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { getLanguage } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
 import { describeReason, known, type Observed } from '../../core/observed.ts'
-import type { ChangeEffect, JobRequest, Outcome, Worker } from '../../core/worker.ts'
+import type { ChangeRequest } from '../../core/step-runner.ts'
+import type { JobRequest, Outcome, Worker } from '../../core/worker.ts'
 import { readActiveStorages, requireHealthy, requireSpareVotes, requireStorages, waitToPass } from './cluster-checks.ts'
 import { type Downtime, measureDowntimes } from './downtime.ts'
 import {
@@ -104,7 +105,7 @@ export class NodeUpdate {
 
     // Check the cluster, note the state to compare with afterwards, and migrate the guests away.
     const before = await this.#runPhase('check', (context) =>
-      context.runStep('check', async () => {
+      context.step.run('check', async () => {
         await this.#requireHealthy()
         const departure = await planDeparture(context, node)
         return {
@@ -129,7 +130,7 @@ export class NodeUpdate {
     // Wait for the cluster to recover, and bring the guests back.
     let startedByBoot: Observed<UnwantedGuest[]> = known([])
     const returnPlan = await this.#runPhase('recover', async (context) => {
-      await context.runStep('healthy', () =>
+      await context.step.run('healthy', () =>
         waitToPass(context, healthyTimeoutMs, async () => {
           await this.#requireHealthy()
           await requireStorages(proxmox, node, before.storages)
@@ -137,7 +138,7 @@ export class NodeUpdate {
       )
       await restartGuests(context, node, shutDownGuests)
       if (isRebooted) startedByBoot = await stopGuestsStartedByBoot(context, { offVmids, seenAtSeconds: atSeconds })
-      return context.runStep('return', () => planGuestReturn(context, node))
+      return context.step.run('return', () => planGuestReturn(context, node))
     })
     await this.#runJob(
       'undrain',
@@ -146,7 +147,7 @@ export class NodeUpdate {
 
     // Verify the result, and collect the warnings for the final message.
     return this.#runPhase('verify', (context) =>
-      context.runStep('verify', async () => {
+      context.step.run('verify', async () => {
         await waitUntilBack(context, node, [...returnPlan.returning, ...shutDownGuests])
         const { version, kernel } = await proxmox.hostStatus(node)
         if (isRebooted && kernel !== newKernel)
@@ -198,9 +199,9 @@ export class NodeUpdate {
   }
 
   async #install(context: UpdateContext, moved: readonly GuestLabel[], drain: Outcome): Promise<StateAfterInstall> {
-    const { payload, runStep, translate } = context
+    const { payload, step, translate } = context
     const node = this.#node
-    await runStep('drained', async () => {
+    await step.run('drained', async () => {
       await this.#requireHealthy()
       await requireDrained(context, node, drain.warnings)
       await waitUntilRunning(context, moved)
@@ -214,7 +215,7 @@ export class NodeUpdate {
     }
 
     // The upgrade may have restarted Proxmox's services, so allow them time to respond again.
-    return runStep('kernel', async () => {
+    return step.run('kernel', async () => {
       const polling = { intervalMs: 3000, timeoutMs: serviceRestartTimeoutMs }
       await waitToPass(context, serviceRestartTimeoutMs, () => this.#requireHealthy())
       // `pollUntil` only serves to retry failed requests here. It throws if the last one fails, so there is a result.
@@ -252,7 +253,7 @@ export class NodeUpdate {
     const reboot = this.#workers.power.job({ node, action: 'reboot', lone: payload.isSingleNode })
 
     // Add the update's own checks to the reboot's guard. After a crash or a wait, the stored ones can be hours old.
-    const withChecks = (change: ChangeEffect): ChangeEffect => ({
+    const withChecks = (change: ChangeRequest): ChangeRequest => ({
       ...change,
       send: async () => {
         await requireDrained(this.#context, node)
@@ -274,12 +275,12 @@ export class NodeUpdate {
 
   /** Shows the phase in the chat message and runs `request` as that phase's part. */
   async #runJob(phase: Phase, request: JobRequest): Promise<Outcome> {
-    const { payload, runChild, translate } = this.#context
+    const { payload, step, translate } = this.#context
     // On a single-node cluster these phases have nothing to migrate, so don't show them.
     const isIdle = payload.isSingleNode && (phase === 'drain' || phase === 'undrain')
     if (!isIdle) await this.#showState(translate(phase), 'busy')
     const n = partNumber(payload.nodes, this.#node, phase)
-    return runChild({ n, of: payload.nodes.length * phases.length }, request)
+    return step.runPart({ n, of: payload.nodes.length * phases.length }, request)
   }
 
   /** Runs `work` as a part with its own stored steps, by wrapping it in a job of the update's own worker. */

@@ -1,7 +1,8 @@
 /** What the commands that change HA say about failover, about HA's own migrations, and about the guests of a group. */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { Order } from '../../../src/core/order.ts'
-import type { ChangeEffect, Worker } from '../../../src/core/worker.ts'
+import type { ChangeRequest } from '../../../src/core/step-runner.ts'
+import type { Worker } from '../../../src/core/worker.ts'
 import { nextSteps } from '../../../src/features/drills/next-step/offer-step.ts'
 import { visibleText } from '../../card-text.ts'
 import { done, openHaHarness, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
@@ -154,7 +155,7 @@ describe('a guest that is added with a group', () => {
 
       const seen: string[] = []
       const stopAfter = (writeCount: number) => ({
-        async applyOnce(_: string, { isDone, send }: ChangeEffect) {
+        async applyOnce(_: string, { isDone, send }: ChangeRequest) {
           if (await isDone()) return 'there' as const
           if (seen.length === writeCount) throw new Error('stopped')
           await send()

@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { UserError } from '../../../src/core/errors.ts'
 import type { Field } from '../../../src/core/message.ts'
-import type { TaskEffect } from '../../../src/core/worker.ts'
+import type { TaskRequest } from '../../../src/core/step-runner.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import clusterJoin from '../../../workers/cluster/cluster-join.ts'
 import clusterJoinAddress from '../../../workers/cluster/cluster-join-address.ts'
@@ -113,7 +113,7 @@ test('a join succeeds with warnings if its task fails at the very end and the st
     if (call.path === '/nodes/pve3/storage') throw new PveFault(500, 'got timeout')
     return intercept!(call, carryOut)
   }
-  async function startTaskOnce(_step: string, { send }: TaskEffect) {
+  async function startTaskOnce(_step: string, { send }: TaskRequest) {
     const upid = await send()
     await cluster.clock.advance(20)
     await until(() => site.node('pve3').tasks[0]?.exitstatus === 'OK', 'the end of the join')
@@ -228,6 +228,6 @@ test('a host that shows another certificate once its password is entered does no
 test('a join waits for other work on the cluster, and cannot be cancelled halfway', () => {
   for (const worker of [clusterJoin, clusterJoinAddress]) {
     expect(worker.locks({ host: 'pve3' } as never)).toEqual(['cluster'])
-    expect(worker.unstoppable).toBe(true)
+    expect(worker.onCancel).toBe('finish-task')
   }
 })

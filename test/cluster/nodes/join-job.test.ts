@@ -1,7 +1,7 @@
 /** The job of `cluster join`: what it checks before it changes anything, what it sends, and when it ends. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Secret } from '../../../src/core/secret.ts'
-import type { TaskEffect } from '../../../src/core/worker.ts'
+import type { TaskRequest } from '../../../src/core/step-runner.ts'
 import { RELEASES, type SimNode } from '../../../src/simulator/model/model.ts'
 import type { StorageEntry } from '../../../src/simulator/model/storages.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
@@ -129,11 +129,11 @@ describe('a join', () => {
     site.node('pve3').hosts += '# 127.0.1.1 pve3\n127.0.1.1 pve33\n'
     addUser(site.node('pve1'), 'only-in-the-cluster@pve')
     const announced: unknown[] = []
-    const effects: TaskEffect[] = []
+    const effects: TaskRequest[] = []
 
     const end = await site.join('cluster join pve3', {
       expectChanges: async (changes: unknown, limit: unknown) => void announced.push(changes, limit, site.joinRequests),
-      startTaskOnce: (_: string, effect: TaskEffect) => effects.push(effect) && effect.send(),
+      startTaskOnce: (_: string, effect: TaskRequest) => effects.push(effect) && effect.send(),
     })
 
     expect(site.joinRequests).toEqual([
@@ -268,7 +268,7 @@ test.each(['name', 'address'])('the log of a join by %s is still read after the 
 
   await site.join(`cluster join ${by === 'name' ? 'pve3' : site.addressOf('pve3')}`, {
     saveTaskLog: async (_upid: string, lines: string[]) => void savedLines.push(...lines),
-    async startTaskOnce(_step: string, { send }: TaskEffect) {
+    async startTaskOnce(_step: string, { send }: TaskRequest) {
       const upid = await send()
       await site.sim.cluster.clock.advance(20)
       await until(hasNewCertificate, 'the new certificate')

@@ -21,7 +21,7 @@ const left = { name: 'Left on the cluster', value: 'guest 100\nFailed, perhaps d
 const tooLate = { value: 'web:ana asked to cancel, but it could no longer be stopped.' }
 
 function unstoppableInstallation() {
-  const start = { ...startGuestWorker(), unstoppable: true as const }
+  const start = { ...startGuestWorker(), onCancel: 'finish-task' as const }
   const installation = toyInstallation(testRedis, { workers: { start } })
   installation.cluster.endsAtOnce = false
   return installation

@@ -36,8 +36,8 @@ const switcher = (setting: Setting) =>
     payload: z.object({}),
     locks: () => ['setting'],
     text: { en: { steps, done: '{how}' }, es: { steps, done: '{how}' } },
-    async run({ applyOnce }) {
-      const how = await applyOnce('change', {
+    async run({ step }) {
+      const how = await step.change('change', {
         call: 'PUT /setting',
         isDone: async () => setting.on,
         send: () => setting.switchOn(),

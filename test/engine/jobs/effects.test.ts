@@ -1,7 +1,7 @@
 /** Tests that a job's request takes effect at most once: how long it is searched for, and when it may be sent. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { LostJob } from '../../../src/core/errors.ts'
-import type { ChangeEffect, TaskEffect } from '../../../src/core/worker.ts'
+import type { ChangeRequest, TaskRequest } from '../../../src/core/step-runner.ts'
 import type { Intent } from '../../../src/engine/jobs/runs.ts'
 import { readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { OutcomeUnknown, PveError } from '../../../src/proxmox/errors/errors.ts'
@@ -18,14 +18,14 @@ beforeAll(async () => {
 })
 afterAll(() => testRedis.close())
 
-const startVm = ({ proxmox }: ScriptContext, node = 'pve1'): TaskEffect => ({
+const startVm = ({ proxmox }: ScriptContext, node = 'pve1'): TaskRequest => ({
   node,
   types: ['qmstart'],
   id: '100',
   send: () => proxmox.guestPower({ node, kind: 'qemu', vmid: 100 }, 'start'),
 })
 
-const change = (send: () => unknown, rest: Partial<ChangeEffect> = {}): ChangeEffect => ({
+const change = (send: () => unknown, rest: Partial<ChangeRequest> = {}): ChangeRequest => ({
   call: 'PUT /setting',
   isDone: async () => false,
   send: async () => send(),
@@ -48,7 +48,7 @@ describe('before a request is sent', () => {
     }
 
   /** Returns how many seconds pass until the job sends its request, if each look at the cluster takes one. */
-  async function measureSearch(history: History, kind: 'task' | Partial<ChangeEffect>): Promise<number[]> {
+  async function measureSearch(history: History, kind: 'task' | Partial<ChangeRequest>): Promise<number[]> {
     const sentAfterSeconds: number[] = []
     let searchedSeconds = 0
     const look = (): void => {
@@ -87,7 +87,7 @@ describe('before a request is sent', () => {
   })
 
   // The first second is the check whether the change is needed at all.
-  test.each<[string, number, History, Partial<ChangeEffect>]>([
+  test.each<[string, number, History, Partial<ChangeRequest>]>([
     ['in the first run', 1, async () => {}, {}],
     ['after a crash during the request', 31, intent('sent', 0), {}],
     ['after Proxmox has rejected the request', 11, intent('failed', 0), {}],
@@ -171,7 +171,7 @@ test('a task whose response was lost is found although it appears after 29 s and
 
 describe('a retried job', () => {
   /** Returns whether the retry continues with the task that `begin` has started, instead of starting another. */
-  async function adopts(begin: (cluster: ToyCluster) => Task, effect: Partial<TaskEffect> = {}, node = 'pve1') {
+  async function adopts(begin: (cluster: ToyCluster) => Task, effect: Partial<TaskRequest> = {}, node = 'pve1') {
     let upid: string | undefined
     const site = scriptedJob(testRedis, async (context) => {
       upid = await context.startTaskOnce('act', { ...startVm(context), ...effect })
@@ -184,7 +184,7 @@ describe('a retried job', () => {
     Object.assign(cluster.begin('qmstart', '100', 'pve1'), changes)
   const orderedAt = 1_800_000_000
 
-  test.each<[string, boolean, Partial<Task>, Partial<TaskEffect>]>([
+  test.each<[string, boolean, Partial<Task>, Partial<TaskRequest>]>([
     ['from the second of the order', true, { starttime: orderedAt }, {}],
     ['from the second before the order', false, { starttime: orderedAt - 1 }, {}],
     ['of another token', false, { tokenid: 'ansible' }, {}],

@@ -75,8 +75,8 @@ describe('somebody who can write to Redis', () => {
       payload: z.object({}),
       locks: () => [],
       text: { en: { steps, done: 'Counted' }, es: { steps, done: 'Contado' } },
-      run: async ({ runStep, job }) => {
-        await runStep('work', async () => done.push(job.id))
+      run: async ({ step, job }) => {
+        await step.run('work', async () => done.push(job.id))
         return { verified: known(done.length) }
       },
     })

@@ -26,13 +26,13 @@ function setUp() {
     payload: z.object({}),
     locks: () => ['ha', 'guest:100', 'guest:101'],
     text: { en: texts, es: texts },
-    async run({ forEachGuest, runStep }) {
+    async run({ forEachGuest, step }) {
       await forEachGuest([100, 101], async (index) => {
         const move = async () => {
           events.push(`move ${100 + index}`)
           await until(() => !isHeld, 'the release')
         }
-        await runStep('move', move, index + 1)
+        await step.run('move', move, index + 1)
       })
       return { verified: known(true) }
     },

@@ -3,9 +3,10 @@ import { z } from 'zod'
 import { PowerDeviceError, switchOnByDevice } from '../../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { known, unobserved } from '../../../src/core/observed.ts'
+import type { ChangeRequest } from '../../../src/core/step-runner.ts'
 import { defineStep } from '../../../src/core/steps.ts'
 import type { PartResult } from '../../../src/core/worker.ts'
-import { type ChangeEffect, defineWorker, type Worker, type WorkerStrings } from '../../../src/core/worker.ts'
+import { defineWorker, type Worker, type WorkerStrings } from '../../../src/core/worker.ts'
 import { recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { OutcomeUnknown, PveError } from '../../../src/proxmox/errors/errors.ts'
 import { currentSendCheck } from '../../../src/proxmox/http/send-check.ts'
@@ -37,7 +38,7 @@ const toWorker = (run: Worker['run'], leftovers: Worker['leftovers'] = async () 
   defineWorker({ payload: z.unknown(), locks: () => [], text: { en: texts, es: texts }, run, leftovers })
 
 /** A change that takes effect or not, and whose request ends with `error`. */
-function buildChange({ takesEffect = true, error }: { takesEffect?: boolean; error?: Error } = {}): ChangeEffect {
+function buildChange({ takesEffect = true, error }: { takesEffect?: boolean; error?: Error } = {}): ChangeRequest {
   let isSet = false
   const send = async () => {
     currentSendCheck()?.()
@@ -75,8 +76,8 @@ describe.concurrent('the card of a failed job', () => {
     ['login', 'nothing'],
   ] as const)('tells of a power device whose error is %s', async (reason, left) => {
     const powerDevices = { switchPower: () => Promise.reject(new PowerDeviceError(reason)) }
-    const switchOn = ({ applyOnce, strings }: Context) =>
-      applyOnce('set', { ...buildChange(), send: () => switchOnByDevice({ powerDevices, strings }, 'pve1') })
+    const switchOn = ({ step, strings }: Context) =>
+      step.change('set', { ...buildChange(), send: () => switchOnByDevice({ powerDevices, strings }, 'pve1') })
     expect(await readLeft(switchOn)).toBe(left)
   })
 
@@ -86,23 +87,23 @@ describe.concurrent('the card of a failed job', () => {
     ['was saved before a 500', { error: answerWith(500) }, 'Failed, perhaps done in part: Set it (x)'],
     ['failed after an accepted request', { error: refusal }, 'Failed, perhaps done in part: Set it (x)'],
   ])('tells of a change that %s', async (_, how, left) => {
-    expect(await readLeft(({ applyOnce }) => applyOnce('set', buildChange(how)))).toBe(left)
+    expect(await readLeft(({ step }) => step.change('set', buildChange(how)))).toBe(left)
   })
 
   test('leaves out a write that its worker proves undone', async () => {
-    expect(await readLeft(({ applyOnce }) => applyOnce('set', buildChange(), 2), proveUndone)).toBe('nothing')
+    expect(await readLeft(({ step }) => step.change('set', buildChange(), 2), proveUndone)).toBe('nothing')
   })
 
   test('keeps a write whose answer was lost, which may still arrive', async () => {
     const lost = buildChange({ takesEffect: false, error: lostAnswer })
-    expect(await readLeft(({ applyOnce }) => applyOnce('set', lost), proveUndone)).toBe(
+    expect(await readLeft(({ step }) => step.change('set', lost), proveUndone)).toBe(
       'Perhaps done, result unknown: Set it (x)',
     )
   })
 
   test('lists its writes also if its worker cannot read the cluster', async () => {
     const left = await readLeft(
-      ({ applyOnce }) => applyOnce('set', buildChange()),
+      ({ step }) => step.change('set', buildChange()),
       () => Promise.reject(new Error('no answer')),
     )
     expect(left).toBe('unknown: no answer\nSteps done: Set it (x)')
@@ -117,12 +118,12 @@ describe.concurrent('the card of a failed job', () => {
 
   test('lists the tasks of its parts by their own labels', async () => {
     const starts = [100, 101].map((vmid) => startGuestWorker().job({ vmid }))
-    expect(await readLeft(({ runChildren }) => runChildren(setEach, starts, 1))).toBe('Steps done: Act (100, 101)')
+    expect(await readLeft(({ step }) => step.runParts(setEach, starts, 1))).toBe('Steps done: Act (100, 101)')
   })
 
   test('lists a change that an earlier release sent before a crash', async () => {
     const found = { ...buildChange(), isDone: async () => true }
-    const toy = toWorker(({ applyOnce }) => applyOnce('set', found).then(() => Promise.reject(refusal)))
+    const toy = toWorker(({ step }) => step.change('set', found).then(() => Promise.reject(refusal)))
     const { readCard } = await runJob(toy, ({ redis, prefix, recordCrypto }, id) => {
       const intent = recordCrypto.wrap('run intent:set', id, { value: { sentAt: Date.now(), state: 'sent' } })
       return redis.hset(`${prefix}:run:${id}`, 'intent:set', intent)
@@ -138,7 +139,7 @@ describe.concurrent('the card of a failed job', () => {
 
   test('still lists the first run’s writes after a retry that wrote nothing', async () => {
     const setting = buildChange()
-    const toy = toWorker(({ applyOnce }) => applyOnce('set', setting).then(() => Promise.reject(refusal)))
+    const toy = toWorker(({ step }) => step.change('set', setting).then(() => Promise.reject(refusal)))
     const { id, jobService, ended, readCard } = await runJob(toy)
 
     await ended((await jobService.retry(id, 'web:ana'))!.id)
@@ -152,8 +153,8 @@ describe.concurrent('the card of a failed job', () => {
 describe.concurrent('a result that could not be read back', () => {
   const unverified = toWorker(async () => ({ title: 'It runs', verified: unobserved('error', 'got timeout') }))
   const warning = { name: 'Warning', value: expect.stringContaining('got timeout') }
-  const whole = toWorker(({ runChild }) =>
-    runChild({ n: 1, of: 1 }, unverified.job({})).then(() => ({ verified: known(1) })),
+  const whole = toWorker(({ step }) =>
+    step.runPart({ n: 1, of: 1 }, unverified.job({})).then(() => ({ verified: known(1) })),
   )
 
   test.each([
@@ -165,8 +166,8 @@ describe.concurrent('a result that could not be read back', () => {
   })
 
   test('by one of several parallel parts is a warning of that part', async () => {
-    const bulk = toWorker(async ({ runChildren }) => {
-      const [result] = await runChildren(setEach, [unverified.job({})], 1)
+    const bulk = toWorker(async ({ step }) => {
+      const [result] = await step.runParts(setEach, [unverified.job({})], 1)
       return { ...result, verified: known(result) }
     })
     expect(await (await runJob(bulk)).readCard()).toMatchObject({ state: 'warning', fields: [warning] })

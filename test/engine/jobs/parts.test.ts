@@ -18,7 +18,7 @@ afterAll(() => testRedis.close())
 const start = startGuestWorker() as unknown as Worker
 const kinds: Record<string, Worker> = {
   start,
-  careful: { ...start, unstoppable: true },
+  careful: { ...start, onCancel: 'finish-task' },
   roots: { ...start, permissions: [{ rootOnly: 'POST /cluster/config' }] },
 }
 const texts = { title: 'Several', steps: { parts: 'Parts' }, done: 'All' }
@@ -29,9 +29,9 @@ const several = defineWorker({
   parts: ({ kinds: names }) => names.map((name, i) => ({ worker: kinds[name]!, payload: { vmid: 100 + i } })),
   locks: () => [],
   text: { en: texts, es: texts },
-  async run({ payload, runChild }) {
+  async run({ payload, step }) {
     const jobs = several.parts!(payload)
-    for (const [i, job] of jobs.entries()) await runChild({ n: i + 1, of: jobs.length }, job)
+    for (const [i, job] of jobs.entries()) await step.runPart({ n: i + 1, of: jobs.length }, job)
     return { verified: known(payload.kinds) }
   },
 })

@@ -28,18 +28,21 @@ async function listShownProgress(moves: string[]): Promise<string[]> {
     payload: z.object({}),
     locks: () => [],
     text: { en: texts, es: texts },
-    async run({ job, proxmox, runStep, startTaskOnce, waitForTask, beginRound }) {
+    async run({ job, proxmox, step, beginRound }) {
       for (const [i, move] of moves.entries()) {
         if (move.startsWith('round')) beginRound({ n: Number(move.at(-1)), of: 2 })
         else if (move === 'task') {
           const send = (): Promise<string> => proxmox.guestPower({ node: 'pve1', kind: 'qemu', vmid: 100 }, 'start')
-          await waitForTask('b', await startTaskOnce('b', { node: 'pve1', types: ['qmstart'], id: '100', send }, i + 1))
+          await step.waitForTask(
+            'b',
+            await step.startTask('b', { node: 'pve1', types: ['qmstart'], id: '100', send }, i + 1),
+          )
         } else if (move === 'crash') {
           if (crashState === 'over') continue
           crashState = 'waiting'
           await new Promise(() => {})
         } else {
-          await runStep(move as 'a', async () => true, i + 1)
+          await step.run(move as 'a', async () => true, i + 1)
           const readShown = async (): Promise<Progress | undefined> => {
             const { progress } = await site.runs.view(job.id)
             return progress?.label === move ? progress : undefined

@@ -101,9 +101,9 @@ describe('a job', () => {
       const elapsed = vi.spyOn(performance, 'now').mockReturnValue(5000)
       onTestFinished(() => elapsed.mockRestore())
       const send = vi.fn(async () => {})
-      const site = scriptedJob(testRedis, ({ applyOnce }) => {
+      const site = scriptedJob(testRedis, ({ step }) => {
         elapsed.mockReturnValue(5000 + afterMs)
-        return applyOnce('act', { ...newChange(send), id })
+        return step.change('act', { ...newChange(send), id })
       })
       const seen = { vmids: [100], atSeconds: site.cluster.now }
 
@@ -281,9 +281,9 @@ describe('a job whose request fails', () => {
     ['and was no read', 1, 'failed', proxmoxError('POST', 500), 'check', true],
   ])('%s has %i attempts and ends as %s', async (_, attempts, state, error, step, hasChange) => {
     const [send, read] = [vi.fn(async () => {}), vi.fn(() => Promise.reject(error))]
-    async function script({ applyOnce, runStep }: ScriptContext) {
-      if (hasChange) await applyOnce('act', newChange(send))
-      await runStep(step, read)
+    async function script({ step }: ScriptContext) {
+      if (hasChange) await step.change('act', newChange(send))
+      await step.run(step, read)
     }
     const site = scriptedJob(testRedis, script, { text: { en: texts, es: texts } })
 
@@ -296,16 +296,16 @@ describe('a job whose request fails', () => {
   test('for one of its guests goes on with the others, and repeats none that had finished before a crash', async () => {
     const sent: number[] = []
     let results: unknown
-    const site = scriptedJob(testRedis, async ({ runChildren }) => {
+    const site = scriptedJob(testRedis, async ({ step }) => {
       const jobs = [100, 101, 102, 103].map((vmid) => ({ worker: child, payload: vmid }))
-      results = await runChildren(defineStep('act').returning<PartResult>(), jobs, 1)
+      results = await step.runParts(defineStep('act').returning<PartResult>(), jobs, 1)
     })
     const child: Worker = {
       ...site.catalogue.worker('scripted')!,
       locks: (vmid) => [`guest:${vmid}`],
-      async run({ payload, applyOnce }) {
+      async run({ payload, step }) {
         if (payload === 102) throw proxmoxError('PUT', 500)
-        await applyOnce(
+        await step.change(
           'act',
           newChange(async () => sent.push(payload as number)),
         )
@@ -338,11 +338,11 @@ describe('the context of a worker', () => {
 
   test('returns the stored result of a finished step, and keeps the rounds of a step apart', async () => {
     const seen: unknown[] = []
-    const site = scriptedJob(testRedis, async ({ runStep, hasFinishedStep, applyOnce }) => {
+    const site = scriptedJob(testRedis, async ({ step }) => {
       for (const round of [1, 2, 3]) {
-        seen.push(hasFinishedStep('look', round), await runStep('look', async () => 'new', round))
+        seen.push(step.hasFinished('look', round), await step.run('look', async () => 'new', round))
         const send = async () => seen.push(`sent ${round}`)
-        await applyOnce('act', { call: 'PUT /setting', isDone: async () => false, send }, round)
+        await step.change('act', { call: 'PUT /setting', isDone: async () => false, send }, round)
       }
     })
     await site.leaveBehind('step:look#2', { result: 'stored' })
@@ -382,9 +382,9 @@ describe('the context of a worker', () => {
   })
 
   test('counts steps instead of rounds if there is only one round', async () => {
-    const site = scriptedJob(testRedis, async ({ beginRound, runStep }) => {
+    const site = scriptedJob(testRedis, async ({ beginRound, step }) => {
       beginRound({ n: 1, of: 1 })
-      await runStep('act', async () => true)
+      await step.run('act', async () => true)
     })
 
     expect((await site.run()).progress).toMatchObject({ step: 2, of: 3 })
@@ -427,7 +427,7 @@ describe('the end of a job', () => {
 
   test('that was cancelled too late reads its result back, and says who asked', async () => {
     const readBack = vi.fn(async () => true)
-    const site = scriptedJob(testRedis, ({ runStep }) => runStep('undo', readBack))
+    const site = scriptedJob(testRedis, ({ step }) => step.run('undo', readBack))
     await site.queue()
     await site.leaveBehind('intent:act', { state: 'sent', sentAt: site.clock.ms })
     await site.jobService.cancel(jobId, 'web:luis')
@@ -441,7 +441,7 @@ describe('the end of a job', () => {
     ['stops its migration', 'pve1', 'cancelled', 1],
     ['lets a migration finish whose guest has already moved', 'pve2', 'warning', 0],
   ])('that is cancelled %s', async (_, node, state, stops) => {
-    const site = scriptedJob(testRedis, ({ waitForTask }) => waitForTask('act', task.upid))
+    const site = scriptedJob(testRedis, ({ step }) => step.waitForTask('act', task.upid))
     const task: Task = site.cluster.begin('qmigrate', '100', 'pve1')
     site.cluster.endsAtOnce = false
     async function resources() {
@@ -459,7 +459,7 @@ describe('the end of a job', () => {
   })
 
   test('is a warning if its task had warnings', async () => {
-    const site = scriptedJob(testRedis, ({ waitForTask }) => waitForTask('act', task.upid))
+    const site = scriptedJob(testRedis, ({ step }) => step.waitForTask('act', task.upid))
     const task: Task = site.cluster.begin('qmstart', '100', 'pve1')
     site.cluster.end(task, 'WARNINGS: 1')
 
@@ -468,8 +468,8 @@ describe('the end of a job', () => {
 
   test('is a cancellation even if the worker swallows the error of a skipped step', async () => {
     const work = vi.fn()
-    const site = scriptedJob(testRedis, async ({ applyOnce }) => {
-      await applyOnce('act', { call: 'PUT /setting', isDone: async () => false, send: work }).catch(() => {})
+    const site = scriptedJob(testRedis, async ({ step }) => {
+      await step.change('act', { call: 'PUT /setting', isDone: async () => false, send: work }).catch(() => {})
     })
     await site.queue()
     await site.leaveBehind('intent:look', { state: 'sent', sentAt: site.clock.ms })
@@ -500,9 +500,9 @@ describe('the end of a job', () => {
   test('after a failure lets the worker clean up, with the tasks, the steps and the error of the job', async () => {
     const seen: unknown[] = []
     const site = scriptedJob(testRedis, () => Promise.reject(UserError.unchecked('unknown-node')), {
-      async cleanUp({ applyOnce }, upids, steps, failure) {
+      async cleanUp({ step }, upids, steps, failure) {
         const send = async () => seen.push(upids, steps.has('look'), failure?.code)
-        await applyOnce('undo', { call: 'DELETE /guest', isDone: async () => false, send })
+        await step.change('undo', { call: 'DELETE /guest', isDone: async () => false, send })
       },
     })
     const { upid } = site.cluster.begin('qmcreate', '100', 'pve1')

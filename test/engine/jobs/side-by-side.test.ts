@@ -123,7 +123,7 @@ test('a job on many guests waits at a guest that another job has locked in the m
   const locks = () => ['guest:100', 'guest:101']
   const site = scriptedJob(
     testRedis,
-    async ({ runStep, forEachGuest }) => runStep('act', () => forEachGuest([100, 101], visit)),
+    async ({ step, forEachGuest }) => step.run('act', () => forEachGuest([100, 101], visit)),
     { locks },
   )
   await site.queue()
@@ -159,8 +159,8 @@ test.each([
 ] as const)('a job that %s on a storage waits while %i others do so', async (load, limit) => {
   const middle = gate()
   const work = vi.fn(() => middle.pass())
-  const script = ({ runStep, inStorageTurn }: ScriptContext) =>
-    runStep('act', () => inStorageTurn({ step: 'act', load }, work))
+  const script = ({ step, inStorageTurn }: ScriptContext) =>
+    step.run('act', () => inStorageTurn({ step: 'act', load }, work))
   const site = scriptedJob(testRedis, script, { locks: () => [] })
   const queueOn = (storage: string, id: string) =>
     site.queue({ id, placement: { name: id, memoryBytes: 1, nodes: ['pve1'], prefers: 'usual', storages: [storage] } })

@@ -26,9 +26,9 @@ test('a change that first reads for longer than the lock of its job is made in t
     payload: z.unknown(),
     locks: () => [],
     text: { en: texts, es: texts },
-    async run({ applyOnce }) {
+    async run({ step }) {
       const isDone = async () => events.includes('write')
-      return { verified: known(await applyOnce('set', { call: 'PUT /setting', isDone, send })) }
+      return { verified: known(await step.change('set', { call: 'PUT /setting', isDone, send })) }
     },
   })
 

@@ -13,8 +13,9 @@ import { UserError } from '../../../src/core/errors.ts'
 import type { ExpectedChange } from '../../../src/core/expected.ts'
 import { createTranslate } from '../../../src/core/language.ts'
 import type { Field, Message } from '../../../src/core/message.ts'
+import type { ChangeRequest, TaskRequest } from '../../../src/core/step-runner.ts'
 import { type Step, StoredSteps, toStepId } from '../../../src/core/steps.ts'
-import type { ChangeEffect, Outcome, StopRequest, TaskEffect } from '../../../src/core/worker.ts'
+import type { Outcome, StopRequest } from '../../../src/core/worker.ts'
 import type { DirectRestore, WatcherSnapshot } from '../../../src/features/drills/drills.ts'
 import { readSurvivors } from '../../../src/features/drills/job/observe.ts'
 import type { DrillContext } from '../../../src/features/drills/job/prepare.ts'
@@ -43,7 +44,7 @@ interface DrillEnd {
 export const shutdownRequest = 'POST /nodes/pve2/status shutdown'
 
 /** Starts a task, and asserts that a resumed job would recognize it by the effect's description. */
-async function startTask({ node, types, id, send }: TaskEffect): Promise<string> {
+async function startTask({ node, types, id, send }: TaskRequest): Promise<string> {
   const upid = await send()
   expect(upid).toMatch(new RegExp(`^UPID:${node}:.*:(?:${types.join('|')}):${id}:`))
   return upid
@@ -263,7 +264,7 @@ export class SteppedDrill {
       }
       return this.steps[stepId]!.result as T
     }
-    const apply = async ({ call, isDone, send }: ChangeEffect) => {
+    const apply = async ({ call, isDone, send }: ChangeRequest) => {
       if (await isDone()) return 'there'
       this.audited.push(call)
       await send()
@@ -287,8 +288,8 @@ export class SteppedDrill {
       powerDevices: this.#createDevices(),
       runStep,
       hasFinishedStep: (name: string, n: number) => toStepId(name, n) in this.steps,
-      applyOnce: (name: string, effect: ChangeEffect, n?: number) => runStep(name, () => apply(effect), n),
-      startTaskOnce: (name: string, task: TaskEffect, n?: number) => runStep(`task:${name}`, () => startTask(task), n),
+      applyOnce: (name: string, effect: ChangeRequest, n?: number) => runStep(name, () => apply(effect), n),
+      startTaskOnce: (name: string, task: TaskRequest, n?: number) => runStep(`task:${name}`, () => startTask(task), n),
       waitForTask: (_name: string, upid: string) => this.#waitForTask(upid),
       pollUntil: (read: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) => this.#poll(read, timeoutMs),
       readStopRequest: async () => this.stopRequest,

@@ -106,7 +106,7 @@ function findProblems(ran: RunResult, calm: RunResult, trial: Trial, worker: Wor
   const isCancelled = card.title.startsWith('Cancelled')
   const hasStoppedTask = stops.some(hasFailed)
   // These jobs can still have work to do after their last write: a wait, or a part that turns out to need no change.
-  const mayHaveMore = (worker.interruptible && !worker.pointOfNoReturn) || worker.parts !== undefined
+  const mayHaveMore = worker.interruptible === true || worker.parts !== undefined
   const hasDoneAll = trial.write === calm.writes.length - 1 && !hasStoppedTask && !mayHaveMore
   const laterChanges = states.atRest.filter((line) => !states.atCard.includes(line))
   const missingChanges = calm.states.atRest.filter((line) => !states.atRest.includes(line))

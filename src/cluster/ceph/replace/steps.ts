@@ -69,9 +69,9 @@ async function readOsd(proxmox: Proxmox, { node, osdId }: Replacement): Promise<
 const showRedundancy = ({ addCardFields, job }: Context, status: CephStatus): Promise<void> =>
   addCardFields([{ name: 'Ceph', value: describeRedundancy(status, job.language) }])
 
-export async function markOut({ applyOnce, proxmox, payload }: Context): Promise<void> {
+export async function markOut({ step, proxmox, payload }: Context): Promise<void> {
   const { node, osdId } = payload
-  await applyOnce('out', {
+  await step.change('out', {
     call: `POST /nodes/${node}/ceph/osd/${osdId}/out`,
     isDone: async () => (await readOsd(proxmox, payload))?.isIn === false,
     send: () => proxmox.markOsdOut(node, osdId),
@@ -157,7 +157,7 @@ async function waitForOtherPools(context: Context): Promise<void> {
  * the service can't start again while the OSD is being destroyed.
  */
 export async function stopOsd(context: Context): Promise<void> {
-  const { proxmox, payload, startTaskOnce, waitForTask, expectChanges } = context
+  const { proxmox, payload, step, expectChanges } = context
   const { node, osd } = toErrorValues(payload)
   if (payload.method === 'fewer-copies') await waitForOtherPools(context)
   await requireRemovable(context)
@@ -167,7 +167,7 @@ export async function stopOsd(context: Context): Promise<void> {
     forMs: degradedForMs,
   })
   const send = (): Promise<string> => proxmox.stopCephService(node, osd)
-  await waitForTask('stop', await startTaskOnce('stop', { node, types: ['srvstop'], id: osd, send }))
+  await step.waitForTask('stop', await step.startTask('stop', { node, types: ['srvstop'], id: osd, send }))
 
   const isDown = await waitForCeph(
     context,
@@ -228,7 +228,7 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
     if (id === undefined) throw new UserError('ceph-disk-changed', { node, disk: describeDisk(disk) })
     return id
   }
-  const newId = await context.runStep('place', readNewId)
+  const newId = await context.step.run('place', readNewId)
 
   const isInBucket = ({ id, isUp, bucket }: CephOsd): boolean =>
     id === newId && isUp && bucket.name === customBucket.name
@@ -282,7 +282,7 @@ export async function waitUntilWhole(context: Context): Promise<'whole'> {
 
 /** Rolls back `stopOsd` and `markOut`. Does nothing if the OSD is gone or already in. */
 export async function restoreOsd(context: Context): Promise<void> {
-  const { proxmox, payload, applyOnce, startTaskOnce, waitForTask } = context
+  const { proxmox, payload, step } = context
   const { node, osdId } = payload
   // Wrap the result in an object, because `waitForCeph` would treat a missing OSD as a reason to keep polling.
   const reading = await waitForCeph(context, startTimeoutMs, async () => ({ osd: await readOsd(proxmox, payload) }))
@@ -291,9 +291,9 @@ export async function restoreOsd(context: Context): Promise<void> {
 
   // Start it even if it is listed as up. Ceph takes seconds to notice a stop, and starting a running OSD is harmless.
   const send = (): Promise<string> => proxmox.startCephService(node, `osd.${osdId}`)
-  await waitForTask(
+  await step.waitForTask(
     'stop',
-    await startTaskOnce('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, undoIteration),
+    await step.startTask('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, undoIteration),
   )
 
   const markIn = {
@@ -301,6 +301,6 @@ export async function restoreOsd(context: Context): Promise<void> {
     isDone: async (): Promise<boolean> => (await readOsd(proxmox, payload))?.isIn === true,
     send: (): Promise<unknown> => proxmox.markOsdIn(node, osdId),
   }
-  await applyOnce('out', markIn, undoIteration)
+  await step.change('out', markIn, undoIteration)
   await waitForCeph(context, startTimeoutMs, async () => (await readOsd(proxmox, payload))?.isUp)
 }

@@ -63,7 +63,7 @@ async function runAsStep<Step extends string>(
     if (await waitForCeph(context, startTimeoutMs, task.isDone)) return
     throw new UserError('ceph-no-result', { node: task.node, action: task.shellLine })
   }
-  await context.runStep(task.step, runAndVerify, task.iteration)
+  await context.step.run(task.step, runAndVerify, task.iteration)
 }
 
 async function runAsRoot<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
@@ -77,8 +77,8 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
   }
 
   try {
-    const upid = await context.startTaskOnce(step, { node, types: [type], id, by: root, send }, iteration)
-    await context.waitForTask(step, upid)
+    const upid = await context.step.startTask(step, { node, types: [type], id, by: root, send }, iteration)
+    await context.step.waitForTask(step, upid)
   } finally {
     await root.close()
   }

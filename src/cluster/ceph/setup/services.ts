@@ -3,8 +3,8 @@
  * keep the cluster map and decide by majority), the managers (which report usage), the pool and its Proxmox storage.
  *
  * A Proxmox task can finish with OK before the daemon works. So each step that starts a task first waits for the task,
- * and then until Ceph itself shows the result. If the job crashes and is rerun, `runStep` skips the finished steps, and
- * `startTaskOnce` finds the task that was already started, so only the waiting is repeated.
+ * and then until Ceph itself shows the result. If the job crashes and is rerun, `step.run` skips the finished steps, and
+ * `step.startTask` finds the task that was already started, so only the waiting is repeated.
  */
 import { UserError } from '../../../core/errors.ts'
 import { shellLine } from '../../../core/shell.ts'
@@ -20,11 +20,8 @@ const poolSizes = { size: copyCount, min_size: minCopyCount }
  */
 const initialPgCount = 32
 
-export async function initCeph(
-  { applyOnce, proxmox }: StepContext<'init'>,
-  { firstNode, network }: Layout,
-): Promise<void> {
-  await applyOnce('init', {
+export async function initCeph({ step, proxmox }: StepContext<'init'>, { firstNode, network }: Layout): Promise<void> {
+  await step.change('init', {
     call: `POST /nodes/${firstNode}/ceph/init`,
     isDone: async () => (await proxmox.cephState(firstNode)).state !== 'not-initialized',
     send: () => proxmox.initCeph(firstNode, { network, ...poolSizes }),
@@ -36,22 +33,22 @@ export async function initCeph(
  * first two monitors concurrently would start two separate clusters.
  */
 export async function createMonitor(context: StepContext<'monitor'>, node: string, iteration: number): Promise<void> {
-  const { proxmox, startTaskOnce, waitForTask, runStep } = context
+  const { proxmox, step } = context
   const send = (): Promise<string> => proxmox.createCephMonitor(node, {})
   const hasJoined = async (): Promise<boolean | undefined> =>
     (await readStatus(proxmox, node))?.monitors.some(({ name, isInQuorum }) => name === node && isInQuorum)
 
   async function create(): Promise<void> {
-    const upid = await startTaskOnce('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, iteration)
-    await waitForTask('monitor', upid)
+    const upid = await step.startTask('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, iteration)
+    await step.waitForTask('monitor', upid)
     if (!(await waitForCeph(context, startTimeoutMs, hasJoined))) throw new UserError('ceph-monitor-outside', { node })
   }
 
-  await runStep('monitor', create, iteration)
+  await step.run('monitor', create, iteration)
 }
 
 export async function createManager(context: StepContext<'manager'>, node: string, iteration: number): Promise<void> {
-  const { proxmox, startTaskOnce, waitForTask, runStep } = context
+  const { proxmox, step } = context
   const send = (): Promise<string> => proxmox.createCephManager(node)
   const isRunning = async (): Promise<boolean> =>
     (await proxmox.cephManagers(node)).some(
@@ -59,13 +56,13 @@ export async function createManager(context: StepContext<'manager'>, node: strin
     )
 
   async function create(): Promise<void> {
-    const upid = await startTaskOnce('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, iteration)
-    await waitForTask('manager', upid)
+    const upid = await step.startTask('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, iteration)
+    await step.waitForTask('manager', upid)
     if (!(await waitForCeph(context, startTimeoutMs, isRunning)))
       throw new UserError('ceph-no-result', { node, action: 'pveceph mgr create' })
   }
 
-  await runStep('manager', create, iteration)
+  await step.run('manager', create, iteration)
 }
 
 /** Creates the pool and its Proxmox storage, and waits until the pool can accept data. */
@@ -73,7 +70,7 @@ export async function createPool(
   context: StepContext<'pool'>,
   { firstNode: node, storage: name }: Layout,
 ): Promise<void> {
-  const { proxmox, startTaskOnce, waitForTask, runStep } = context
+  const { proxmox, step } = context
 
   async function send(): Promise<string> {
     // Check for an existing pool first, because Proxmox would change its settings and report success.
@@ -98,16 +95,16 @@ export async function createPool(
     return isAsPlanned && status?.poolCount === pools.length && areAllPgs(status, 'active')
   }
 
-  await runStep('pool', async () => {
-    const upid = await startTaskOnce('pool', { node, types: ['cephcreatepool'], id: name, send })
-    await waitForTask('pool', upid)
+  await step.run('pool', async () => {
+    const upid = await step.startTask('pool', { node, types: ['cephcreatepool'], id: name, send })
+    await step.waitForTask('pool', upid)
     if (!(await waitForCeph(context, startTimeoutMs, isActive)))
       throw new UserError('ceph-no-result', { node, action: createPoolLine(name) })
   })
 }
 
-export async function addStorage({ applyOnce, proxmox }: StepContext<'pool'>, { storage }: Layout): Promise<void> {
-  await applyOnce('pool', {
+export async function addStorage({ step, proxmox }: StepContext<'pool'>, { storage }: Layout): Promise<void> {
+  await step.change('pool', {
     call: 'POST /storage',
     id: storage,
     isDone: async () => (await proxmox.storageConfig()).some((config) => config.storage === storage),

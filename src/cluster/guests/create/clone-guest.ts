@@ -66,17 +66,17 @@ type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', ClonePayloa
  * @throws UserError `vmid-taken`, or an error that explains why Proxmox couldn't create the clone
  */
 export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
-  const { payload, proxmox, runStep, startTaskOnce, waitForTask, job } = context
+  const { payload, proxmox, step, job } = context
   const { node, kind = 'qemu' } = payload
 
-  const sourceLocation = await runStep('find', async () => {
+  const sourceLocation = await step.run('find', async () => {
     const { guests } = await proxmox.resources()
     return { node: findGuest(guests, String(payload.source), job.cluster).node }
   })
   const source = { node: sourceLocation.node, kind, vmid: payload.source }
 
   async function clone({ vmid }: ChosenGuest, attempt: number): Promise<GuestRef> {
-    // After a crash, `startTaskOnce` looks for a task that matches this, and only calls `send` if there is none.
+    // After a crash, `step.startTask` looks for a task that matches this, and only calls `send` if there is none.
     const cloneTask = {
       node: source.node,
       types: [taskType(source, 'clone')],
@@ -87,8 +87,8 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
         return proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, source.node) })
       },
     }
-    await waitForTask('clone', await startTaskOnce('clone', cloneTask, attempt))
-    await runStep('check', () => verifyOwnGuest(context, { node, kind, vmid }), attempt)
+    await step.waitForTask('clone', await step.startTask('clone', cloneTask, attempt))
+    await step.run('check', () => verifyOwnGuest(context, { node, kind, vmid }), attempt)
     return { node, kind, vmid }
   }
 

@@ -31,7 +31,7 @@ export function createGuest(
   context: WithSteps<'choose' | 'create', NewGuestPayload>,
   { kind, action, params }: { kind: GuestRef['kind']; action: 'create' | 'restore'; params: Params },
 ): Promise<GuestRef> {
-  const { proxmox, job, runStep, startTaskOnce, waitForTask } = context
+  const { proxmox, job, step } = context
   const type = taskType({ kind }, action)
   const description = withExpiry(jobMarker(job.id), computeExpiry(context))
 
@@ -45,8 +45,8 @@ export function createGuest(
       isOurs: (task: { running: boolean }) => mayBeOwnTask(context, guest, task),
       send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
     }
-    await waitForTask('create', await startTaskOnce('create', createTask, attempt))
-    await runStep('create', () => verifyOwnGuest(context, guest), attempt)
+    await step.waitForTask('create', await step.startTask('create', createTask, attempt))
+    await step.run('create', () => verifyOwnGuest(context, guest), attempt)
     return guest
   }
 
@@ -68,16 +68,16 @@ export async function retryTakenVmid(
   findExisting: () => Promise<ChosenGuest | undefined>,
   create: (chosen: ChosenGuest, attempt: number) => Promise<GuestRef>,
 ): Promise<GuestRef> {
-  const { payload, proxmox, job, runStep, hasFinishedStep, addCardFields } = context
+  const { payload, proxmox, job, step, addCardFields } = context
 
   for (let attempt = 1; ; attempt++) {
     // Skip an attempt that was abandoned before a crash. Its VMID may be free again, and we would create a second
     // guest.
-    if (job.mayHaveActed && hasFinishedStep('choose', attempt + 1)) continue
+    if (job.mayHaveActed && step.hasFinished('choose', attempt + 1)) continue
 
     const choose = async (): Promise<ChosenGuest> =>
       (await findExisting()) ?? { ...(await claimVmid(context, attempt)), node: payload.node }
-    const chosen = await runStep(chooseGuest.forIteration(attempt), choose)
+    const chosen = await step.run(chooseGuest.withKey(attempt), choose)
     try {
       const guest = await create(chosen, attempt)
       // Only show the VMID on the card now. Until `create` succeeds, it could turn out to belong to someone else's

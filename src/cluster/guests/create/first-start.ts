@@ -31,8 +31,8 @@ const precheckIteration = 0
  * @throws UserError if the start fails
  */
 export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef): Promise<void> {
-  const { proxmox, runStep } = context
-  const wasRunning = await runStep(
+  const { proxmox, step } = context
+  const wasRunning = await step.run(
     'start',
     async () => (await proxmox.guestState(guest)).status !== 'stopped',
     precheckIteration,

@@ -106,10 +106,10 @@ export const hasGuestOfEarlierRun = async (context: Context): Promise<boolean> =
 
 /** On `job retry`, returns the guest that the failed run left behind, if any. Otherwise calls `create`. */
 export async function resumeOrCreate(context: WithSteps<'choose', NewGuestPayload>, create: () => Promise<GuestRef>) {
-  const { job, runStep } = context
+  const { job, step } = context
   const isRetry = job.id !== firstJobOf(job.id)
   if (!isRetry) return create()
-  return (await runStep(findEarlierGuest, () => findGuestOfEarlierRun(context))) ?? create()
+  return (await step.run(findEarlierGuest, () => findGuestOfEarlierRun(context))) ?? create()
 }
 
 /**

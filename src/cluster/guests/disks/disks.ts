@@ -1,6 +1,6 @@
 import { UserError } from '../../../core/errors.ts'
+import type { ChangeRequest } from '../../../core/step-runner.ts'
 import { formatSize, MiB } from '../../../core/values/args.ts'
-import type { ChangeEffect } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { type Drive, type HostPath, sourceOf, type UnusedDisk, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
@@ -58,20 +58,21 @@ const precheckIteration = 0
  * @returns `bytes`, after confirming from the configuration that the disk is at least that large
  */
 export async function growDisk(
-  context: WithSteps<'resize'> & { applyOnce(step: 'resize', change: ChangeEffect): Promise<unknown> },
+  context: WithSteps<'resize'> & { applyOnce(step: 'resize', change: ChangeRequest): Promise<unknown> },
   guest: GuestRef,
   { disk, bytes, digest }: { disk: string; bytes: number; digest?: string | undefined },
 ): Promise<number> {
-  const { proxmox, runStep, applyOnce } = context
+  const { proxmox, step } = context
   const isDone = async () =>
     (parseConfig(await proxmox.guestConfig(guest)).disks.find(({ key }) => key === disk)?.bytes ?? 0) >= bytes
-  if (await runStep('resize', isDone, precheckIteration)) return bytes
+  if (await step.run('resize', isDone, precheckIteration)) return bytes
   const send = () => proxmox.resizeDisk(guest, { disk, size: `${Math.ceil(bytes / MiB)}M`, digest })
   // Resizing starts a task for containers and since Proxmox VE 8. Otherwise it takes effect immediately.
   const hasTask = guest.kind === 'lxc' || (await proxmox.capabilities()).version.major >= 8
   if (hasTask) await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })
-  // There is no task to find after a crash, so `applyOnce` asks `isDone` whether the request was already applied.
-  else await applyOnce('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
+  // There is no task to find after a crash, so `step.change` asks `isDone` whether the request was already applied.
+  else
+    await step.change('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
   if (!(await isDone())) throw new UserError('not-there-after', { what: `${disk}: ${formatSize(bytes)}` })
   return bytes
 }

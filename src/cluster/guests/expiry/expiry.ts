@@ -8,8 +8,9 @@
 import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
+import type { ChangeRequest } from '../../../core/step-runner.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
-import { type ChangeEffect, type RunContext, wholeJobId } from '../../../core/worker.ts'
+import { type RunContext, wholeJobId } from '../../../core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../../proxmox/port.ts'
 import { type GuestId, toGuestId } from '../guest-job.ts'
 
@@ -43,7 +44,7 @@ export function withExpiry(description: string | undefined, at: number | undefin
  * Builds the change that sets a guest's expiry date (or removes it, for `undefined`) and keeps the rest of its
  * description.
  */
-export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number | undefined): ChangeEffect => ({
+export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number | undefined): ChangeRequest => ({
   call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
   id: String(guest.vmid),
   isDone: async () => parseExpiry((await proxmox.guestConfig(guest)).description) === at,

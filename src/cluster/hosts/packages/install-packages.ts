@@ -67,7 +67,7 @@ export async function installByPaste(context: InstallContext, installation: Pack
   const postInThread: InstallContext['postInThread'] = (name, message) =>
     context.postInThread(`${name}-${node}`, message)
   const wait = (): Promise<void> => requireDone(context, installation, installTimeoutMs)
-  await context.runStep(
+  await context.step.run(
     'install',
     () => askToPaste({ postInThread, strings: context.strings }, { node, lines, timeoutMs: installTimeoutMs }, wait),
     iteration,
@@ -93,13 +93,13 @@ export async function installAsRoot(context: InstallContext, installation: Packa
     const noteFirstVisit = async (): Promise<void> => {
       aptTimeoutMs = otherAptTimeoutMs
     }
-    await context.runStep('install', noteFirstVisit, iterations.firstVisit)
+    await context.step.run('install', noteFirstVisit, iterations.firstVisit)
     // `mayHaveActed` means that an earlier attempt of this job may have changed something, so apt may still be running.
     if (context.job.mayHaveActed) await requireAptFinished(context, installation, aptTimeoutMs)
 
-    // `applyOnce` skips `send` if `isDone` already finds the packages installed.
+    // `step.change` skips `send` if `isDone` already finds the packages installed.
     const send = (): Promise<void> => runProgram(context, installation)
-    await context.applyOnce(
+    await context.step.change(
       'install',
       { call: `POST /nodes/${node}/termproxy`, id: program.command, isDone, send },
       iterations.call,
@@ -107,7 +107,7 @@ export async function installAsRoot(context: InstallContext, installation: Packa
     await requireDone(context, { ...installation, isDone: hasEndedWell }, resultTimeoutMs)
   }
 
-  await context.runStep('install', install, iterations.whole)
+  await context.step.run('install', install, iterations.whole)
 }
 
 /**

@@ -53,9 +53,7 @@ async function checkHa({ proxmox, job }: TaskWaitContext, { node, kind }: Guarde
   return readReplicatedGuests(proxmox, situation, {})
 }
 
-type GuardContext = TaskWaitContext &
-  SyncContext &
-  Pick<RunContext<unknown, WorkerStrings>, 'powerDevices' | 'hasFinishedStep'>
+type GuardContext = TaskWaitContext & SyncContext & Pick<RunContext<unknown, WorkerStrings>, 'powerDevices' | 'step'>
 
 /** A wait ends when the UPS is on battery, because the job's locks would otherwise hold up `cluster shutdown`. */
 interface BatteryRule {
@@ -112,7 +110,7 @@ export class NodeGuard {
 
     await this.waitForTasks()
     const current = await checkHa(context, this.#stop)
-    if (current.length > 0 || context.hasFinishedStep(replicatedGuestsStep.name, 1)) await this.#replicate(current)
+    if (current.length > 0 || context.step.hasFinished(replicatedGuestsStep.name, 1)) await this.#replicate(current)
     else this.#replicated = []
     this.#checkedAtMs = steadyNow()
   }
@@ -120,7 +118,7 @@ export class NodeGuard {
   async #replicate(current: ReplicatedGuest[]): Promise<void> {
     const context = this.#context
     const { node } = this.#stop
-    const guests = await context.runStep(replicatedGuestsStep, async () => {
+    const guests = await context.step.run(replicatedGuestsStep, async () => {
       refuseBrokenReplication(node, current)
       return current
     })
@@ -130,7 +128,7 @@ export class NodeGuard {
     await this.waitForTasks()
     // A sudden stop is meant to hit running guests, so what they write from here on is lost.
     if (!isSuddenStop(this.#stop)) {
-      this.#stopped = await context.runStep(stoppedGuestsStep, async () => guests.filter(({ isStarted }) => isStarted))
+      this.#stopped = await context.step.run(stoppedGuestsStep, async () => guests.filter(({ isStarted }) => isStarted))
       await stopAndSyncReplicas(context, node, guests)
       await this.waitForTasks(guestsOffTimeoutMs)
     }
@@ -174,9 +172,9 @@ export class NodeGuard {
   /** Returns the guests that the job has stopped for their replication, in this run or an earlier one. */
   async listStoppedGuests(): Promise<ReplicatedGuest[]> {
     const context = this.#context
-    // For a finished step, `runStep` only returns the stored result.
-    if (context.hasFinishedStep(stoppedGuestsStep.name, stoppedGuestsStep.iteration))
-      this.#stopped ??= await context.runStep(stoppedGuestsStep, async () => [])
+    // For a finished step, `step.run` only returns the stored result.
+    if (context.step.hasFinished(stoppedGuestsStep.name, stoppedGuestsStep.iteration))
+      this.#stopped ??= await context.step.run(stoppedGuestsStep, async () => [])
     return this.#stopped ?? []
   }
 

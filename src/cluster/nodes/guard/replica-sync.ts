@@ -13,8 +13,9 @@
 import { interpolate } from '../../../core/language.ts'
 import type { Permission } from '../../../core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../../core/ports.ts'
+import type { ChangeRequest } from '../../../core/step-runner.ts'
 import { defineStep, type StoredSteps } from '../../../core/steps.ts'
-import type { ChangeEffect, Leftover, RunContext, WorkerStrings } from '../../../core/worker.ts'
+import type { Leftover, RunContext, WorkerStrings } from '../../../core/worker.ts'
 import { cleanUpNoout } from '../../ceph/noout.ts'
 import { isStartedState, kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import type { ReplicatedGuest } from './replicas.ts'
@@ -23,7 +24,7 @@ import { nodeGuardError, nodeGuardTexts } from './texts.ts'
 
 export type SyncContext = Pick<
   RunContext<unknown, { steps: Record<'replicate' | 'release', string>; done: string }>,
-  'proxmox' | 'job' | 'runStep' | 'applyOnce' | 'pollUntil' | 'readStopRequest'
+  'proxmox' | 'job' | 'step' | 'pollUntil' | 'readStopRequest'
 >
 
 export const replicationPermissions: readonly Permission[] = [
@@ -53,7 +54,7 @@ const stopPolling = { intervalMs: 1000, timeoutMs: 15 * 60_000 }
 export const buildReplicationRequest = (
   proxmox: ProxmoxWriterPort,
   { node, id, sinceSeconds }: { node: string; id: string; sinceSeconds: number },
-): ChangeEffect => ({
+): ChangeRequest => ({
   call: `POST /nodes/${node}/replication/${id}/schedule_now`,
   async isDone() {
     const run = (await proxmox.replicationRuns(node)).find((candidate) => candidate.id === id)
@@ -73,10 +74,10 @@ export async function stopAndSyncReplicas(
   node: string,
   guests: readonly ReplicatedGuest[],
 ): Promise<void> {
-  const { proxmox, runStep, applyOnce, pollUntil } = context
+  const { proxmox, step, pollUntil } = context
   const started = guests.filter(({ isStarted }) => isStarted)
   for (const { sid } of started)
-    await applyOnce('replicate', buildHaRequest(proxmox, sid, 'stopped'), 10 * vmidOfSid(sid))
+    await step.change('replicate', buildHaRequest(proxmox, sid, 'stopped'), 10 * vmidOfSid(sid))
 
   const waitUntilOff = async (): Promise<void> => {
     let running = guests[0]
@@ -87,7 +88,7 @@ export async function stopAndSyncReplicas(
     await pollUntil(check, stopPolling)
     if (running) throw nodeGuardError('replica-behind', { node, name: running.name })
   }
-  await runStep('replicate', waitUntilOff, iterations.guestsOff)
+  await step.run('replicate', waitUntilOff, iterations.guestsOff)
   await runRound(context, node, guests, iterations.lastRound)
 }
 
@@ -121,7 +122,7 @@ async function runRound(
   guests: readonly ReplicatedGuest[],
   round: number,
 ): Promise<void> {
-  const { proxmox, runStep, applyOnce, pollUntil } = context
+  const { proxmox, step, pollUntil } = context
   const jobs = guests.flatMap((guest) => guest.jobIds.map((id) => ({ id, guest })))
 
   // Proxmox stores a run's start in whole seconds, so only a run of a later second is sure to have every write so far.
@@ -137,10 +138,14 @@ async function runRound(
     await pollUntil(isReady, { ...syncPolling, intervalMs: 500 })
     return nextSecond
   }
-  const sinceSeconds = await runStep('replicate', readStart, round)
+  const sinceSeconds = await step.run('replicate', readStart, round)
 
   for (const [index, { id }] of jobs.entries())
-    await applyOnce('replicate', buildReplicationRequest(proxmox, { node, id, sinceSeconds }), 10 * (index + 1) + round)
+    await step.change(
+      'replicate',
+      buildReplicationRequest(proxmox, { node, id, sinceSeconds }),
+      10 * (index + 1) + round,
+    )
 
   let pending = jobs
   const check = async (): Promise<'synced' | undefined> => {
@@ -162,11 +167,11 @@ async function runRound(
     if (!(await pollUntil(check, syncPolling)))
       throw nodeGuardError('replica-behind', { node, name: pending[0]!.guest.name })
   }
-  await runStep('replicate', waitUntilSynced, round + 1)
+  await step.run('replicate', waitUntilSynced, round + 1)
 }
 
 /** Builds the change of a guest's requested HA state. Leaves a guest alone that isn't in the opposite state. */
-function buildHaRequest(proxmox: ProxmoxWriterPort, sid: string, state: 'started' | 'stopped'): ChangeEffect {
+function buildHaRequest(proxmox: ProxmoxWriterPort, sid: string, state: 'started' | 'stopped'): ChangeRequest {
   return {
     call: `PUT /cluster/ha/resources/${sid}`,
     id: sid,
@@ -179,7 +184,7 @@ function buildHaRequest(proxmox: ProxmoxWriterPort, sid: string, state: 'started
 }
 
 /** Builds the request with which HA starts a guest again that the job has stopped. */
-export const buildRelease = (proxmox: ProxmoxWriterPort, sid: string): ChangeEffect => ({
+export const buildRelease = (proxmox: ProxmoxWriterPort, sid: string): ChangeRequest => ({
   ...buildHaRequest(proxmox, sid, 'started'),
   tidiesUp: true,
 })
@@ -193,11 +198,8 @@ function listUnreleasedGuests(results: StoredSteps): ReplicatedGuest[] {
 }
 
 /** Lets HA start the guests that the job has stopped (step 4). */
-export async function releaseGuests(
-  { proxmox, applyOnce }: SyncContext,
-  guests: readonly { sid: string }[],
-): Promise<void> {
-  for (const { sid } of guests) await applyOnce('release', buildRelease(proxmox, sid), 10 * vmidOfSid(sid))
+export async function releaseGuests({ proxmox, step }: SyncContext, guests: readonly { sid: string }[]): Promise<void> {
+  for (const { sid } of guests) await step.change('release', buildRelease(proxmox, sid), 10 * vmidOfSid(sid))
 }
 
 /**
@@ -205,13 +207,13 @@ export async function releaseGuests(
  * has stopped, and clears Ceph's `noout` flag.
  */
 export async function cleanUpAfterStop(
-  context: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'applyOnce' | 'pollUntil'>,
+  context: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'step' | 'pollUntil'>,
   upids: readonly string[],
   results: StoredSteps,
 ): Promise<void> {
   try {
     for (const { sid } of listUnreleasedGuests(results))
-      await context.applyOnce('release', buildRelease(context.proxmox, sid), 10 * vmidOfSid(sid) + 1)
+      await context.step.change('release', buildRelease(context.proxmox, sid), 10 * vmidOfSid(sid) + 1)
   } finally {
     await cleanUpNoout(context, upids, results)
   }

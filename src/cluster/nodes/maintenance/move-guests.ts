@@ -5,7 +5,7 @@
  * An HA guest has to be moved by the HA manager. Proxmox only queues that request and returns no task, so we poll the
  * HA status: first until the move begins, because the manager may silently drop the request, and then until it ends.
  *
- * Each guest's progress is stored in separate steps (`runStep` and `applyOnce`, keyed by `iteration`). After a crash,
+ * Each guest's progress is stored in separate steps (`step.run` and `step.change`, keyed by `iteration`). After a crash,
  * the job skips the finished steps. For the current guest, it finds the existing migration task or sees that HA already
  * has the request, instead of sending it again.
  */
@@ -62,12 +62,12 @@ async function moveAndCheck(
   move: MoveFromNode,
   iteration: number,
 ): Promise<{ failure?: string; warnings?: string[] }> {
-  const { proxmox, runStep, strings } = context
+  const { proxmox, step, strings } = context
   const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
   const readCurrentNode = async (): Promise<string> =>
     (await proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
   // Skip a guest that has left already. The node is stored, so a resumed job still finishes a move that it had begun.
-  if ((await runStep('look', readCurrentNode, iteration)) !== move.source) return {}
+  if ((await step.run('look', readCurrentNode, iteration)) !== move.source) return {}
 
   // The cluster-wide guest list lags by a few seconds, so ask the node for the state. This can fail after a crash, when
   // the guest may already have left that node.
@@ -109,7 +109,7 @@ async function migrateByHa(
   { sid, target }: PlannedMove,
   iteration: number,
 ): Promise<string | undefined> {
-  const { proxmox, applyOnce, runStep, pollUntil } = context
+  const { proxmox, step, pollUntil } = context
   const texts = context.strings.hosts.moves
 
   let blockingSids: string[] = []
@@ -124,9 +124,9 @@ async function migrateByHa(
     },
     appearTimeoutMs: startTimeoutMs,
   }
-  // `applyOnce` only calls `send` if `isDone` is false. If HA rejects the move, it names the guests that are in the
+  // `step.change` only calls `send` if `isDone` is false. If HA rejects the move, it names the guests that are in the
   // way.
-  await applyOnce('move', request, iteration)
+  await step.change('move', request, iteration)
   if (blockingSids.length > 0) return interpolate(texts.blocked, { sids: blockingSids.join(', ') })
 
   const readPlace = () => readHaPlace(proxmox, sid)
@@ -143,7 +143,7 @@ async function migrateByHa(
     return finalPlace.node === target ? undefined : interpolate(texts.failed, { guest: vmidOfSid(sid) })
   }
   // The result is stored, so a resumed job doesn't wait for the same move again.
-  return runStep('moved', waitForMove, iteration)
+  return step.run('moved', waitForMove, iteration)
 }
 
 /** Builds the message field that shows where a guest goes and how that affects it, such as `→ pve2, live`. */

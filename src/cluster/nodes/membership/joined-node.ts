@@ -217,7 +217,7 @@ export async function createCertificate(
   names: JoinNames,
   { task, failure }: { task: JoinTask | undefined; failure: string | undefined },
 ): Promise<JoinedNode> {
-  const { applyOnce, runStep, root } = context
+  const { step, root } = context
   const { host } = names
   const missingCertificateError = new UserError('join-without-certificate', names, { raw: failure })
 
@@ -237,7 +237,7 @@ export async function createCertificate(
   }
 
   try {
-    await applyOnce('repair', {
+    await step.change('repair', {
       call: `POST /nodes/${host}/services/pveproxy/restart`,
       id: host,
       isDone: async () =>
@@ -249,7 +249,7 @@ export async function createCertificate(
     throw error instanceof UserError ? missingCertificateError : error
   }
 
-  const node = await runStep('repaired', () => waitUntilComplete(context, 'srvrestart'))
+  const node = await step.run('repaired', () => waitUntilComplete(context, 'srvrestart'))
   if (!node.fingerprint) throw missingCertificateError
   return node
 }

@@ -6,7 +6,7 @@
  * gets itself added to the corosync configuration. The job therefore needs two root logins, one for the host and one
  * for that member.
  *
- * Passwords are never stored, so after a crash we log in again, while the checks (`runStep`) return their stored
+ * Passwords are never stored, so after a crash we log in again, while the checks (`step.run`) return their stored
  * results. If corosync lists the host by then, we send nothing. Otherwise we look for an existing join task on the host
  * before starting one.
  */
@@ -70,7 +70,7 @@ export async function startJoin(
   cluster: TargetCluster,
   names: JoinNames,
 ): Promise<HostNotes & { task?: JoinTask }> {
-  const { payload, proxmox, root, job, runStep, startTaskOnce, addCardFields, translate } = context
+  const { payload, proxmox, root, job, step, addCardFields, translate } = context
   const { host } = payload
   const isInCorosync = async () => (await readMembership(proxmox, host))?.listed === true
 
@@ -85,7 +85,7 @@ export async function startJoin(
     const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')
     if (hasSecondFactor) throw new UserError('root-second-factor', { ...names, place: cluster.name })
 
-    const { links: addresses, ...notes } = await runStep('host', async () =>
+    const { links: addresses, ...notes } = await step.run('host', async () =>
       checkHost(context, cluster, await logInToHost()),
     )
     // `addresses` is `null` if the host is already a member.
@@ -95,7 +95,7 @@ export async function startJoin(
     const memberLogin = { host: cluster.member, cluster: job.cluster }
     const password = await readRootPassword(context, 'password', memberLogin)
     // Log in to the member, which tests its password before the host relies on it, and read its address.
-    const { node, hostname, fingerprint } = await runStep('password', async () => {
+    const { node, hostname, fingerprint } = await step.run('password', async () => {
       const memberClient = await logInAsRoot(root, memberLogin, password, names)
       return readMember(memberClient, cluster.member).finally(() => memberClient.close())
     })
@@ -113,7 +113,7 @@ export async function startJoin(
 
     // Announce the membership change, so that it doesn't raise an alert.
     await context.expectChanges(membershipChanges(host), { forMs: membershipTimeoutMs })
-    const upid = await startTaskOnce('join', {
+    const upid = await step.startTask('join', {
       node: host,
       types: ['clusterjoin'],
       by: client,

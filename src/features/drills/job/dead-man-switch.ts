@@ -27,7 +27,7 @@ const responseTimeoutMs = 2_000
 const restoreIntervalMs = 15_000
 
 export async function armDeadManSwitch(drill: Drill): Promise<void> {
-  const { payload, job, drills, powerDevices, applyOnce } = drill.context
+  const { payload, job, drills, powerDevices, step } = drill.context
   const { node, storage } = payload
   // Describe the restore for the audit trail, such as `redfish starts pve1`.
   const rescue =
@@ -37,7 +37,7 @@ export async function armDeadManSwitch(drill: Drill): Promise<void> {
 
   // The audit trail needs Redis too, so record the possible restore in advance, as a change that sends no request.
   const auditEntry = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
-  await applyOnce('guard', auditEntry)
+  await step.change('guard', auditEntry)
   const stoppedGuests = await drill.guard.listStoppedGuests()
   drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, createDirectRestore(drill, stoppedGuests))
 }

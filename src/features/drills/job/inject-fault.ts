@@ -53,7 +53,7 @@ const iterations = { earlyStop: 2, sendFault: 2, readEnd: 3 }
  */
 export async function passGuard(drill: Drill): Promise<StopReason | undefined> {
   const { context, guard } = drill
-  if (context.hasFinishedStep('inject', 1) || (await findUnrecordedFault(context)) !== undefined) return undefined
+  if (context.step.hasFinished('inject', 1) || (await findUnrecordedFault(context)) !== undefined) return undefined
 
   try {
     if (!(await context.readStopRequest())) await guard.prepare()
@@ -75,7 +75,7 @@ async function announceEnd(drill: Drill): Promise<void> {
  * abort isn't mistaken for an early one.
  */
 export async function findEarlyStop({ context }: Drill): Promise<StopReason | undefined> {
-  const stopRequest = await context.runStep(
+  const stopRequest = await context.step.run(
     'guard',
     async () => (await context.readStopRequest()) ?? null,
     iterations.earlyStop,
@@ -90,12 +90,12 @@ export async function findEarlyStop({ context }: Drill): Promise<StopReason | un
  * @throws UserError `checks-failed` or `device-failed`, or if Proxmox rejects the request
  */
 export async function injectFault(drill: Drill): Promise<InjectedFault> {
-  const { payload, powerDevices, runStep } = drill.context
+  const { payload, powerDevices, step } = drill.context
   const { node } = payload
 
   const attempt = new FaultAttempt(drill)
-  // Store the time before sending. After a crash, `runStep` returns it without calling `prepare`, so nothing is sent.
-  const from = await runStep('inject', () => attempt.prepare())
+  // Store the time before sending. After a crash, `step.run` returns it without calling `prepare`, so nothing is sent.
+  const from = await step.run('inject', () => attempt.prepare())
   const { isResumed } = attempt
 
   const result = await sendFault(drill.context, attempt, from)
@@ -107,7 +107,7 @@ export async function injectFault(drill: Drill): Promise<InjectedFault> {
     from + (powerDevices.powerControl(node).restore === 'redfish' ? redfishTimeoutSeconds : deviceTimeoutSeconds)
   const readEnd = async () =>
     Math.min(latestFaultTime, (await bestEffort(readTime(drill), 'the uncertainty grows instead')) ?? latestFaultTime)
-  const to = await runStep('inject', readEnd, iterations.readEnd)
+  const to = await step.run('inject', readEnd, iterations.readEnd)
   return { from, to, isCertain, isResumed }
 }
 
@@ -116,7 +116,7 @@ class FaultAttempt {
   readonly #drill: Drill
   /**
    * - `resumed`: an earlier attempt may have sent the fault, so this one never does. This is the initial state because
-   *   after a crash, `runStep` returns the stored time without calling `prepare`.
+   *   after a crash, `step.run` returns the stored time without calling `prepare`.
    * - `unsent`: no earlier attempt has sent the fault, and this one hasn't yet.
    * - `sent`: this attempt has sent the fault, or has tried to.
    */
@@ -147,7 +147,7 @@ class FaultAttempt {
     return readTime(this.#drill)
   }
 
-  /** Returns whether the fault counts as injected. `applyOnce` only calls `send` after this has returned false. */
+  /** Returns whether the fault counts as injected. `step.change` only calls `send` after this has returned false. */
   async isDone(): Promise<boolean> {
     if (this.#state === 'resumed') return true
     // Only query the cluster after sending. Before that, it would just delay the fault past the time that we stored.
@@ -200,12 +200,12 @@ async function requireQuorumWithoutNode(drill: Drill): Promise<void> {
 
 /** Sends the command at most once. Returns `made` if this attempt sent it, and `there` if not. */
 async function sendFault(context: DrillContext, attempt: FaultAttempt, from: number): Promise<'made' | 'there'> {
-  const { payload, job, drills, applyOnce } = context
+  const { payload, job, drills, step } = context
   const { node, kind } = payload
   const isByProxmox = isCausedByProxmox(payload)
   const command = choosePowerCommand(payload)
 
-  // `call` and `id` describe the change in the audit trail. `applyOnce` uses `isDone` to decide whether to call `send`.
+  // `call` and `id` describe the change in the audit trail. `step.change` uses `isDone` to decide whether to call `send`.
   const fault = {
     call: isByProxmox ? `POST /nodes/${node}/status ${command}` : `${kind} ${nameFaultTarget(payload)} off`,
     id: node,
@@ -215,7 +215,7 @@ async function sendFault(context: DrillContext, attempt: FaultAttempt, from: num
   }
 
   try {
-    return await applyOnce('inject', fault, iterations.sendFault)
+    return await step.change('inject', fault, iterations.sendFault)
   } catch (error) {
     // A `UserError` ends the drill, so clean up. After any other error, the job is retried.
     if (error instanceof UserError) {

@@ -60,13 +60,13 @@ export type Judge = (snapshot: Snapshot) => Promise<'done' | StopReason | undefi
 
 /** Measures from the fault until every guest that should move runs elsewhere, or until there is a reason to stop. */
 export async function measure(drill: Drill, fault: InjectedFault): Promise<Measurements> {
-  const { runStep, strings } = drill.context
+  const { step, strings } = drill.context
 
   // Store the loss of the node as a separate step, because after a crash the node may already be back.
-  const untilLoss = await runStep(lossStep, () => waitForLoss(drill, fault))
+  const untilLoss = await step.run(lossStep, () => waitForLoss(drill, fault))
   // HA can only recover the guests that were stopped for their replication once it may start them again.
   if (untilLoss.lostAt !== undefined) await drill.guard.release()
-  const { stop, ...measurements } = await runStep(recoveryStep, async () =>
+  const { stop, ...measurements } = await step.run(recoveryStep, async () =>
     untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss),
   )
 

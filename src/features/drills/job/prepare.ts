@@ -108,10 +108,10 @@ const expectedForMs = 3600_000
  * @throws UserError `checks-failed`, `device-test-failed`
  */
 export async function prepareDrill(context: DrillContext, guard: NodeGuard): Promise<Drill> {
-  const { payload, job, runStep, drills } = context
-  // After a crash, `runStep` returns the stored result without calling the function, so this stays true.
+  const { payload, job, step, drills } = context
+  // After a crash, `step.run` returns the stored result without calling the function, so this stays true.
   let isCheckOld = true
-  const { changes, stopsOsds, hasQdevice, ...prepared } = await runStep(checkStep, () => {
+  const { changes, stopsOsds, hasQdevice, ...prepared } = await step.run(checkStep, () => {
     isCheckOld = false
     return readBaseline(context)
   })
@@ -119,10 +119,10 @@ export async function prepareDrill(context: DrillContext, guard: NodeGuard): Pro
 
   // `nooutOwner` says who set the flag, so that the drill only clears it if it was its own.
   const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'
-  await runStep('expect', () => context.expectChanges(changes, { forMs: expectedForMs }))
+  await step.run('expect', () => context.expectChanges(changes, { forMs: expectedForMs }))
 
   const start = { kind: 'drill.started', node: payload.node, drill: job.id, at: baseline.at } as const
-  await runStep('announce', () => drills.postEvent(start))
+  await step.run('announce', () => drills.postEvent(start))
 
   const liveCard = new LiveCard(context, baseline)
   const observer = new DrillObserver(context, guests, liveCard, baseline)

@@ -11,7 +11,7 @@ import { type Drill, guestsWithoutHa } from './prepare.ts'
 
 /** Starts the non-HA guests on the restored node. Announces those that fail to start in the chat, and returns them. */
 export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]> {
-  const { payload, proxmox, startTaskOnce, waitForTask, runStep } = drill.context
+  const { payload, proxmox, step } = drill.context
   const { node } = payload
   const failures: FailedStart[] = []
 
@@ -21,15 +21,15 @@ export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]>
 
     // Each guest has two stored steps, the check and the start, and each needs a unique iteration number.
     const checkIteration = 2 * index + 1
-    const needsStart = await runStep('restart', isStopped, checkIteration)
+    const needsStart = await step.run('restart', isStopped, checkIteration)
     if (!needsStart) continue
 
     const types = [kind === 'qemu' ? 'qmstart' : 'vzstart']
     const start = { node, types, id: String(vmid), send: () => proxmox.guestPower(guest, 'start') }
     try {
-      // After a crash, `startTaskOnce` finds the task that we have already started, instead of sending a second
+      // After a crash, `step.startTask` finds the task that we have already started, instead of sending a second
       // request.
-      await waitForTask('restart', await startTaskOnce('restart', start, checkIteration + 1))
+      await step.waitForTask('restart', await step.startTask('restart', start, checkIteration + 1))
     } catch (error) {
       if (!(error instanceof UserError)) throw error
       // It isn't a failure if Proxmox or a user has started the guest in the meantime.

@@ -48,16 +48,16 @@ export const returnStep = defineStep('restore', 3).returning<Restored>()
 
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
   const { context, observer, guard } = drill
-  const { runStep } = context
+  const { step } = context
 
   // Store the result, so that after a crash we don't wait for a node to go down that is already back.
-  const wentDown = await runStep('restore', async () => (await waitUntilDown(drill, fault, measurements)) === 'down')
+  const wentDown = await step.run('restore', async () => (await waitUntilDown(drill, fault, measurements)) === 'down')
   await guard.release()
   if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
 
   // A rebooting node comes back on its own.
   const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFault(context)
-  return runStep(returnStep, () => waitUntilBack(drill, firstUndo, measurements))
+  return step.run(returnStep, () => waitUntilBack(drill, firstUndo, measurements))
 }
 
 /**

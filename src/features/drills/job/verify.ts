@@ -75,10 +75,10 @@ export async function verifyRecovery(
   measurements: Measurements,
   restored: Restored,
 ): Promise<{ verification: Verification; measurements: Measurements }> {
-  const { runStep, payload } = drill.context
+  const { step, payload } = drill.context
   // With the node still down (or never down), there is nothing to start, so just record the cluster's state.
   if (restored.node !== 'back') {
-    const verification = await runStep('verify', () => waitUntilAsBefore(drill, restored, []))
+    const verification = await step.run('verify', () => waitUntilAsBefore(drill, restored, []))
     return { verification, measurements }
   }
 
@@ -90,20 +90,20 @@ export async function verifyRecovery(
   const beforeBoot = { offVmids: drill.onbootVmids ?? [], seenAtSeconds: drill.baseline.at }
   const startedByBoot = await stopGuestsStartedByBoot(drill.context, beforeBoot)
   // Wait for the rest to recover. Each step refines the result of the one before, and isn't repeated after a crash.
-  const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedHaIds))
+  const afterGuests = await step.run('verify', () => waitUntilAsBefore(drill, restored, failedHaIds))
   // Give the guests' services time to start. A storage drill waits for them in `verifyStorage` instead.
   if (!isStorageDrill) await drill.probes.waitForAnswers(afterGuests.ends)
 
   const afterStorage = isStorageDrill
-    ? await runStep('verify', () => verifyStorage(drill, afterGuests), iterations.storage)
+    ? await step.run('verify', () => verifyStorage(drill, afterGuests), iterations.storage)
     : afterGuests
-  const verification = await runStep(
+  const verification = await step.run(
     'verify',
     () => runFinalCheck(drill, afterStorage, startedByBoot),
     iterations.finalCheck,
   )
 
-  const corrected = await runStep(
+  const corrected = await step.run(
     'verify',
     () => correctMeasurements(drill, measurements, verification),
     iterations.correctMeasurements,
@@ -120,7 +120,7 @@ export async function verifyRecovery(
 async function requireBoot(drill: Drill): Promise<void> {
   const { context } = drill
   const { node } = context.payload
-  const boot = await context.runStep('boot', () => waitForBoot(context, node))
+  const boot = await context.step.run('boot', () => waitForBoot(context, node))
   if (boot.verdict === 'booted') return
 
   // If the boot got as far as the API, start the non-HA guests before giving up.

@@ -133,10 +133,10 @@ export async function reportDrill(
   result: DrillResult,
 ): Promise<{ report: DrillReport; image: Message['image'] }> {
   const { context } = drill
-  const { runStep, drills, job, payload, pollUntil } = context
+  const { step, drills, job, payload, pollUntil } = context
   const { verification } = result
 
-  const report = await runStep('report', async () => {
+  const report = await step.run('report', async () => {
     const isAsBefore = concludeDrill(verification).verdict === 'clear'
     // If something isn't as before, ending the expectation opens an incident. We wait for that below, so that it's in
     // the report.

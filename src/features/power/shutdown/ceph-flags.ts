@@ -45,7 +45,7 @@ export async function readMonitorNodes(
  * still want to shut down the nodes.
  */
 export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
-  const { proxmox, applyOnce, translate } = shutdown.context
+  const { proxmox, step, translate } = shutdown.context
   const { record } = shutdown
 
   const { state } = await readCeph(proxmox, { wait: 'usual' })
@@ -64,8 +64,8 @@ export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
     await shutdown.save()
 
     for (const flag of missing) {
-      // `applyOnce` skips a flag that is already set, for example by this job before a crash.
-      await applyOnce(
+      // `step.change` skips a flag that is already set, for example by this job before a crash.
+      await step.change(
         'ceph',
         buildFlagChange(proxmox, flag, 'set', options),
         shutdownFlags.indexOf(flag) + firstFlagIteration,

@@ -29,9 +29,9 @@ export const clusterButton = ({ job }: Pick<ShutdownContext, 'job'>, line: strin
   commandButton(`${line} cluster:${job.cluster}`, label)
 
 /** Removes the buttons of a question that an earlier attempt of the job left open. */
-export async function closeEarlierQuestion({ runStep, postInThread, translate }: ShutdownContext): Promise<void> {
+export async function closeEarlierQuestion({ step, postInThread, translate }: ShutdownContext): Promise<void> {
   // This returns the stored `asked` if an earlier attempt asked, without running the callback.
-  const state = await runStep<string>('guests', async () => 'not-asked', askedIteration)
+  const state = await step.run<string>('guests', async () => 'not-asked', askedIteration)
   if (state === 'asked') await postInThread(questionLine, { title: translate('questionClosed'), state: 'info' })
 }
 
@@ -56,7 +56,7 @@ export class ForceQuestion {
   async ask(late: readonly GuestStop[]): Promise<void> {
     if (late.length === 0) return this.close()
 
-    const { translate, postInThread, addCardFields, runStep, job } = this.#context
+    const { translate, postInThread, addCardFields, step, job } = this.#context
     const listedStops = late.slice(0, maxGuestsShown)
     const fields = listedStops.map((stop): Field => ({ name: guestTitle(stop.guest), value: this.#explain(stop) }))
     const json = JSON.stringify([late.length, fields])
@@ -66,7 +66,7 @@ export class ForceQuestion {
     actions.push(commandButton(`job cancel ${job.id}`, translate('cancelButton')))
     const title = translate('question', { count: late.length })
     // Store that we asked before posting, for `closeEarlierQuestion` to find after a crash.
-    await runStep('guests', async () => 'asked', askedIteration)
+    await step.run('guests', async () => 'asked', askedIteration)
     await postInThread(questionLine, { title, state: 'waiting', text: translate('questionText'), fields, actions })
     await addCardFields([{ name: translate('answer'), value: translate('answerNeeded'), tone: 'warning' }])
 

@@ -87,7 +87,7 @@ export async function requestShutdown(
 
 /** Resumes a paused VM so that it can write its data. Returns its QEMU status if it is still halted. */
 async function resumeIfPaused(
-  { proxmox, startTaskOnce, pollUntil }: ShutdownContext,
+  { proxmox, step, pollUntil }: ShutdownContext,
   guest: RunningGuest,
 ): Promise<string | undefined> {
   const readStatus = async (): Promise<string> => (await proxmox.guestState(guest, { wait: 'usual' })).status
@@ -96,7 +96,7 @@ async function resumeIfPaused(
   if (guest.kind === 'qemu' && resumableStates.includes(status)) {
     const resume = () => proxmox.guestPower(guest, 'resume', {}, { wait: 'usual' })
     const task = { node: guest.node, types: ['qmresume'], id: String(guest.vmid), send: resume }
-    await startTaskOnce('guests', task, findStopIteration(guest.vmid, 0))
+    await step.startTask('guests', task, findStopIteration(guest.vmid, 0))
 
     const check = async (): Promise<'resumed' | undefined> => {
       status = await readStatus()
@@ -136,7 +136,7 @@ export async function requestForce(context: ShutdownContext, stop: GuestStop): P
 }
 
 function sendStopRequest(
-  { startTaskOnce, proxmox }: ShutdownContext,
+  { step, proxmox }: ShutdownContext,
   { guest, iteration }: GuestStop,
   action: 'shutdown' | 'stop',
   params: Params,
@@ -147,7 +147,7 @@ function sendStopRequest(
     id: String(guest.vmid),
     send: () => proxmox.guestPower(guest, action, params, { wait: 'usual' }),
   }
-  return startTaskOnce('guests', task, action === 'shutdown' ? iteration : iteration + 1)
+  return step.startTask('guests', task, action === 'shutdown' ? iteration : iteration + 1)
 }
 
 /** Checks in the task history whether a slow guest was forced off, either by a user or by HA after its timeout. */
@@ -171,11 +171,7 @@ export async function wasStoppedByForce({ proxmox }: ShutdownContext, stop: Gues
  * Aborts the running backups on a node, because only root can stop a guest that a backup has locked. Shutting down the
  * node would end them anyway.
  */
-export async function abortBackups(
-  { proxmox, applyOnce }: ShutdownContext,
-  node: string,
-  iteration: number,
-): Promise<void> {
+export async function abortBackups({ proxmox, step }: ShutdownContext, node: string, iteration: number): Promise<void> {
   const listBackups = () => proxmox.tasks(node, { source: 'active', typefilter: 'vzdump' }, { wait: 'usual' })
   const listRunning = async () => (await listBackups()).filter(({ endtime }) => endtime === undefined)
   const abort = {
@@ -185,7 +181,7 @@ export async function abortBackups(
     send: async () => Promise.all((await listRunning()).map(({ upid }) => proxmox.stopTask(upid))),
   }
 
-  await applyOnce('guests', abort, iteration).catch((error: unknown) => {
+  await step.change('guests', abort, iteration).catch((error: unknown) => {
     if (!isFailedCall(error)) throw error
   })
 }

@@ -9,7 +9,7 @@
  * shutdown do. A node without active HA guests closes its watchdog when it shuts down, even without quorum.
  */
 import type { ProxmoxWriterPort } from '../../../core/ports.ts'
-import type { ChangeEffect } from '../../../core/worker.ts'
+import type { ChangeRequest } from '../../../core/step-runner.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 
 interface StateChange {
@@ -25,14 +25,14 @@ export async function readHaStates(proxmox: Proxmox): Promise<Map<string, string
 }
 
 /**
- * Builds the change for the job's `applyOnce`, which sends it unless `isDone` finds that it was already made. The
+ * Builds the change for the job's `step.change`, which sends it unless `isDone` finds that it was already made. The
  * caller must have just seen the resource in the state `from`, so we only read it again if an earlier attempt may have
  * sent the change.
  */
 export function buildStateChange(
   { proxmox, job }: { proxmox: ProxmoxWriterPort; job: { mayHaveActed: boolean } },
   { sid, from, to }: StateChange,
-): ChangeEffect {
+): ChangeRequest {
   let mayBeSent = job.mayHaveActed
   return {
     call: `PUT /cluster/ha/resources/${sid}`,

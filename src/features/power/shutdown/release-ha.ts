@@ -92,13 +92,13 @@ export function refuseHarmfulDisarm(haCase: HaCase): asserts haCase is Exclude<H
  *   warning.
  */
 export async function releaseHa(shutdown: ShutdownJob): Promise<ReleasedHa> {
-  const { proxmox, runStep, translate } = shutdown.context
-  const haCase = await runStep('ha', () => readHaCase(shutdown), iterations.readCase)
+  const { proxmox, step, translate } = shutdown.context
+  const haCase = await step.run('ha', () => readHaCase(shutdown), iterations.readCase)
   if (haCase === 'unused') return { route: 'direct', warnings: [] }
   if (haCase === 'no-quorum') return { route: 'with-node', warnings: [translate('haWithoutQuorum')] }
   if (!shutdown.battery) refuseHarmfulDisarm(haCase)
 
-  if (shouldIgnoreGuests(shutdown, haCase)) await runStep('ha', () => ignoreGuests(shutdown), iterations.ignoreGuests)
+  if (shouldIgnoreGuests(shutdown, haCase)) await step.run('ha', () => ignoreGuests(shutdown), iterations.ignoreGuests)
 
   try {
     return await settleArming(shutdown, haCase)
@@ -184,7 +184,11 @@ async function ignoreGuests(shutdown: ShutdownJob): Promise<void> {
   let failureCount = 0
   for (const sid of sids) {
     try {
-      await context.applyOnce('ha', buildStateChange(context, { sid, from: 'started', to: 'ignored' }), vmidOfSid(sid))
+      await context.step.change(
+        'ha',
+        buildStateChange(context, { sid, from: 'started', to: 'ignored' }),
+        vmidOfSid(sid),
+      )
       failureCount = 0
     } catch (error) {
       if (!isFailedCall(error)) throw error
@@ -204,16 +208,16 @@ async function findSparedVmid({ context, record }: ShutdownJob): Promise<number 
 }
 
 async function arm(shutdown: ShutdownJob): Promise<void> {
-  const { proxmox, applyOnce } = shutdown.context
-  await applyOnce('ha', armEffect(proxmox), iterations.arm)
+  const { proxmox, step } = shutdown.context
+  await step.change('ha', armEffect(proxmox), iterations.arm)
 }
 
 /** Asks HA to disarm. HA processes requests in order, so this can directly follow a request to arm it. */
 async function disarm(shutdown: ShutdownJob): Promise<void> {
-  const { proxmox, applyOnce } = shutdown.context
+  const { proxmox, step } = shutdown.context
   shutdown.record.haChange = 'disarmed'
   await shutdown.save()
-  await applyOnce('ha', disarmEffect(proxmox, 'ignore'), iterations.disarm)
+  await step.change('ha', disarmEffect(proxmox, 'ignore'), iterations.disarm)
 }
 
 async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {

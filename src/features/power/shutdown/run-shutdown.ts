@@ -7,7 +7,7 @@
  * 4. sets Ceph's flags
  * 5. waits for running tasks again, shuts down the nodes, and waits until they stop responding
  *
- * After a crash the job runs again from the top, and `runStep` returns the stored results of finished steps. That is
+ * After a crash the job runs again from the top, and `step.run` returns the stored results of finished steps. That is
  * dangerous here, because Quorum may have gone down with the cluster and resume hours later, when users are back at
  * work. So the job ends early as `stale` if a node has booted since it began, if a start has taken over its record, or
  * if it was interrupted for more than 15 minutes.
@@ -63,7 +63,7 @@ export async function runShutdown(context: ShutdownContext): Promise<OutcomeWith
 }
 
 async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'>> {
-  const { runStep, job, addCardFields, translate } = context
+  const { step, job, addCardFields, translate } = context
   // Record what is running, or load that record if the job is resuming.
   const { shutdown, beginning } = await begin(context)
   const guard = new ClusterGuard(context)
@@ -83,11 +83,11 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
 
   // Take the guests out of HA, stop them, and set Ceph's flags. `ha.route` says how HA's guests can be stopped.
   if (record.phase === 'stopping') await expectGuestsToStop(context)
-  const ha = await runStep(
+  const ha = await step.run(
     'ha',
     ifStillNeeded(() => releaseHa(shutdown)),
   )
-  const guests = await runStep(
+  const guests = await step.run(
     'guests',
     ifStillNeeded(() => stopGuests(shutdown, beginning, { route: ha.route, guard })),
   )
@@ -95,10 +95,10 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
     if (ha.route === 'through-ha') await waitUntilHaRests(shutdown)
     return setCephFlags(shutdown)
   }
-  const cephWarnings = await runStep('ceph', ifStillNeeded(prepareForNodeShutdown))
+  const cephWarnings = await step.run('ceph', ifStillNeeded(prepareForNodeShutdown))
   // Plan the order of the nodes. The check below is the last chance to end early because mains power is back.
   const nodeNames = beginning.nodes.map(({ name }) => name)
-  const plan = await runStep('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
+  const plan = await step.run('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
 
   const isFirstJobOfRecord = record.id === job.id
   // Computes the duration without the waits for a user or a task. Only stores it if this job began the record.
@@ -122,12 +122,12 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
   await expectClusterToStayOff(context)
   const nodeStopper = new NodeStopper(shutdown, beginning.nodes, plan, guard)
   await nodeStopper.commandAll({ mayFence: ha.route !== 'direct' })
-  const ends = await runStep('down', () => nodeStopper.readEnds(beginning.absentNodes ?? []))
+  const ends = await step.run('down', () => nodeStopper.readEnds(beginning.absentNodes ?? []))
 
   const hasRunningNode = Object.values(ends).some((end) => ['still-on', 'not-commanded', 'has-power'].includes(end))
   const durationMs = hasRunningNode
     ? undefined
-    : await runStep('down', () => measure(nodeStopper.downSinceMs), durationIteration)
+    : await step.run('down', () => measure(nodeStopper.downSinceMs), durationIteration)
   const warnings = [...ha.warnings, ...guests.warnings, ...cephWarnings]
   if (guard.warning !== undefined) warnings.push(guard.warning)
   const resettingNodes = nodeStopper.listResettingNodes(ends)
@@ -139,7 +139,7 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
  * @throws EndedEarly if the job is stale, or the UPS doesn't confirm an automatic shutdown
  */
 async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob; beginning: Beginning }> {
-  const { power, job, payload, runStep } = context
+  const { power, job, payload, step } = context
   const [firstReading, storedRecord] = await Promise.all([readFirstUps(context), power.readShutdown(job.cluster)])
   let reading = firstReading
   // `shown.job` is the latest job to have written the record, so a match means that this job is resuming.
@@ -155,10 +155,10 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   if (hasStartBegun || (isResumed && new ShutdownJob(context, storedRecord).isStale)) throw new EndedEarly('stale')
 
   // Wait before recording what runs, because a restore or migration that ends meanwhile changes that.
-  const mayWait = !isResumed && !context.hasFinishedStep(rememberStep.name, 1) && !isPowerEnding(reading)
+  const mayWait = !isResumed && !context.step.hasFinished(rememberStep.name, 1) && !isPowerEnding(reading)
   if (mayWait) reading = await waitBeforeBeginning(context, reading)
 
-  const beginning = await runStep(rememberStep, () => remember(context, storedRecord, reading))
+  const beginning = await step.run(rememberStep, () => remember(context, storedRecord, reading))
   // Read the record again, because `remember` may just have replaced it.
   const record = await power.readShutdown(job.cluster)
   if (record?.shown.job !== job.id) throw new EndedEarly('stale')
@@ -174,7 +174,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
  * take any time. Returns the latest UPS reading.
  */
 async function waitBeforeBeginning(context: ShutdownContext, firstReading: UpsReading): Promise<UpsReading> {
-  const { proxmox, power, job, runStep } = context
+  const { proxmox, power, job, step } = context
   let reading = firstReading
   const findUrgency = async (): Promise<Urgency | undefined> => {
     reading = await power.readUps(job.cluster)
@@ -186,7 +186,7 @@ async function waitBeforeBeginning(context: ShutdownContext, firstReading: UpsRe
     await new ClusterGuard(context).waitForTasks(listUpNodes(members), findUrgency)
   }
   // Each attempt stores its own result, so that a retry of the job waits again.
-  await runStep('tasks', wait, job.attempt)
+  await step.run('tasks', wait, job.attempt)
   return reading
 }
 
@@ -268,7 +268,7 @@ async function stopGuests(
     await shutdown.requireStillNeeded()
     const stopPass = () => new GuestStopper(shutdown, due, { route, pass, nodes: beginning.nodes }).run()
     // Each pass stores its result under its own number. Number 1 is the overall result of the `guests` step.
-    passResults.push(await context.runStep('guests', stopPass, pass + 1))
+    passResults.push(await context.step.run('guests', stopPass, pass + 1))
     // A task that has begun meanwhile may leave a guest running, so let it end before looking for such guests.
     if (!shutdown.battery) await guard.waitForTasks(nodeNames, () => shutdown.findUrgency())
     running = await recordRunningGuests(shutdown, beginning, place)

@@ -135,7 +135,7 @@ export class NodeStopper {
     if (firstNodes.length > 0) {
       await this.#passGuard({ mayFence })
       await this.#commandWave(firstNodes, nowSeconds)
-      this.#exposedNodes = await shutdown.context.runStep(
+      this.#exposedNodes = await shutdown.context.step.run(
         'nodes',
         () => this.#keepQuorumFor(firstNodes),
         exposedIteration,
@@ -153,9 +153,9 @@ export class NodeStopper {
   /** Waits for new tasks on the remaining nodes, if the job has waited or crashed since it last checked. */
   async #passGuard({ mayFence }: { mayFence: boolean }): Promise<void> {
     const shutdown = this.#shutdown
-    const { proxmox, job, hasFinishedStep } = shutdown.context
+    const { proxmox, job, step } = shutdown.context
     const isCommanded = (node: SeenNode): boolean =>
-      this.#deliveries.has(node.name) || hasFinishedStep('nodes', this.#findIteration(node) + 1)
+      this.#deliveries.has(node.name) || step.hasFinished('nodes', this.#findIteration(node) + 1)
     const remaining = this.#nodes.filter((node) => !isCommanded(node))
     const remainingNames = remaining.map(({ name }) => name)
     // On battery there is no time for a second look, and the job wouldn't wait anyway.
@@ -298,12 +298,12 @@ export class NodeStopper {
   /** Sends a node its command, once. The `nodes` step stores the command and its result under two numbers per node. */
   async #command(node: SeenNode): Promise<void> {
     const iteration = this.#findIteration(node)
-    const delivery = await this.#shutdown.context.runStep('nodes', () => this.#deliver(node, iteration), iteration + 1)
+    const delivery = await this.#shutdown.context.step.run('nodes', () => this.#deliver(node, iteration), iteration + 1)
     this.#deliveries.set(node.name, delivery)
   }
 
   async #deliver(node: SeenNode, iteration: number): Promise<Delivery> {
-    const { applyOnce, job } = this.#shutdown.context
+    const { step, job } = this.#shutdown.context
     // Keep the timeout short. A node left without quorum may reset after a minute, so one slow request must not hold up
     // the others.
     const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, wait: 'routine' }
@@ -324,8 +324,8 @@ export class NodeStopper {
 
     for (let attempt = 1; attempt <= maxCommandAttempts; attempt++) {
       try {
-        const result = await applyOnce('nodes', command, iteration)
-        // `made` means that `applyOnce` sent the command. Otherwise it found no need to, or the response was lost.
+        const result = await step.change('nodes', command, iteration)
+        // `made` means that `step.change` sent the command. Otherwise it found no need to, or the response was lost.
         return result === 'made' && !isAnswerLost ? 'accepted' : 'unconfirmed'
       } catch (error) {
         if (!isFailedCall(error)) throw error

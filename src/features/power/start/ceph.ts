@@ -40,7 +40,7 @@ export async function restoreCeph(
   if (!usesCeph) return { state: 'not-used', clearedFlags: [], keptFlags: [] }
 
   // Store the result of the wait, so that a resumed job makes the same decision about the flags.
-  const ceph = await context.runStep('ceph', () => waitForCeph(context), waitIteration)
+  const ceph = await context.step.run('ceph', () => waitForCeph(context), waitIteration)
   if (ceph === 'not-serving') return { state: ceph, clearedFlags: [], keptFlags: cephFlags }
 
   // Without `noout`, Ceph would start copying a missing node's data to the others after ten minutes.
@@ -48,7 +48,7 @@ export async function restoreCeph(
   const keptFlags = cephFlags.filter((flag) => flag === 'noout' && keepsNoout)
   const clearedFlags = cephFlags.filter((flag) => !keptFlags.includes(flag))
   for (const [index, flag] of clearedFlags.entries()) {
-    await context.applyOnce('ceph', buildFlagChange(context.proxmox, flag, 'unset'), firstFlagIteration + index)
+    await context.step.change('ceph', buildFlagChange(context.proxmox, flag, 'unset'), firstFlagIteration + index)
   }
 
   const setFlags = await context.proxmox.cephFlags()

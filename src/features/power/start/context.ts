@@ -67,7 +67,7 @@ export async function waitUntil(
  */
 export async function followTask(context: StartContext, step: 'guests' | 'stop', upid: string): Promise<void> {
   let hasEnded = false
-  const taskEnd = context.waitForTask(step, upid).finally(() => {
+  const taskEnd = context.step.waitForTask(step, upid).finally(() => {
     hasEnded = true
   })
   // Settle as soon as the task ends. `waitUntil` only runs alongside it to throw in a power cut.

@@ -70,7 +70,7 @@ async function findDisplacedGuests(proxmox: Proxmox, guests: readonly RecordedGu
 }
 
 async function requestMove(context: StartContext, guest: RecordedGuest): Promise<void> {
-  const { proxmox, applyOnce } = context
+  const { proxmox, step } = context
   const sid = sidOf(guest)
   await requirePower(context)
 
@@ -82,7 +82,7 @@ async function requestMove(context: StartContext, guest: RecordedGuest): Promise
     send: () => proxmox.moveHaResource(sid, 'migrate', guest.node),
     appearTimeoutMs: beginTimeoutMs,
   }
-  await applyOnce('guests', move, findGuestIteration(guest.vmid, 'move')).catch((error: unknown) => {
+  await step.change('guests', move, findGuestIteration(guest.vmid, 'move')).catch((error: unknown) => {
     if (!concernsOneGuest(error)) throw error
   })
 }

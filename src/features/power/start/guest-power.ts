@@ -35,7 +35,7 @@ export async function startGuest(context: StartContext, { node, kind, vmid }: Gu
 
   const send = () => context.proxmox.guestPower({ node, kind, vmid }, 'start')
   const task = { node, types: [taskType({ kind }, 'start'), 'hastart'], id: String(vmid), send }
-  await followTask(context, 'guests', await context.startTaskOnce('guests', task, findGuestIteration(vmid, 'start')))
+  await followTask(context, 'guests', await context.step.startTask('guests', task, findGuestIteration(vmid, 'start')))
 }
 
 /**
@@ -50,7 +50,7 @@ export async function stopGuestsStartedAtBoot(context: StartContext, record: Shu
     concernsOneGuest,
   }
 
-  const unwanted = await context.runStep('stop', () => findUnwantedGuests(undo, record), searchIteration)
+  const unwanted = await context.step.run('stop', () => findUnwantedGuests(undo, record), searchIteration)
   await stopUnwantedGuests(undo, unwanted)
   return unwanted
 }
@@ -64,7 +64,7 @@ async function shutDownGuest(
 
   const send = () => context.proxmox.guestPower({ node, kind, vmid }, 'shutdown', { timeout: timeoutSeconds })
   const task = { node, types: [taskType({ kind }, 'shutdown'), 'hastop'], id: String(vmid), send }
-  await followTask(context, 'stop', await context.startTaskOnce('stop', task, iteration))
+  await followTask(context, 'stop', await context.step.startTask('stop', task, iteration))
 }
 
 type GuestError = PveError | UserError | Unavailable

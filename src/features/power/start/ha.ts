@@ -58,7 +58,7 @@ export async function restoreHa(
   if (mode === 'ignore' && listManaged('no-storage').length > 0) return 'held'
 
   const effect = armEffect(context.proxmox)
-  await context.applyOnce('ha', effect, armIteration)
+  await context.step.change('ha', effect, armIteration)
   return (await waitUntil(context, effect.isDone, armTimeoutMs)) ? 'armed' : 'not-armed-yet'
 }
 
@@ -84,7 +84,7 @@ async function endIgnoring(
   const states = await readHaStates(context.proxmox)
   for (const sid of sids.filter((sid) => states.get(sid) === 'ignored')) {
     const effect = buildStateChange(context, { sid, from: 'ignored', to: 'started' })
-    await context.applyOnce('ha', effect, vmidOfSid(sid)).catch((error: unknown) => {
+    await context.step.change('ha', effect, vmidOfSid(sid)).catch((error: unknown) => {
       if (!concernsOneGuest(error)) throw error
     })
   }
@@ -117,7 +117,7 @@ export async function readUnmanagedSids(
 
 /** Tells HA to start these guests. We can't start them ourselves, because their node is off. */
 async function requestStarts(
-  { proxmox, applyOnce }: StartContext,
+  { proxmox, step }: StartContext,
   record: ShutdownRecord,
   guests: readonly RecordedGuest[],
 ): Promise<void> {
@@ -125,6 +125,6 @@ async function requestStarts(
     const sid = sidOf(guest)
     const isDone = async () => !(await readStoppedByHa(proxmox, record)).has(guest.vmid)
     const send = () => proxmox.updateHaResource(sid, { state: 'started' })
-    await applyOnce('ha', { call: `PUT /cluster/ha/resources/${sid}`, id: sid, isDone, send }, guest.vmid)
+    await step.change('ha', { call: `PUT /cluster/ha/resources/${sid}`, id: sid, isDone, send }, guest.vmid)
   }
 }

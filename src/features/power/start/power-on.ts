@@ -79,23 +79,23 @@ export class NodeSwitch {
     await this.#webhook.powerOn(this.#context, {
       silentMs: steadyNow() - this.#lastSeenAtMs,
       isAwake: this.#isAwake,
-      apply: (effect) => this.#context.applyOnce('nodes', effect, this.#iteration),
+      apply: (effect) => this.#context.step.change('nodes', effect, this.#iteration),
     })
   }
 
   /**
    * Sends a request that is safe to repeat: a BMC, the lab (the simulated cluster) and Wake-on-LAN do nothing to a node
-   * that is on. Only the first request goes through `applyOnce`, which writes it to the audit trail.
+   * that is on. Only the first request goes through `step.change`, which writes it to the audit trail.
    */
   async #sendRepeatably(): Promise<void> {
     if (this.#isAudited) return this.#send()
 
-    const { applyOnce, powerDevices } = this.#context
+    const { step, powerDevices } = this.#context
     const { name } = this.#node
     const call = powerDevices.powerControl(name).canCutPower ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
-    // With `appearTimeoutMs: 0`, `applyOnce` sends right away instead of waiting to see if an earlier attempt worked.
+    // With `appearTimeoutMs: 0`, `step.change` sends right away instead of waiting to see if an earlier attempt worked.
     const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), appearTimeoutMs: 0 }
-    await applyOnce('nodes', effect, this.#iteration)
+    await step.change('nodes', effect, this.#iteration)
     this.#isAudited = true
   }
 

@@ -27,12 +27,12 @@ export class PowerRequest {
   async ask(nodes: readonly NodeForPerson[]): Promise<void> {
     if (nodes.length === 0) return
 
-    const { runStep, postInThread, translate } = this.#context
+    const { step, postInThread, translate } = this.#context
     const namesByReason = new Map<string, string[]>()
     for (const { node, reason } of nodes) namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), node])
     const reasons = [...namesByReason].map(([reason, names]) => `${names.join(', ')}: ${reason}`)
 
-    if (!this.#isPosted) await runStep('nodes', async () => true, postedIteration)
+    if (!this.#isPosted) await step.run('nodes', async () => true, postedIteration)
     this.#isPosted = true
 
     const title = translate('pressPower', { nodes: nodes.map(({ node }) => node).join(', ') })
@@ -41,9 +41,9 @@ export class PowerRequest {
 
   /** Changes the message to "All nodes are on", if this run or one before a crash has posted it. */
   async withdraw(): Promise<void> {
-    const { runStep, postInThread, translate } = this.#context
-    // `runStep` returns the stored value if there is one, so this is true if an earlier run asked.
-    const wasPosted = await runStep('nodes', async () => this.#isPosted, postedIteration)
+    const { step, postInThread, translate } = this.#context
+    // `step.run` returns the stored value if there is one, so this is true if an earlier run asked.
+    const wasPosted = await step.run('nodes', async () => this.#isPosted, postedIteration)
     if (wasPosted || this.#isPosted) await postInThread('person', { title: translate('allOn'), state: 'ok' })
   }
 }

@@ -157,7 +157,7 @@ describe.each([
     job.claimedByOthers = ['vmid:100']
     expect(await job.worker.hasActed!(job.hookContext as never)).toBe(false)
     await job.run()
-    expect([vmidsOfApp(), job.hookContext.results.listIterations('choose')]).toEqual([[100, 101], [1]])
+    expect([vmidsOfApp(), job.hookContext.results.listNumbers('choose')]).toEqual([[100, 101], [1]])
   })
 
   test('does not adopt an unfinished VM that another token is creating', async () => {
@@ -165,7 +165,7 @@ describe.each([
     const task = site.node('pve1').tasks[0]!
     Object.assign(task, { tokenid: 'terraform', upid: task.upid.replace(/![^:]+/, '!terraform') })
     await job.run()
-    expect([vmidsOfApp(), job.hookContext.results.listIterations('choose')]).toEqual([[100, 101], [1]])
+    expect([vmidsOfApp(), job.hookContext.results.listNumbers('choose')]).toEqual([[100, 101], [1]])
   })
 
   test('does not adopt an unfinished VM with another VMID than the typed one', async () => {

@@ -16,9 +16,10 @@ import { afterAll, beforeAll, beforeEach } from 'vitest'
 import { UserError } from '../../../../src/core/errors.ts'
 import { interpolateUnchecked } from '../../../../src/core/language.ts'
 import type { Field } from '../../../../src/core/message.ts'
+import type { ChangeRequest, TaskRequest } from '../../../../src/core/step-runner.ts'
 import { type Step, StoredSteps, toStepId } from '../../../../src/core/steps.ts'
 import { GiB } from '../../../../src/core/values/args.ts'
-import type { ChangeEffect, Outcome, TaskEffect } from '../../../../src/core/worker.ts'
+import type { Outcome } from '../../../../src/core/worker.ts'
 import { explain } from '../../../../src/proxmox/explain.ts'
 import { Reply } from '../../../../src/simulator/base/reply.ts'
 import type { GuestConfig } from '../../../../src/simulator/model/guests.ts'
@@ -216,7 +217,7 @@ class Job {
         this.steps[id] ??= { result: await work() }
         return this.steps[id].result
       },
-      applyOnce: async (step: string, { isDone, send }: ChangeEffect, iteration?: number) => {
+      applyOnce: async (step: string, { isDone, send }: ChangeRequest, iteration?: number) => {
         const id = toStepId(step, iteration)
         if (id in this.steps) return this.steps[id]!.result
 
@@ -226,7 +227,7 @@ class Job {
         return result
       },
       hasFinishedStep: (step: string, iteration?: number) => toStepId(step, iteration) in this.steps,
-      startTaskOnce: async (step: string, effect: TaskEffect, iteration?: number) => {
+      startTaskOnce: async (step: string, effect: TaskRequest, iteration?: number) => {
         const id = toStepId(step, iteration)
         const earlier = this.upids.get(id) ?? (job.mayHaveActed ? await this.#findTask(effect) : undefined)
         const upid = earlier ?? (await this.#send(step, effect))
@@ -251,7 +252,7 @@ class Job {
     throw new Error(`the job didn't fail with a user error: ${JSON.stringify(error)}`, { cause: error })
   }
 
-  async #send(step: string, effect: TaskEffect): Promise<string> {
+  async #send(step: string, effect: TaskRequest): Promise<string> {
     const upid = await effect.send().catch((error: unknown) => {
       throw explain(error, { cluster: 'main', user: this.#site.harness.sim.token.id }) ?? error
     })
@@ -259,7 +260,7 @@ class Job {
     return upid
   }
 
-  async #findTask({ node, types, id, isOurs = async () => true }: TaskEffect): Promise<string | undefined> {
+  async #findTask({ node, types, id, isOurs = async () => true }: TaskRequest): Promise<string | undefined> {
     const tasks = this.#site.node(node).tasks.filter((task) => types.includes(task.type) && task.id === id)
     for (const { upid, endtime } of tasks) {
       if (await isOurs({ upid, id: id!, running: endtime === undefined })) return upid

@@ -3,8 +3,9 @@ import { describe, expect, test, vi } from 'vitest'
 import create from '../../../../commands/ha/group/create.ts'
 import set from '../../../../commands/ha/group/set.ts'
 import type { Command } from '../../../../src/core/command.ts'
+import type { ChangeRequest } from '../../../../src/core/step-runner.ts'
 import { listLineSubjects } from '../../../../src/core/work/subjects.ts'
-import type { ChangeEffect, Worker } from '../../../../src/core/worker.ts'
+import type { Worker } from '../../../../src/core/worker.ts'
 import { PveFault } from '../../../../src/simulator/base/fault.ts'
 import { Reply } from '../../../../src/simulator/base/reply.ts'
 import { migrateGroups } from '../../../../src/simulator/ha/group-migration.ts'
@@ -122,7 +123,7 @@ test('the audit trail gets each write as a step of its own, and the migrations r
   const site = await openSite('9.2', shop)
   const steps: string[] = []
   const expectChanges = vi.fn()
-  async function applyOnce(name: string, { call, id, send }: ChangeEffect, iteration: number) {
+  async function applyOnce(name: string, { call, id, send }: ChangeRequest, iteration: number) {
     steps.push(`${name} ${iteration}: ${call} ${id}`)
     await send()
   }
