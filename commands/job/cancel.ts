@@ -35,7 +35,7 @@ export default defineCommand({
     const { common } = strings
     const title = translate('title', { title: job.title })
     // List the job's Proxmox tasks for `--explain`, which shows how to stop them by hand.
-    const stoppableUpids = services.catalogue.worker(job.worker)?.unstoppable ? [] : job.upids
+    const stoppableUpids = services.catalogue.worker(job.worker)?.onCancel === 'finish-task' ? [] : job.upids
     // Extract the node and type from each Proxmox task ID, whose format is
     // `UPID:node:pid:pstart:starttime:type:id:user:`.
     const tasks = stoppableUpids.map((upid) => ({

@@ -14,7 +14,6 @@ import { readSecret } from '../../src/app/cli/read-secret.ts'
 import { strings } from '../../src/app/runtime.ts'
 import { WebSignIn } from '../../src/cluster/access/web-sign-in.ts'
 import { parseRedisUrl } from '../../src/config.ts'
-import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { SecretBox } from '../../src/engine/jobs/secret-box.ts'
 import { CardStore } from '../../src/engine/messaging/outbox.ts'
@@ -22,6 +21,7 @@ import { RecordCrypto } from '../../src/engine/store/record-crypto.ts'
 import { connect, type Redis } from '../../src/engine/store/redis.ts'
 import { makeAuthority, makeNodeCertificate } from '../../src/simulator/system/pki.ts'
 import { hasBrowser, startBrowser } from '../chat/web/browser.ts'
+import { asVerified } from '../fixtures/fake-steps.ts'
 import { ask, form } from '../fixtures/http.ts'
 import { oneWorker } from '../fixtures/one-worker.ts'
 import { barriers } from '../fixtures/readable.ts'
@@ -65,13 +65,14 @@ function asker() {
   const got: string[] = []
   const steps = { ask: 'Ask', use: 'Use' }
   const worker = defineWorker({
+    steps: ['ask', 'use'],
     payload: z.object({}),
     locks: () => [],
     text: { en: { steps, done: 'Joined' }, es: { steps, done: 'Unido' } },
-    run: async ({ secret, step }) => {
-      const password = await secret('ask', { purpose: 'root-password', label: 'the root password of pve3' })
+    run: async ({ step }) => {
+      const password = await step.askForSecret('ask', { purpose: 'root-password', label: 'the root password of pve3' })
       await step.run('use', async () => got.push(password.reveal()))
-      return { verified: known(got.length) }
+      return asVerified({})
     },
   })
   return { got, worker }

@@ -29,13 +29,21 @@ interface Piece {
 }
 
 const commands = catalogue.entries.filter(({ path, file }) => path === file)
+const workerNames = filesBelow('workers')
+  .filter((file) => !file.endsWith('.text.ts'))
+  .map((file) => basename(file, '.ts'))
 const pieces: Piece[] = [
   ...commands.map(({ path, command }) => ({ name: path, text: command.text })),
-  ...filesBelow('workers')
-    .filter((name) => !name.endsWith('.text.ts'))
-    .map((name) => ({ name, text: catalogue.worker(basename(name, '.ts'))!.text })),
+  ...workerNames.map((name) => ({ name, text: catalogue.worker(name)!.text })),
   ...[...catalogue.groups].map(([name, group]) => ({ name, text: group.text })),
 ]
+
+test('a worker lists each of its steps once', () => {
+  for (const name of workerNames) {
+    const { steps, text } = catalogue.worker(name)!
+    expect(steps.toSorted(), name).toEqual(Object.keys(text.en.steps).sort())
+  }
+})
 
 test('no text is empty', () => {
   const all = texts({ en, es, ...Object.fromEntries(pieces.map(({ name, text }) => [name, text])) })

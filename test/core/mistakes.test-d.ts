@@ -7,7 +7,6 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { createErrorFactory, Unavailable, UserError } from '../../src/core/errors.ts'
 import { defineTexts, defineTranslation, interpolate } from '../../src/core/language.ts'
-import { known } from '../../src/core/observed.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { defineStep } from '../../src/core/steps.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -25,7 +24,12 @@ const command = { role: 'viewer', risk: 'reads', args: z.object({}), examples: [
 
 const workerEn = { steps: { find: 'Find' }, done: '{node} found', errors: errorsEn } as const
 const workerEs = { steps: { find: 'Buscar' }, done: '{node} encontrado', errors: errorsEs } as const
-const worker = { payload: z.object({}), locks: () => [], text: { en: workerEn, es: workerEs } }
+const worker = {
+  steps: ['find'] as const,
+  payload: z.object({}),
+  locks: () => [],
+  text: { en: workerEn, es: workerEs },
+}
 
 // Error codes
 
@@ -76,11 +80,24 @@ defineCommand({
   },
 })
 
-defineWorker({ ...worker, run: async () => ({ verified: known(true), values: { node: 'pve1' } }) })
+defineWorker({ ...worker, run: ({ step }) => step.verify('find', async () => ({ values: { node: 'pve1' } })) })
 // @ts-expect-error The value of the title `done` is missing.
-defineWorker({ ...worker, run: async () => ({ verified: known(true) }) })
+defineWorker({ ...worker, run: ({ step }) => step.verify('find', async () => ({})) })
 // @ts-expect-error The value of the title `done` is misspelt.
-defineWorker({ ...worker, run: async () => ({ verified: known(true), values: { nodo: 'pve1' } }) })
+defineWorker({ ...worker, run: ({ step }) => step.verify('find', async () => ({ values: { nodo: 'pve1' } })) })
+// @ts-expect-error The result is not read back.
+defineWorker({ ...worker, run: ({ step }) => step.run('find', async () => ({ values: { node: 'pve1' } })) })
+defineWorker({
+  ...worker,
+  // @ts-expect-error The outcome does not rest on a read-back.
+  run: async ({ step }) => step.finish(await step.run('find', async () => true), { values: { node: 'pve1' } }),
+})
+defineWorker({
+  ...worker,
+  // @ts-expect-error The list has a step without a label.
+  steps: ['fnid'],
+  run: ({ step }) => step.verify('find', async () => ({ values: { node: 'pve1' } })),
+})
 
 // Spanish
 
@@ -117,7 +134,7 @@ defineWorker({
   ...worker,
   // @ts-expect-error A worker's text has another placeholder.
   text: { en: workerEn, es: { ...workerEs, done: '{nodo} encontrado' } },
-  run: async () => ({ verified: known(true), values: { node: 'pve1' } }),
+  run: ({ step }) => step.verify('find', async () => ({ values: { node: 'pve1' } })),
 })
 
 // Stored steps
@@ -131,7 +148,8 @@ defineWorker({
     await step.run(findNode, async () => 100)
     // @ts-expect-error The worker has no such step.
     await step.run(defineStep('fnid').returning<string>(), async () => 'pve1')
-    return { verified: known(true), values: { node: await step.run(findNode, async () => 'pve1') } }
+    const node = await step.verify(findNode, async () => 'pve1')
+    return step.finish(node, { values: { node } })
   },
   async leftovers({ results }) {
     // @ts-expect-error The stored step is read as another type.

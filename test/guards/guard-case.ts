@@ -21,6 +21,7 @@ import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../commands/fixtures/harness.ts'
+import { fakeSteps } from '../fixtures/fake-steps.ts'
 
 /** A change to the simulated cluster. It is awaited if it returns a promise. */
 export type Change = (site: Site) => unknown
@@ -195,26 +196,23 @@ export async function runJob(
     job: { ...job, attempt: 1, ordered: { node: job.node, at: job.since }, mayHaveActed: false },
     strings: strings.en,
     signal: new AbortController().signal,
-    inStorageTurn: (_turn, work) => work(),
-    async startTaskOnce(name, { send }) {
-      if (name === atStep) await changeOnce()
-      return send()
-    },
-    async applyOnce(_name, { isDone, send }) {
-      if (await isDone()) return 'there'
-      await send()
-      return 'made'
-    },
-    async waitForTask(_name, upid) {
-      await site.wait(secondsBetweenReads)
-      return { upid, exit: 'OK', log: [], starttime: job.since }
-    },
-    async runStep(step, work) {
-      const name = typeof step === 'string' ? step : step.name
-      site.beforeStep.get(name)?.()
-      if (name === atStep) await changeOnce()
-      return work()
-    },
+    step: fakeSteps({
+      async run(name, work) {
+        site.beforeStep.get(name)?.()
+        if (name === atStep) await changeOnce()
+        return work()
+      },
+      async startTask(name, { send }) {
+        if (name === atStep) await changeOnce()
+        return send()
+      },
+      async waitForTask(_name, upid) {
+        await site.wait(secondsBetweenReads)
+        return { upid, exit: 'OK', log: [], starttime: job.since }
+      },
+      runPart: (_position, request) => run(request),
+      askForSecret: async () => new Secret(harness.sim.root.password),
+    }),
     async pollUntil(read) {
       for (let count = 1; count < readsPerWait; count++) {
         const value = await read()
@@ -223,11 +221,9 @@ export async function runJob(
       }
       return read()
     },
-    runChild: (_place, request) => run(request),
     async forEachGuest(vmids, work) {
       for (const index of vmids.keys()) await work(index)
     },
-    secret: async () => new Secret(harness.sim.root.password),
     translate(key, ...values) {
       site.translated.push(...values)
       return key
@@ -238,7 +234,6 @@ export async function runJob(
     expectChanges: async () => {},
     postInThread: async () => {},
     endExpectation: async () => {},
-    hasFinishedStep: () => false,
     work: harness.services.work,
     readStopRequest: async () => undefined,
   }

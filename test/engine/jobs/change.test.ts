@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
 
@@ -33,6 +33,7 @@ const steps = { change: 'Change' }
 
 const switcher = (setting: Setting) =>
   defineWorker({
+    steps: ['change'],
     payload: z.object({}),
     locks: () => ['setting'],
     text: { en: { steps, done: '{how}' }, es: { steps, done: '{how}' } },
@@ -43,7 +44,7 @@ const switcher = (setting: Setting) =>
         send: () => setting.switchOn(),
         appearTimeoutMs: 300,
       })
-      return { verified: known(setting.on), values: { how } }
+      return asVerified({ values: { how } })
     },
   })
 

@@ -62,8 +62,8 @@ describe('before a request is sent', () => {
     }
     const site = scriptedJob(testRedis, (context) =>
       kind === 'task'
-        ? context.startTaskOnce('act', startVm(context))
-        : context.applyOnce('act', change(send, { isDone, ...kind })),
+        ? context.step.startTask('act', startVm(context))
+        : context.step.change('act', change(send, { isDone, ...kind })),
     )
     Object.assign(site.cluster, { reading: look, before: send })
     await history(site)
@@ -105,8 +105,8 @@ describe('before a request is sent', () => {
     const send = vi.fn()
     let lookCount = 0
     let result: string | undefined
-    const site = scriptedJob(testRedis, async ({ applyOnce }) => {
-      result = await applyOnce('act', change(send, { isDone: async () => ++lookCount > 3 }))
+    const site = scriptedJob(testRedis, async ({ step }) => {
+      result = await step.change('act', change(send, { isDone: async () => ++lookCount > 3 }))
     })
     await history(site)
 
@@ -117,8 +117,8 @@ describe('before a request is sent', () => {
 
   test('its intent, its audit entry and the note on the host are stored', async () => {
     const site = scriptedJob(testRedis, async (context) => {
-      await context.startTaskOnce('act', startVm(context, 'pve2'))
-      await context.applyOnce('undo', change(noteStored, { id: 'nas' }))
+      await context.step.startTask('act', startVm(context, 'pve2'))
+      await context.step.change('undo', change(noteStored, { id: 'nas' }))
     })
     const stored: unknown[] = []
     async function noteStored(): Promise<void> {
@@ -153,7 +153,7 @@ test('a task whose response was lost is found although it appears after 29 s and
   const attempts: number[] = []
   const site = scriptedJob(testRedis, (context) => {
     attempts.push(context.job.attempt)
-    return context.startTaskOnce('act', startVm(context))
+    return context.step.startTask('act', startVm(context))
   })
   const sentAtMs = site.clock.ms
   site.cluster.before = () => {
@@ -174,7 +174,7 @@ describe('a retried job', () => {
   async function adopts(begin: (cluster: ToyCluster) => Task, effect: Partial<TaskRequest> = {}, node = 'pve1') {
     let upid: string | undefined
     const site = scriptedJob(testRedis, async (context) => {
-      upid = await context.startTaskOnce('act', { ...startVm(context), ...effect })
+      upid = await context.step.startTask('act', { ...startVm(context), ...effect })
     })
     const task = begin(site.cluster)
     await site.run({ run: 1, node, askedAt: site.clock.ms - 100_000 })
@@ -213,7 +213,7 @@ describe('a retried job', () => {
 
   test('starts one task for each round of a step, and says when it has adopted one', async () => {
     const site = scriptedJob(testRedis, async (context) => {
-      for (const round of [1, 2]) await context.startTaskOnce('act', startVm(context), round)
+      for (const round of [1, 2]) await context.step.startTask('act', startVm(context), round)
       await site.waitForCardText(jobId, 'continued with the task that was already running')
     })
     site.cluster.begin('qmstart', '100', 'pve1')
@@ -233,12 +233,12 @@ describe('the lease of a job', () => {
     [32, ['effect']],
   ])('of which %i percent are left leads to the audit entries %j and one request', async (percent, expected) => {
     const send = vi.fn()
-    const site = scriptedJob(testRedis, async ({ applyOnce }) => {
+    const site = scriptedJob(testRedis, async ({ step }) => {
       const isDone = async (): Promise<boolean> => {
         site.clock.ms += 10_000
         return false
       }
-      await applyOnce('act', change(send, { isDone }))
+      await step.change('act', change(send, { isDone }))
     })
     vi.spyOn(site.runs, 'write').mockResolvedValueOnce((leaseMs * percent) / 100)
 
@@ -264,8 +264,8 @@ describe('the lease of a job', () => {
         now.mockRestore()
       }
     }
-    const site = scriptedJob(testRedis, ({ applyOnce }) =>
-      applyOnce('act', change(sendAfterFreeze, { appearTimeoutMs: 0 })),
+    const site = scriptedJob(testRedis, ({ step }) =>
+      step.change('act', change(sendAfterFreeze, { appearTimeoutMs: 0 })),
     )
 
     await site.run({}, { ports: { takeoverMs: leaseMs } })
@@ -281,7 +281,7 @@ describe('the lease of a job', () => {
       site.clock.ms += 5000
       await setTimer.mock.calls.find(([, delayMs]) => delayMs === leaseMs / 5)![0]()
     }
-    const site = scriptedJob(testRedis, ({ applyOnce }) => applyOnce('act', change(readSlowly)))
+    const site = scriptedJob(testRedis, ({ step }) => step.change('act', change(readSlowly)))
 
     expect(await site.run({}, { ports: { takeoverMs: leaseMs } })).toMatchObject({ state: 'ok' })
     expect(await site.runs.read(jobId, 'intent:act')).toMatchObject({ sentAt: site.clock.ms })
@@ -290,12 +290,12 @@ describe('the lease of a job', () => {
 
 test('a cancelled job may tidy up after a change, but makes no further one', async () => {
   const sent: string[] = []
-  const site = scriptedJob(testRedis, async ({ applyOnce }) => {
-    await applyOnce(
+  const site = scriptedJob(testRedis, async ({ step }) => {
+    await step.change(
       'undo',
       change(() => sent.push('tidy-up'), { tidiesUp: true }),
     )
-    await applyOnce(
+    await step.change(
       'act',
       change(() => sent.push('change')),
     )
@@ -314,7 +314,7 @@ test.each([
   ['no-space', 'failed'],
   ['cancelled', 'cancelled'],
 ])('a job that the audit trail knows to have ended as %s sends nothing when it is queued again', async (end, state) => {
-  const site = scriptedJob(testRedis, (context) => context.startTaskOnce('act', startVm(context)))
+  const site = scriptedJob(testRedis, (context) => context.step.startTask('act', startVm(context)))
 
   expect(await site.run({}, { auditedEnds: { of: async () => end, catchUp: async () => {} } })).toMatchObject({ state })
   expect(site.cluster.writes).toEqual([])
@@ -326,7 +326,7 @@ test.each([
   ['101', undefined],
 ])('after a crash, a change to %s while VM 100 has been replaced ends with the error %s', async (id, code) => {
   const send = vi.fn()
-  const site = scriptedJob(testRedis, ({ applyOnce }) => applyOnce('act', change(send, { id })))
+  const site = scriptedJob(testRedis, ({ step }) => step.change('act', change(send, { id })))
   await site.leaveBehind('step:look', { result: true })
   const seen = { vmids: [100, 101], atSeconds: site.cluster.now }
 
@@ -348,7 +348,7 @@ describe('after a timeout of a lock in Proxmox', () => {
       const response = { endpoint: 'https://pve1', status: 500, reason: timeout, text: timeout, fields: {} }
       throw new PveError({ method: 'PUT', path: '/nodes/pve1/qemu/100/config' }, response)
     })
-    const site = scriptedJob(testRedis, ({ applyOnce }) => applyOnce('act', change(send)))
+    const site = scriptedJob(testRedis, ({ step }) => step.change('act', change(send)))
 
     expect(await site.run()).toMatchObject({ state })
     expect(send).toHaveBeenCalledTimes(8)
@@ -356,7 +356,7 @@ describe('after a timeout of a lock in Proxmox', () => {
 
   test('a job that crashed during its second attempt follows that task, and starts no third', async () => {
     const site = scriptedJob(testRedis, async (context) => {
-      await context.waitForTask('act', await context.startTaskOnce('act', startVm(context)))
+      await context.step.waitForTask('act', await context.step.startTask('act', startVm(context)))
     })
     const [first, second] = [site.cluster.begin('qmstart', '100', 'pve1'), site.cluster.begin('qmstart', '100', 'pve1')]
     site.cluster.end(first, 'a failure that is not retried')
@@ -369,7 +369,7 @@ describe('after a timeout of a lock in Proxmox', () => {
 
   test('a task that has changed nothing is started again', async () => {
     const site = scriptedJob(testRedis, async (context) => {
-      await context.waitForTask('act', await context.startTaskOnce('act', startVm(context)))
+      await context.step.waitForTask('act', await context.step.startTask('act', startVm(context)))
     })
     site.cluster.after = () => site.cluster.end(site.cluster.taskList[0]!, timeout)
 

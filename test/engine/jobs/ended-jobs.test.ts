@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { z } from 'zod'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { EndedJobs, orderLifetimeMs, startedOrderLifetimeMs } from '../../../src/engine/jobs/ended-jobs.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { oneWorker } from '../../fixtures/one-worker.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyDispatch } from '../../fixtures/toy-dispatch.ts'
@@ -72,12 +72,13 @@ describe('somebody who can write to Redis', () => {
     const done: string[] = []
     const steps = { work: 'Work' }
     const worker = defineWorker({
+      steps: ['work'],
       payload: z.object({}),
       locks: () => [],
       text: { en: { steps, done: 'Counted' }, es: { steps, done: 'Contado' } },
       run: async ({ step, job }) => {
         await step.run('work', async () => done.push(job.id))
-        return { verified: known(done.length) }
+        return asVerified({})
       },
     })
     const { prefix, recordCrypto } = testRedis.newKeyspace()

@@ -1,8 +1,8 @@
 /** A job that keeps the lock of HA and takes its guests one by one, as a drain does. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { until } from '../../until.ts'
@@ -23,6 +23,7 @@ function setUp() {
   let isHeld = true
 
   const drain = defineWorker({
+    steps: ['move'],
     payload: z.object({}),
     locks: () => ['ha', 'guest:100', 'guest:101'],
     text: { en: texts, es: texts },
@@ -34,16 +35,17 @@ function setUp() {
         }
         await step.run('move', move, index + 1)
       })
-      return { verified: known(true) }
+      return asVerified({})
     },
   })
   const other = defineWorker({
+    steps: ['move'],
     payload: z.array(z.string()),
     locks: (locks) => locks,
     text: { en: texts, es: texts },
     async run({ payload }) {
       events.push(payload.join(' and '))
-      return { verified: known(true) }
+      return asVerified({})
     },
   })
 

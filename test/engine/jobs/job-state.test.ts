@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
-import { known, unobserved } from '../../../src/core/observed.ts'
 import { type JobEvent, type JobState, maxJobAttempts, transition } from '../../../src/engine/jobs/job-state.ts'
 
 const refused = new UserError('no-space')
@@ -12,9 +11,8 @@ const cases: [from: string, event: JobEvent, to: JobState['name'], attempt?: num
   ['queued', { type: 'lock-held', lock: 'main:guest:100', holder: 'j-1' }, 'waiting-for-lock'],
   ['queued', { type: 'locks-acquired' }, 'running'],
   ['queued', { type: 'ended-before', as: 'ok' }, 'ended-before'],
-  ['running', { type: 'finished', outcome: { verified: known(true) } }, 'ok'],
-  ['running', { type: 'finished', outcome: { verified: unobserved('no-answer') } }, 'warning'],
-  ['running', { type: 'finished', outcome: { verified: known(true), warnings: ['no backup yet'] } }, 'warning'],
+  ['running', { type: 'finished', outcome: {} }, 'ok'],
+  ['running', { type: 'finished', outcome: { warnings: ['no backup yet'] } }, 'warning'],
   ['running', { type: 'error', error: unavailable }, 'retrying'],
   ['running', { type: 'error', error: unavailable }, 'failed', maxJobAttempts],
   ['running', { type: 'error', error: refused }, 'failed'],

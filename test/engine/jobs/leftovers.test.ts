@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { PowerDeviceError, switchOnByDevice } from '../../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../../src/core/errors.ts'
-import { known, unobserved } from '../../../src/core/observed.ts'
+import { UnreadResult, unobserved } from '../../../src/core/observed.ts'
 import type { ChangeRequest } from '../../../src/core/step-runner.ts'
 import { defineStep } from '../../../src/core/steps.ts'
 import type { PartResult } from '../../../src/core/worker.ts'
@@ -35,7 +35,14 @@ const answerWith = (status: number) => new PveError(call, { endpoint: '', status
 const proveUndone = async () => [{ undone: 'set' }]
 
 const toWorker = (run: Worker['run'], leftovers: Worker['leftovers'] = async () => []): Worker =>
-  defineWorker({ payload: z.unknown(), locks: () => [], text: { en: texts, es: texts }, run, leftovers })
+  defineWorker({
+    payload: z.unknown(),
+    steps: ['set'],
+    locks: () => [],
+    text: { en: texts, es: texts },
+    run,
+    leftovers,
+  })
 
 /** A change that takes effect or not, and whose request ends with `error`. */
 function buildChange({ takesEffect = true, error }: { takesEffect?: boolean; error?: Error } = {}): ChangeRequest {
@@ -151,10 +158,14 @@ describe.concurrent('the card of a failed job', () => {
 })
 
 describe.concurrent('a result that could not be read back', () => {
-  const unverified = toWorker(async () => ({ title: 'It runs', verified: unobserved('error', 'got timeout') }))
+  const unverified = toWorker(({ step }) =>
+    step.verify('set', () => Promise.reject(new UnreadResult(unobserved('error', 'got timeout'))), {
+      soFar: { title: 'It runs' },
+    }),
+  )
   const warning = { name: 'Warning', value: expect.stringContaining('got timeout') }
   const whole = toWorker(({ step }) =>
-    step.runPart({ n: 1, of: 1 }, unverified.job({})).then(() => ({ verified: known(1) })),
+    step.runPart({ n: 1, of: 1 }, unverified.job({})).then((part) => step.finish(part, {})),
   )
 
   test.each([
@@ -167,9 +178,26 @@ describe.concurrent('a result that could not be read back', () => {
 
   test('by one of several parallel parts is a warning of that part', async () => {
     const bulk = toWorker(async ({ step }) => {
-      const [result] = await step.runParts(setEach, [unverified.job({})], 1)
-      return { ...result, verified: known(result) }
+      const results = await step.runParts(setEach, [unverified.job({})], 1)
+      return step.finish(results, { ...results[0] })
     })
     expect(await (await runJob(bulk)).readCard()).toMatchObject({ state: 'warning', fields: [warning] })
   })
+})
+
+test('what a job has read before its read-back failed stays on its card', async () => {
+  const address = { name: 'Address', value: '192.0.2.7' }
+  const forbidden = new PveError(
+    { method: 'GET', path: '/' },
+    { endpoint: '', status: 403, reason: '', text: '', fields: {} },
+  )
+  const toy = toWorker(async ({ step }) => {
+    await step.change('set', buildChange())
+    return step.verify('set', () => Promise.reject(forbidden), { key: 'read-back', soFar: { fields: [address] } })
+  })
+
+  const card = await (await runJob(toy)).readCard()
+
+  expect(card).toMatchObject({ state: 'warning', title: 'Set: sent, result unknown' })
+  expect(card.fields).toContainEqual(address)
 })

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
 import { UserError } from '../../../src/core/errors.ts'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 
@@ -15,6 +15,7 @@ afterAll(() => testRedis.close())
 
 const text = { steps: { work: 'Work' }, done: 'Cloned' }
 const clone = defineWorker({
+  steps: ['work'],
   payload: z.enum(['succeeds', 'fails', 'waits']),
   locks: () => [],
   text: { en: text, es: text },
@@ -25,7 +26,7 @@ const clone = defineWorker({
       await postInThread('second', { title: 'pve2 is still off', state: 'waiting' }, { isReminder: true })
       await postInThread('third', { title: 'pve2 is back', state: 'ok' })
     }
-    return { verified: known(payload), values: {} }
+    return asVerified({ values: {} })
   },
 })
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker, type Worker } from '../../../src/core/worker.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { startGuestWorker } from '../../fixtures/toy-workers.ts'
@@ -25,6 +25,7 @@ const texts = { title: 'Several', steps: { parts: 'Parts' }, done: 'All' }
 
 /** Starts one guest after another, each by a worker of its kind. */
 const several = defineWorker({
+  steps: ['parts'],
   payload: z.object({ kinds: z.array(z.string()) }),
   parts: ({ kinds: names }) => names.map((name, i) => ({ worker: kinds[name]!, payload: { vmid: 100 + i } })),
   locks: () => [],
@@ -32,7 +33,7 @@ const several = defineWorker({
   async run({ payload, step }) {
     const jobs = several.parts!(payload)
     for (const [i, job] of jobs.entries()) await step.runPart({ n: i + 1, of: jobs.length }, job)
-    return { verified: known(payload.kinds) }
+    return asVerified({})
   },
 })
 

@@ -2,8 +2,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { commandButton } from '../../../src/core/message.ts'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { oneWorker } from '../../fixtures/one-worker.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
@@ -13,13 +13,14 @@ test('the button returns after a cancel and a failure, and stays away after a jo
   onTestFinished(() => testRedis.close())
   let runCount = 0
   const failsOnce = defineWorker({
+    steps: [],
     payload: z.object({}),
     locks: () => [],
     text: { en: { steps: {}, done: 'Started' }, es: { steps: {}, done: 'Iniciada' } },
     async run() {
       runCount += 1
       if (runCount === 1) throw new Error('the first run fails')
-      return { verified: known(runCount) }
+      return asVerified({})
     },
   })
   const connection = () => testRedis.connection()

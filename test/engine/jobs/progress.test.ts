@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Progress } from '../../../src/core/message.ts'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { until } from '../../until.ts'
@@ -25,6 +25,7 @@ async function listShownProgress(moves: string[]): Promise<string[]> {
   let crashState: 'not-yet' | 'waiting' | 'over' = 'not-yet'
 
   const scripted = defineWorker({
+    steps: ['a', 'b', 'c', 'd'],
     payload: z.object({}),
     locks: () => [],
     text: { en: texts, es: texts },
@@ -50,7 +51,7 @@ async function listShownProgress(moves: string[]): Promise<string[]> {
           shown.push(await until(readShown, `step ${move} on the card`))
         }
       }
-      return { verified: known(true) }
+      return asVerified({})
     },
   })
 

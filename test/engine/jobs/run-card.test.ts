@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Card } from '../../../src/core/cards/outbox.ts'
 import type { Progress } from '../../../src/core/message.ts'
+import type { WorkerStrings } from '../../../src/core/worker.ts'
 import { RunCard } from '../../../src/engine/jobs/run-card.ts'
 import type { RunPorts } from '../../../src/engine/jobs/run-options.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
@@ -16,13 +17,15 @@ afterEach(() => void vi.useRealTimers())
 const texts = { steps: { find: 'Find', copy: 'Copy', start: 'Start', check: 'Check' }, done: 'Done' }
 const partTexts = { steps: { move: 'Move', copy: 'Copy the disk' }, done: 'Moved' }
 
+const toWorker = (en: WorkerStrings) => ({ steps: Object.keys(en.steps), text: { en, es: en } })
+
 function openCard(overrides: Partial<JobRecord> = {}, shownProgress?: Progress) {
   const cards: Card[] = []
   const runs = { setView: vi.fn(async () => {}), resetStarts: vi.fn(async () => {}) }
   const ports = { runs, strings, outbox: { put: async (card: Card) => cards.push(card) } }
   const order = { card: 'c-1', target: 'slack:C1', requester: 'slack:U1', language: 'en', line: 'vm create' }
   const record = { id: 'j-1', title: 'Creating web1', shows: [], ...order, ...overrides }
-  const card = new RunCard(record as JobRecord, texts, ports as unknown as RunPorts, shownProgress)
+  const card = new RunCard(record as JobRecord, toWorker(texts), ports as unknown as RunPorts, shownProgress)
 
   async function readShown() {
     await vi.advanceTimersByTimeAsync(400)
@@ -132,7 +135,7 @@ describe('the progress', () => {
   test('counts the parts of a job, also within a round, and names their steps', () => {
     const { card } = openCard()
     card.round = { n: 1, of: 3 }
-    card.part = { n: 2, of: 4, strings: partTexts }
+    card.part = { n: 2, of: 4, worker: toWorker(partTexts) }
     card.stringsByPart.set(2, partTexts)
 
     card.showStep('2/copy')
@@ -166,9 +169,13 @@ describe('the progress', () => {
 
 test("an error of the current part is explained with that part's text", () => {
   const errors = (says: string) => ({ full: { says, hint: '' } })
-  const card = new RunCard({} as JobRecord, { ...texts, errors: errors('job') }, {} as RunPorts)
+  const card = new RunCard(
+    { language: 'en' } as JobRecord,
+    toWorker({ ...texts, errors: errors('job') }),
+    {} as RunPorts,
+  )
 
-  card.part = { n: 1, of: 2, strings: { ...partTexts, errors: errors('part') } }
+  card.part = { n: 1, of: 2, worker: toWorker({ ...partTexts, errors: errors('part') }) }
 
   expect(card.errors).toEqual(errors('part'))
 })
@@ -193,3 +200,13 @@ test.each([
     expect(cards[0]).toMatchObject({ target: 'slack:C1', thread, language: 'en', message: { job: 'j-1', thread } })
   },
 )
+
+test("progress follows the worker's list of steps, whatever the order of its texts", () => {
+  const worker = { ...toWorker(texts), steps: ['check', 'start', 'copy', 'find'] }
+  const card = new RunCard({ language: 'en' } as JobRecord, worker, {} as RunPorts)
+  card.end()
+
+  card.showStep('start')
+
+  expect(card.progress).toMatchObject({ step: 2, of: 4, label: 'Start' })
+})

@@ -2,7 +2,6 @@
 import { Backoffs } from 'bullmq'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
-import { known } from '../../../src/core/observed.ts'
 import { defineStep } from '../../../src/core/steps.ts'
 import type { PartResult, StopRequest, Worker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
@@ -13,6 +12,7 @@ import type { Replanned } from '../../../src/orders/replan.ts'
 import { type Method, PveError, Unreachable } from '../../../src/proxmox/errors/errors.ts'
 import type { Task } from '../../../src/proxmox/port.ts'
 import { visibleText } from '../../card-text.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { withNewcomer } from '../../fixtures/toy-cluster.ts'
 import { until } from '../../until.ts'
@@ -82,7 +82,7 @@ describe('a job', () => {
     [false, 'failed'],
     [true, 'ok'],
   ])('whose rights cannot be checked, and that must restore something: %s, ends as %s', async (restores, state) => {
-    const site = scriptedJob(testRedis, newScript(), restores ? { restores } : {})
+    const site = scriptedJob(testRedis, newScript(), restores ? { onCancel: 'restore' } : {})
     await site.leaveBehind('step:look', { result: true })
 
     expect(await site.run({}, { whyNotAllowed: () => Promise.reject(proxmoxError('GET', 500)) })).toMatchObject({
@@ -157,7 +157,7 @@ describe('a job that must restore something', () => {
   function begunJob() {
     const requests: (StopRequest | undefined)[] = []
     const script = async ({ readStopRequest }: ScriptContext) => requests.push(await readStopRequest())
-    return { ...scriptedJob(testRedis, script, { restores: true }), requests }
+    return { ...scriptedJob(testRedis, script, { onCancel: 'restore' }), requests }
   }
 
   test('runs although another job has its lock, and is told to stop', async () => {
@@ -266,26 +266,27 @@ test.each([
 })
 
 describe('a job whose request fails', () => {
-  const texts = { steps: { act: 'Act', reach: 'Reach', check: 'Check' }, done: 'Done' }
   const outage = new Unreachable({ method: 'GET', path: '/version' }, 'main', [])
   const missing = proxmoxError('GET', 500, "Configuration file 'nodes/pve1/qemu-server/100.conf' does not exist")
 
   test.each([
-    ['in the last check after its change, with a server error', 3, 'warning', proxmoxError('GET', 500), 'check', true],
-    ['in the last check after its change, in an outage', 5, 'warning', outage, 'check', true],
-    ['in an earlier check', 3, 'failed', proxmoxError('GET', 500), 'reach', true],
-    ['before it has changed anything', 1, 'failed', proxmoxError('GET', 500), 'check', false],
-    ['because Proxmox lacks the call', 1, 'failed', proxmoxError('GET', 501), 'check', true],
-    ['because it is forbidden', 1, 'failed', proxmoxError('GET', 403), 'check', true],
-    ['because its guest no longer exists', 1, 'failed', missing, 'check', true],
-    ['and was no read', 1, 'failed', proxmoxError('POST', 500), 'check', true],
-  ])('%s has %i attempts and ends as %s', async (_, attempts, state, error, step, hasChange) => {
+    ['in its read-back, with a server error', 3, 'warning', proxmoxError('GET', 500), 'verify', true],
+    ['in its read-back, in an outage', 5, 'warning', outage, 'verify', true],
+    ['in its read-back, because Proxmox lacks the call', 1, 'warning', proxmoxError('GET', 501), 'verify', true],
+    ['in its read-back, because it is forbidden', 1, 'warning', proxmoxError('GET', 403), 'verify', true],
+    ['in an earlier check', 3, 'failed', proxmoxError('GET', 500), 'run', true],
+    ['before it has changed anything', 1, 'failed', proxmoxError('GET', 500), 'verify', false],
+    ['because Proxmox lacks the call', 1, 'failed', proxmoxError('GET', 501), 'run', true],
+    ['because it is forbidden', 1, 'failed', proxmoxError('GET', 403), 'run', true],
+    ['because its guest no longer exists', 1, 'failed', missing, 'verify', true],
+    ['and was no read', 1, 'failed', proxmoxError('POST', 500), 'verify', true],
+  ] as const)('%s has %i attempts and ends as %s', async (_, attempts, state, error, method, hasChange) => {
     const [send, read] = [vi.fn(async () => {}), vi.fn(() => Promise.reject(error))]
     async function script({ step }: ScriptContext) {
       if (hasChange) await step.change('act', newChange(send))
-      await step.run(step, read)
+      await (method === 'run' ? step.run('look', read) : step.verify('look', read))
     }
-    const site = scriptedJob(testRedis, script, { text: { en: texts, es: texts } })
+    const site = scriptedJob(testRedis, script)
 
     expect(await site.run()).toMatchObject({ state })
     expect(read).toHaveBeenCalledTimes(attempts)
@@ -309,7 +310,7 @@ describe('a job whose request fails', () => {
           'act',
           newChange(async () => sent.push(payload as number)),
         )
-        return { verified: known(true) }
+        return asVerified({})
       },
     }
     await site.leaveBehind('step:act#2', { result: { error: { code: 'earlier' } } })

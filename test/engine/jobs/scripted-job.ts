@@ -1,7 +1,6 @@
 /** Runs a job whose worker is a function of the test, on the real queue and runner with a clock that the test sets. */
 import { onTestFinished } from 'vitest'
 import { z } from 'zod'
-import { known } from '../../../src/core/observed.ts'
 import type { Outcome, RunContext, Worker, WorkerStrings } from '../../../src/core/worker.ts'
 import type { Runs } from '../../../src/engine/jobs/runs.ts'
 import type { TestRedis } from '../../fixtures/test-redis.ts'
@@ -18,9 +17,10 @@ const texts = { steps: { look: 'Look', act: 'Act', undo: 'Undo' }, done: 'Done' 
 
 /** Returns an installation whose worker runs `script`. `outcome` is what the worker returns afterwards. */
 export function scriptedJob(testRedis: TestRedis, script: Script, hooks: Partial<Worker> = {}) {
-  const outcome: Outcome = { verified: known(true) }
+  const outcome: Outcome = {}
   const scripted = {
     payload: z.object({ size: z.int().optional() }),
+    steps: ['look', 'act', 'undo'],
     locks: () => ['guest:100'],
     text: { en: texts, es: texts },
     run: (context: ScriptContext) => script(context).then(() => outcome),

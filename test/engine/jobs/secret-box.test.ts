@@ -5,10 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { strings } from '../../../src/app/runtime.ts'
 import { secretPages } from '../../../src/chat/http/secrets.ts'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { SecretBox } from '../../../src/engine/jobs/secret-box.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { form } from '../../fixtures/http.ts'
 import { oneWorker } from '../../fixtures/one-worker.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -203,12 +203,13 @@ describe('the page', () => {
 test('a job fails if its request for a secret expires', async () => {
   const text = { steps: { ask: 'Ask' }, done: 'Done' }
   const worker = defineWorker({
+    steps: ['ask'],
     payload: z.object({}),
     locks: () => [],
     text: { en: text, es: text },
-    async run({ secret }) {
-      await secret('ask', { purpose: 'root-password', label: 'a password' })
-      return { verified: known(true) }
+    async run({ step }) {
+      await step.askForSecret('ask', { purpose: 'root-password', label: 'a password' })
+      return asVerified({})
     },
   })
   const { redis, prefix, recordCrypto } = server.newKeyspace()

@@ -159,8 +159,7 @@ test.each([
 ] as const)('a job that %s on a storage waits while %i others do so', async (load, limit) => {
   const middle = gate()
   const work = vi.fn(() => middle.pass())
-  const script = ({ step, inStorageTurn }: ScriptContext) =>
-    step.run('act', () => inStorageTurn({ step: 'act', load }, work))
+  const script = ({ step }: ScriptContext) => step.run('act', () => step.limitStorageLoad('act', load, work))
   const site = scriptedJob(testRedis, script, { locks: () => [] })
   const queueOn = (storage: string, id: string) =>
     site.queue({ id, placement: { name: id, memoryBytes: 1, nodes: ['pve1'], prefers: 'usual', storages: [storage] } })

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
-import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { currentSendCheck } from '../../../src/proxmox/http/send-check.ts'
+import { asVerified } from '../../fixtures/fake-steps.ts'
 import { shortTakeoverMs } from '../../fixtures/test-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { newToyState, toyCommands } from '../../fixtures/toy-commands.ts'
@@ -23,12 +23,14 @@ test('a change that first reads for longer than the lock of its job is made in t
   }
   const texts = { steps: { set: 'Set it' }, done: 'It is set' }
   const toy = defineWorker({
+    steps: ['set'],
     payload: z.unknown(),
     locks: () => [],
     text: { en: texts, es: texts },
     async run({ step }) {
       const isDone = async () => events.includes('write')
-      return { verified: known(await step.change('set', { call: 'PUT /setting', isDone, send })) }
+      await step.change('set', { call: 'PUT /setting', isDone, send })
+      return asVerified({})
     },
   })
 
