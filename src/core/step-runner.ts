@@ -159,7 +159,7 @@ export interface TaskRequest {
   by?: Pick<ProxmoxPort, 'identity' | 'nodeTime' | 'tasks'>
   /** Checks for further evidence that a task belongs to this job, such as the job's ID in the guest's description. */
   isOurs?: (task: { upid: string; id: string; running: boolean }) => Promise<boolean>
-  /** Sends the request and returns the task's UPID. Called at most once for each stored intent to start the task. */
+  /** Sends the request and returns the task's UPID. Called at most once for each entry in the journal. */
   send: () => Promise<string>
 }
 
@@ -167,8 +167,8 @@ export interface TaskRequest {
 export type StorageLoad = 'copies' | 'allocates'
 
 /**
- * Describes a change for `step.change`. Proxmox makes it immediately, without a task, so after a crash we can only detect
- * it from the resulting state.
+ * Describes a change for `step.change`. Proxmox makes it immediately, without a task, so after a crash we can only
+ * detect it from the resulting state.
  */
 export interface ChangeRequest {
   /** The request as it appears in the audit trail, such as `POST /cluster/ha/resources`. */

@@ -23,7 +23,7 @@ import type { Config, Environment } from '../../src/config.ts'
 import type { Card } from '../../src/core/cards/outbox.ts'
 import type { Membership } from '../../src/core/roles.ts'
 import { JobRunner } from '../../src/engine/jobs/job-runner.ts'
-import { RedisTaskBoard } from '../../src/engine/jobs/task-board.ts'
+import { RedisTrackedTasks } from '../../src/engine/jobs/tracked-tasks.ts'
 import type { ShutdownRecord } from '../../src/features/power/shutdown-record.ts'
 import type { UpsState } from '../../src/features/power/ups/outage.ts'
 import { LimitedClusters } from '../../src/orders/limited-clusters.ts'
@@ -88,11 +88,11 @@ export async function startWorkerProcess(options: {
   const boards = new Map(
     writers.names.map((cluster) => {
       const place = { redis: queueRedis, subscriber, prefix: runtime.prefix, recordCrypto: runtime.recordCrypto }
-      return [cluster, new RedisTaskBoard({ ...place, cluster, holder: randomUUID() })]
+      return [cluster, new RedisTrackedTasks({ ...place, cluster, holder: randomUUID() })]
     }),
   )
   const pollers = writers.names.map(
-    (cluster) => new TaskPoller({ proxmox: writers.get(cluster), board: boards.get(cluster)!, clock, restMs }),
+    (cluster) => new TaskPoller({ proxmox: writers.get(cluster), trackedTasks: boards.get(cluster)!, clock, restMs }),
   )
   for (const poller of pollers) poller.start()
   const auditedEnds = openAuditedJobEnds(runtime, environment.dataDir)
@@ -137,7 +137,7 @@ export async function startWorkerProcess(options: {
       steadyNow: clock.now,
     },
     proxmox: (cluster) => writers.get(cluster),
-    board: (cluster) => boards.get(cluster)!,
+    trackedTasks: (cluster) => boards.get(cluster)!,
     replan: (record, mayGoOn) => replan(record, planning.services, mayGoOn),
     whyNotAllowed: (record) => findJobRefusal({ ...runtime, clusters: new LimitedClusters(writers) }, record),
     report,

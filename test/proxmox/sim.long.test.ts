@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { createProxmox, createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { GuestRef, ProxmoxWriter, Upid } from '../../src/proxmox/port.ts'
-import { type TaskBoard, TaskPoller, type TaskState } from '../../src/proxmox/tasks/task-poller.ts'
+import { TaskPoller, type TaskState, type TrackedTasks } from '../../src/proxmox/tasks/task-poller.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
 import { startTestSim } from '../simulator/test-sim.ts'
 
@@ -27,7 +27,7 @@ afterAll(async () => {
 async function follow(upid: Upid): Promise<TaskState[]> {
   const states: TaskState[] = []
   await new Promise<void>((done, failed) => {
-    const board: TaskBoard = {
+    const trackedTasks: TrackedTasks = {
       acquireLease: async () => true,
       tracked: async () => [{ upid, wantsLog: true }],
       onTracked: () => () => {},
@@ -47,7 +47,7 @@ async function follow(upid: Upid): Promise<TaskState[]> {
           signal.addEventListener('abort', () => resume(clearTimeout(timer)), { once: true })
         }),
     }
-    const poller = new TaskPoller({ proxmox: writer, board, clock, supervise: (round) => round().catch(failed) })
+    const poller = new TaskPoller({ proxmox: writer, trackedTasks, clock, supervise: (round) => round().catch(failed) })
     poller.start()
   })
   return states

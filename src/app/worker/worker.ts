@@ -19,7 +19,7 @@ import type { Secrets } from '../../core/secrets.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { RunServices } from '../../core/worker.ts'
 import { JobRunner } from '../../engine/jobs/job-runner.ts'
-import { RedisTaskBoard } from '../../engine/jobs/task-board.ts'
+import { RedisTrackedTasks } from '../../engine/jobs/tracked-tasks.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { LimitedClusters } from '../../orders/limited-clusters.ts'
 import { replan } from '../../orders/replan.ts'
@@ -208,7 +208,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       now: Date.now,
     },
     proxmox: (cluster) => writers.get(cluster),
-    board: (cluster) => tasks.boards.get(cluster)!,
+    trackedTasks: (cluster) => tasks.byCluster.get(cluster)!,
     replan: (record, mayGoOn, history) => replan(record, services, mayGoOn, history),
     whyNotAllowed: (record) => findJobRefusal({ ...runtime, clusters: new LimitedClusters(writers) }, record),
     report: runtime.report,
@@ -255,24 +255,31 @@ const toQueueOptions = (runtime: Runtime) => ({ ...runtime, redis: runtime.queue
 
 /**
  * Starts one poller per cluster, which reads the status of all running Proxmox tasks and shares it with every job
- * through a board in Redis.
+ * through a shared list in Redis.
  */
 function startTaskPollers(
   runtime: Runtime,
   writers: Writers,
   pace: Pick<TaskPollerOptions, 'tempo' | 'restMs'>,
-): { boards: Map<string, RedisTaskBoard>; stop(): Promise<unknown> } {
+): { byCluster: Map<string, RedisTrackedTasks>; stop(): Promise<unknown> } {
   const { queueRedis: redis, subscriber, prefix, recordCrypto } = runtime
-  const boards = new Map<string, RedisTaskBoard>()
+  const byCluster = new Map<string, RedisTrackedTasks>()
   const pollers: TaskPoller[] = []
 
   for (const cluster of writers.names) {
-    const board = new RedisTaskBoard({ redis, subscriber, prefix, recordCrypto, cluster, holder: runtime.process })
-    boards.set(cluster, board)
+    const trackedTasks = new RedisTrackedTasks({
+      redis,
+      subscriber,
+      prefix,
+      recordCrypto,
+      cluster,
+      holder: runtime.process,
+    })
+    byCluster.set(cluster, trackedTasks)
 
     const poller = new TaskPoller({
       proxmox: writers.get(cluster),
-      board,
+      trackedTasks,
       clock: { now: steadyNow, wait: pause },
       ...pace,
       supervise: runtime.loops.supervise({ name: 'tasks', cluster }),
@@ -284,7 +291,7 @@ function startTaskPollers(
   async function stop(): Promise<void> {
     await Promise.all(pollers.map((poller) => poller.stop()))
     // Don't wait for this, since Redis may be down. The lease then expires by itself.
-    for (const board of boards.values()) board.releaseLease().catch(() => {})
+    for (const trackedTasks of byCluster.values()) trackedTasks.releaseLease().catch(() => {})
   }
-  return { boards, stop }
+  return { byCluster, stop }
 }

@@ -10,8 +10,8 @@ import { interpolate } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
 import type { Secret } from '../../core/secret.ts'
 import type { Secrets } from '../../core/secrets.ts'
-import { AlreadyEnded } from './effects.ts'
 import type { RunScope } from './run-options.ts'
+import { AlreadyEnded } from './writes/leased-sender.ts'
 
 /** How often to check whether the user has entered the secret. */
 const checkIntervalMs = 500

@@ -113,7 +113,7 @@ async function auditEnd(
 ): Promise<void> {
   const { id } = run.record
   const upids = await ports.runs.upids(id)
-  await run.effects.audit('ended', { who, result, upids }).catch((error) => report(error, { job: id, result }))
+  await run.writes.audit('ended', { who, result, upids }).catch((error) => report(error, { job: id, result }))
 }
 
 /** Shows the job's state on its card and in job lists, and notifies the requester if necessary. */

@@ -3,7 +3,7 @@
  *
  * For each job, the runner verifies the signature, acquires the locks, plans the job again against the current cluster
  * and calls the worker. `transition` maps the result to the job's next state. A job that has to wait goes back into the
- * queue with a delay. See the diagram in docs/develop/architecture.md, "The life of a job".
+ * queue with a delay. job-state.ts lists the states.
  *
  * BullMQ leases a job to one process at a time, and hands it to another process if the lease isn't renewed. The first
  * process may only have been frozen, so any write can throw `LostJob`. We don't treat that as a failure: this process
@@ -24,7 +24,6 @@ import type { AuditedJobEnds } from './audited-job-ends.ts'
 import { wholeJob } from './cancellation.ts'
 import { checkStart } from './check-start.ts'
 import { findEarlierJob } from './earlier-job.ts'
-import { AlreadyEnded } from './effects.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
@@ -37,8 +36,9 @@ import { mayHaveActed, type Planning, planAgain } from './plan-again.ts'
 import { Run } from './run.ts'
 import { RunningJobs } from './running-jobs.ts'
 import { type JobRecord, readyAtOf } from './runs.ts'
-import type { RedisTaskBoard } from './task-board.ts'
+import type { RedisTrackedTasks } from './tracked-tasks.ts'
 import { failUnknownJob } from './unknown-job.ts'
+import { AlreadyEnded } from './writes/leased-sender.ts'
 
 export interface JobRunnerOptions extends Planning {
   redis: Redis
@@ -55,8 +55,8 @@ export interface JobRunnerOptions extends Planning {
    * @throws UserError `unknown-cluster`
    */
   proxmox(cluster: string): ProxmoxWriterPort
-  /** Returns the cluster's task board, the shared list of Proxmox tasks that jobs are waiting for. */
-  board(cluster: string): RedisTaskBoard
+  /** Returns the shared states of the Proxmox tasks that the cluster's jobs are waiting for. */
+  trackedTasks(cluster: string): RedisTrackedTasks
   /** Returns why the requester may no longer run this job, or `undefined` if they still may. */
   whyNotAllowed(record: JobRecord): Promise<UserError | undefined>
   /** Logs an unexpected error and returns an ID by which it can be found in the log. */
@@ -73,6 +73,8 @@ const recheckDelayMs = 1000
 /** How many jobs this process runs at the same time. The limit is high because jobs mostly wait for Proxmox. */
 const concurrency = 400
 
+type QueuedJob = Job & { id: string }
+
 /** The result of loading a job. `forged` means that the queue entry has no correctly signed record. */
 type OpenedJob = { kind: 'ready'; run: Run } | { kind: 'not-yet'; delayMs: number } | { kind: 'ended' | 'forged' }
 
@@ -85,7 +87,9 @@ export class JobRunner {
   constructor(options: JobRunnerOptions) {
     this.#options = options
     const installation = { ...options, takeoverMs: options.ports.takeoverMs }
-    this.bull = startQueueWorker(jobsQueue, installation, (job, token) => this.#process(job, token!), {
+    // BullMQ's types make the ID and the token optional, but every job that it hands to a worker has both.
+    const processJob = (job: Job, token?: string) => this.#process(job as QueuedJob, token as string)
+    this.bull = startQueueWorker(jobsQueue, installation, processJob, {
       concurrency,
       settings: { backoffStrategy: (attemptsMade, _type, error) => backoffMs(attemptsMade, error) },
       onError: (error) => options.log.error({ error: error.message }, 'job runner'),
@@ -112,26 +116,26 @@ export class JobRunner {
    * retry.
    * @param token BullMQ's proof that this process owns the job
    */
-  async #process(job: Job, token: string): Promise<void> {
-    const opened = await this.#open(job.id!, token)
+  async #process(job: QueuedJob, token: string): Promise<void> {
+    const opened = await this.#open(job, token)
     if (opened.kind === 'ready') return this.#advance(opened.run, job, token)
     if (opened.kind === 'not-yet') return postpone(job, token, opened.delayMs)
     if (opened.kind === 'ended') return
 
     this.#options.log.error({ job: job.id }, 'a job in the queue was not signed by this installation')
-    await this.#options.ports.audit({ kind: 'forged', job: job.id!, result: 'forged-job' })
+    await this.#options.ports.audit({ kind: 'forged', job: job.id, result: 'forged-job' })
     throw new UnrecoverableError('not signed by this installation')
   }
 
   /** Runs the job unless it is blocked, then postpones, retries or finishes it according to its new state. */
-  async #advance(run: Run, job: Job, token: string): Promise<void> {
+  async #advance(run: Run, job: QueuedJob, token: string): Promise<void> {
     try {
-      const attempt = job.attemptsMade + 1
+      const { attempt } = run.scope
       // `#prepare` reports whether the job can start. If it can, the worker's result leads to a second transition.
       let state = transition(attempt, await this.#prepare(run))
       if (state.name === 'running') {
         this.#running.add(run)
-        state = transition(attempt, await this.#runWorker(run, attempt))
+        state = transition(attempt, await this.#runWorker(run))
       }
 
       switch (state.name) {
@@ -159,7 +163,7 @@ export class JobRunner {
   }
 
   /** Loads the job's stored state, and creates a `Run` for it if this process can work on the job now. */
-  async #open(id: string, token: string): Promise<OpenedJob> {
+  async #open({ id, attemptsMade }: QueuedJob, token: string): Promise<OpenedJob> {
     const { auditedEnds, catalogue, log, ports } = this.#options
     const [loaded] = await Promise.allSettled([Promise.all([ports.runs.open(id), auditedEnds?.catchUp()])])
     if (loaded.status === 'rejected') {
@@ -190,12 +194,25 @@ export class JobRunner {
     // shows the stored results and sends no changes to Proxmox.
     const endedInAudit = await auditedEnds?.of(id)
     const proxmox = () => this.#options.proxmox(record.cluster)
-    const board = this.#options.board(record.cluster)
+    const trackedTasks = this.#options.trackedTasks(record.cluster)
     // Also check this host's own list of the jobs that have sent a change, in case Redis has lost the stored steps.
     const hasBegun = stored.hasBegun || (await mayHaveActed(id, ports))
     const locks = new RunLocks(record, stored, { ...this.#options, runs: ports.runs })
 
-    const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, locks, token, ports })
+    const attempt = attemptsMade + 1
+    const run = new Run({
+      record,
+      stored,
+      worker,
+      attempt,
+      endedInAudit,
+      hasBegun,
+      proxmox,
+      trackedTasks,
+      locks,
+      token,
+      ports,
+    })
     if (endedInAudit === 'cancelled') run.cancellation.request()
     return { kind: 'ready', run }
   }
@@ -271,7 +288,7 @@ export class JobRunner {
    * Runs the final checks and then the worker, and returns the result as an event. Errors become events too, except
    * `LostJob`, which is rethrown. Only `Unavailable` leads to a retry; a user error or a bug fails the job immediately.
    */
-  async #runWorker(run: Run, attempt: number): Promise<JobEvent> {
+  async #runWorker(run: Run): Promise<JobEvent> {
     const { record } = run
     try {
       // Throws if the job was cancelled, is too old or keeps crashing, or if its requester has lost their role.
@@ -283,12 +300,12 @@ export class JobRunner {
       const planned = await planAgain(run, this.#options)
       if (planned.type !== 'may-run') return planned
 
-      await run.effects.audit('started')
+      await run.writes.audit('started')
       await announceDueStart(record, this.#options.ports.outbox)
       // If this is a forced stop running alongside a shutdown, stop the shutdown task first, because that task holds
       // Proxmox's own lock on the guest.
       await stopOverruledTasks(run, this.#options)
-      const outcome = await run.work(attempt)
+      const outcome = await run.work()
       // Check that we still own the job. If this process was frozen in the meantime, its result is stale and must not
       // overwrite the new owner's.
       await run.requireOwner()
@@ -320,12 +337,12 @@ export class JobRunner {
    * Puts the job back at the front of the queue because this process is shutting down or has lost it. Nothing is wrong
    * with the job, so this counts neither as an attempt nor towards the limit on repeated starts.
    */
-  async #returnToQueue(job: Job, token: string): Promise<never> {
+  async #returnToQueue(job: QueuedJob, token: string): Promise<never> {
     const wasReturned = await job.moveToWait(token).then(
       () => true,
       () => false,
     )
-    if (wasReturned) await this.#options.ports.runs.resetStarts(job.id!)
+    if (wasReturned) await this.#options.ports.runs.resetStarts(job.id)
 
     // If Redis is unreachable, BullMQ requeues the job itself once the lease has expired.
     this.#options.log.info({ job: job.id }, wasReturned ? 'returned to the queue' : 'no longer the job of this process')

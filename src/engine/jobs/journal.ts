@@ -2,13 +2,13 @@
  * Builds a job's journal: the list of changes that it has sent, which the card of a failed or cancelled job shows.
  *
  * The journal is derived from data that the job stores anyway, so a worker can't forget to report a write. Before each
- * request, the job stores an intent, which is a record that it is about to send the request (`intent:apply` for the
- * step `apply`). Afterwards it stores either the ID of the Proxmox task (`upid:apply`) or the step's result
- * (`step:apply`). An intent with neither may or may not have taken effect.
+ * request, the job stores an entry which says that it is about to send it (the field `intent:apply` for the step
+ * `apply`). Afterwards it stores either the ID of the Proxmox task (`upid:apply`) or the step's result (`step:apply`).
+ * An entry with neither may or may not have taken effect.
  */
-import type { Intent, StoredRun } from './runs.ts'
+import type { JournalEntry, StoredRun } from './runs.ts'
 
-export interface Write extends Pick<Intent, 'label' | 'subject'> {
+export interface Write extends Pick<JournalEntry, 'label' | 'subject'> {
   /** The ID under which the step is stored. For example, `2/apply#3` is the step `apply` with key 3 in part 2. */
   step: string
   /**
@@ -31,21 +31,22 @@ export function listWrites(stored: StoredRun): Write[] {
     stored.fields.filter((field) => field.startsWith(prefix)).map((field) => field.slice(prefix.length))
   const writes: (Write & { sentAt?: number })[] = []
 
-  // Include steps that only have a UPID. A task that we found again after Redis lost data has no intent.
+  // Include steps that only have a UPID. A task that we found again after Redis lost data has no entry.
   for (const step of new Set([...listSteps('intent:'), ...listSteps('upid:')])) {
     // Skip retries such as `clone#try2`. They are looked up through their step below.
     if (step.includes(attemptMark)) continue
 
     const attemptId = toAttemptId(step, findLatestAttempt(stored, step))
-    const intent = stored.read<Intent>(`intent:${attemptId}`)
+    const entry = stored.read<JournalEntry>(`intent:${attemptId}`)
     const upid = stored.read<string>(`upid:${attemptId}`)
     const result = stored.read<{ result: unknown }>(`step:${step}`)?.result
 
-    const state = upid === undefined ? getWriteState(intent, result) : 'open'
-    if (state !== 'no-change') writes.push({ ...intent, step, state, upid })
+    const state = upid === undefined ? getWriteState(entry, result) : 'open'
+    if (state !== 'no-change') writes.push({ ...entry, step, state, upid })
   }
 
-  for (const step of listSteps('noted:')) writes.push({ ...stored.read<Intent>(`noted:${step}`), step, state: 'noted' })
+  for (const step of listSteps('noted:'))
+    writes.push({ ...stored.read<JournalEntry>(`noted:${step}`), step, state: 'noted' })
 
   return writes.sort((a, b) => (a.sentAt ?? 0) - (b.sentAt ?? 0))
 }
@@ -68,18 +69,18 @@ export function findLatestAttempt(stored: StoredRun, step: string): number {
 }
 
 /** Returns the state of a write that has no Proxmox task. */
-function getWriteState(intent: Intent | undefined, result: unknown): Write['state'] | 'no-change' {
-  if (!mayHaveChanged(intent)) return 'no-change'
+function getWriteState(entry: JournalEntry | undefined, result: unknown): Write['state'] | 'no-change' {
+  if (!mayHaveChanged(entry)) return 'no-change'
 
-  // `there` means that the change was already in place. Since there is an intent, an earlier attempt of this job made
+  // `there` means that the change was already in place. Since there is an entry, an earlier attempt of this job made
   // it.
   if (result === 'made' || result === 'there') return 'done'
-  return intent?.state === 'failed' ? 'failed' : 'open'
+  return entry?.state === 'failed' ? 'failed' : 'open'
 }
 
 /** Returns whether a request may have changed something. It hasn't if it was never sent, or if it failed cleanly. */
-export const mayHaveChanged = (intent: Intent | undefined): boolean =>
-  intent !== undefined && (intent.state !== 'failed' || intent.mayBePartlyDone === true)
+export const mayHaveChanged = (entry: JournalEntry | undefined): boolean =>
+  entry !== undefined && (entry.state !== 'failed' || entry.mayBePartlyDone === true)
 
 /**
  * Returns whether the journal is known to list all of the job's writes. It may not if Redis has lost data since the job

@@ -81,7 +81,7 @@ export async function stopOverruledTasks(run: Run, { catalogue, jobs, locks, por
   }
 }
 
-async function stopTaskIfRunning(upid: string, { cancellation, effects, scope }: Run): Promise<void> {
+async function stopTaskIfRunning(upid: string, { cancellation, writes, scope }: Run): Promise<void> {
   const { exit } = await scope.proxmox().task(upid)
-  if (exit === undefined && !cancellation.isRequested) await effects.stop(upid)
+  if (exit === undefined && !cancellation.isRequested) await writes.stop(upid)
 }

@@ -45,7 +45,7 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
     run.signal.throwIfAborted()
     run.cancellation.throwIfRequested()
     await planning.ports.runs.write(run.record.id, run.scope.token, 'plan', planned.job)
-    // Update the record in place, because the run's card and effects hold references to the same object.
+    // Update the record in place, because the run's card and writes hold references to the same object.
     Object.assign(run.record, planned.job)
     return { type: 'may-run' }
   }
@@ -94,7 +94,7 @@ async function mustKeepPlanAfterDataLoss(run: Run): Promise<boolean> {
   const { hasActed, appearTimeoutMs } = worker
   if (!hasActed) return false
   const checkHasActed = async () => ((await hasActed(createHookContext(run))) ? 'acted' : undefined)
-  return (await run.effects.findAfterLoss(checkHasActed, appearTimeoutMs)) === 'acted'
+  return (await run.writes.findAfterLoss(checkHasActed, appearTimeoutMs)) === 'acted'
 }
 
 function createHookContext(run: Run) {

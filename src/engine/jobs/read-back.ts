@@ -30,8 +30,6 @@ export interface WorkerEnd {
 
 /** Where in its job a worker runs. */
 export interface WorkerPosition {
-  /** The job's attempt, starting at 1. */
-  attempt: number
   part: number
   /** Set if other parts run at the same time. */
   isParallel?: true
@@ -57,7 +55,7 @@ export async function recoverFromFailedRead(
 
   // A retry interrupts all parallel parts, so it is only worthwhile if none of them can reach the cluster.
   const isWorthRetrying = at.isParallel ? error instanceof Unreachable : mayPass(error)
-  if (isWorthRetrying) retryIfAttemptsRemain(error, at.attempt, options)
+  if (isWorthRetrying) retryIfAttemptsRemain(error, options)
 
   if (!unread) throw error
   return { outcome: unread.soFar ?? {}, unread: unread.reason }
@@ -94,7 +92,7 @@ async function hasWritten(part: number, { ports, record }: RunOptions): Promise<
   return writes.some(({ step }) => part === wholeJob || parseStep(step).part === part)
 }
 
-function retryIfAttemptsRemain(error: Error, attempt: number, { ports, record }: RunOptions): void {
+function retryIfAttemptsRemain(error: Error, { attempt, ports, record }: RunOptions): void {
   const isOutage = ports.explain(error) instanceof Unavailable
   // The runner only retries `Unavailable` errors. An outage already maps to one, but a server error must be wrapped.
   if (isOutage && attempt < maxJobAttempts) throw error

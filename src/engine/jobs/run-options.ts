@@ -6,22 +6,18 @@ import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { Unavailable, UserError } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
-import type { Reason } from '../../core/observed.ts'
 import type { Values } from '../../core/placeholders.ts'
 import type { ProxmoxAccessPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Secrets } from '../../core/secrets.ts'
-import type { JobRequest, RunContext, RunServices, Worker, WorkerStrings } from '../../core/worker.ts'
+import type { RunServices, Worker } from '../../core/worker.ts'
 import type { Cancellation } from './cancellation.ts'
-import type { Effects } from './effects.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import type { Expectations } from './expectations.ts'
-import type { LockRetries } from './lock-retries.ts'
 import type { RunLocks } from './locking/run-locks.ts'
 import type { RunCard } from './run-card.ts'
-import type { RunTasks } from './run-tasks.ts'
 import type { JobRecord, Runs, StoredRun } from './runs.ts'
-import type { RedisTaskBoard } from './task-board.ts'
+import type { RedisTrackedTasks } from './tracked-tasks.ts'
 
 interface WorkerClients {
   proxmox: ProxmoxWriterPort
@@ -74,6 +70,8 @@ export interface RunOptions {
   /** What earlier runs of the job have stored. */
   stored: StoredRun
   worker: Worker
+  /** Counts from 1, and goes up when the job is retried after a temporary failure. */
+  attempt: number
   /** How the job ended according to the audit trail. If set, the run reuses stored results and sends nothing. */
   endedInAudit: string | undefined
   /** Whether an earlier run of this job has stored a result or may have sent something to Proxmox. */
@@ -83,8 +81,8 @@ export interface RunOptions {
    * @throws UserError if that cluster is no longer configured.
    */
   proxmox: () => ProxmoxWriterPort
-  /** Provides the states of the cluster's Proxmox tasks, which one process polls for all jobs. */
-  board: RedisTaskBoard
+  /** The states of the cluster's Proxmox tasks, which one process polls for all jobs. */
+  trackedTasks: RedisTrackedTasks
   locks: RunLocks
   /** BullMQ's lock token, which proves that this process owns the job. */
   token: string
@@ -99,21 +97,4 @@ export interface RunScope extends RunOptions {
    */
   signal: AbortSignal
   cancellation: Cancellation
-}
-
-/** What the steps and parts of a job need from the run that they belong to. */
-export interface ParentRun {
-  scope: RunScope
-  request: JobRequest
-  /** The job's attempt, starting at 1. */
-  attempt: number
-  effects: Effects
-  tasks: RunTasks
-  retries: LockRetries
-  /** When this process took the job, by `performance.now`. */
-  openedAtMs: number
-  /** Collects the reason for each sequential part that couldn't read its result back. */
-  unreadParts: Reason[]
-  /** Builds a context for this run that has the payload and the permissions of `request`. */
-  contextFor(request: JobRequest, part?: number): RunContext<unknown, WorkerStrings>
 }

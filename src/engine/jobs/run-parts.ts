@@ -27,21 +27,17 @@ import { concernsOneCall } from '../../proxmox/errors/errors.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
 import { GuestTurns } from './locking/guest-turns.ts'
 import { describeEnd, recoverFromFailedRead, type WorkerEnd, type WorkerPosition } from './read-back.ts'
-import type { ParentRun, RunScope } from './run-options.ts'
+import type { Run } from './run.ts'
+import type { RunScope } from './run-options.ts'
 
 type Context = RunContext<unknown, WorkerStrings>
 
 /** Runs `request` as sequential part number `position.n`, and shows its steps on the parent's card. */
-export async function runPart(
-  parent: ParentRun,
-  position: { n: number; of: number },
-  request: JobRequest,
-): Promise<Outcome> {
-  const { scope, attempt } = parent
-  const { card } = scope
+export async function runPart(parent: Run, position: { n: number; of: number }, request: JobRequest): Promise<Outcome> {
+  const { scope, card } = parent
   card.part = { ...position, worker: request.worker }
   const context = createPartContext(parent, position.n, request)
-  const end = await runWorker(request, context, { attempt, part: position.n }, scope)
+  const end = await runWorker(request, context, { part: position.n }, scope)
   await context.endExpectation({ succeeded: true })
   card.updateFields(numberFields(position.n, end.outcome.fields ?? []))
   card.part = undefined
@@ -70,13 +66,13 @@ async function runWorker(
  * results. The card shows how many parts have finished.
  */
 export async function runParallelParts(
-  parent: ParentRun,
+  parent: Run,
   stepName: string,
   requests: readonly JobRequest[],
   atOnce: number,
 ): Promise<PartResult[]> {
-  const { card, record } = parent.scope
-  const { step, proxmox } = parent.contextFor(parent.request)
+  const { card, record } = parent
+  const { step, proxmox } = parent.createContext()
   const sharedProxmox = withSharedResources(proxmox)
   let finishedCount = 0
   card.showCount(stepName, finishedCount, requests.length)
@@ -118,14 +114,14 @@ export async function runParallelParts(
  * @throws Errors that affect all parts: the job was cancelled or lost, the whole cluster is unreachable, or a bug.
  */
 async function tryPart(
-  { scope, tasks, attempt }: ParentRun,
+  { scope, tasks }: Run,
   request: JobRequest,
   context: Context,
   part: number,
 ): Promise<PartResult> {
   const { record, ports } = scope
   try {
-    const end = await runWorker(request, context, { attempt, part, isParallel: true }, scope)
+    const end = await runWorker(request, context, { part, isParallel: true }, scope)
     const { warnings = [], isSkipped } = describeEnd(end, scope)
     const allWarnings = [...warnings, ...tasks.takeWarnings(`${part}/`)]
     return isSkipped ? { warnings: allWarnings, isSkipped } : { warnings: allWarnings }
@@ -145,9 +141,9 @@ const concernsOnePart = (error: UserError | Unavailable): boolean =>
  * Builds the context for part `n`. It numbers the part's card fields and thread messages, and translates with the texts
  * of the part's worker.
  */
-function createPartContext({ scope, contextFor }: ParentRun, n: number, request: JobRequest): Context {
-  const { record, card } = scope
-  const context = contextFor(request, n)
+function createPartContext(parent: Run, n: number, request: JobRequest): Context {
+  const { record, card } = parent
+  const context = parent.createContext(request, n)
   const texts = request.worker.text[record.language] as WorkerStrings
   card.stringsByPart.set(n, texts)
 

@@ -20,7 +20,7 @@ import type { JobRequest, Outcome, PartResult } from '../../core/worker.ts'
 import { guestsOfJob } from '../../orders/order-guests.ts'
 import { askForSecret } from './ask-secret.ts'
 import { wholeJob } from './cancellation.ts'
-import type { ParentRun } from './run-options.ts'
+import type { Run } from './run.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
 import { inStorageTurn } from './storage-turns.ts'
 
@@ -28,14 +28,14 @@ import { inStorageTurn } from './storage-turns.ts'
 const planFreshMs = 30_000
 
 export class RunSteps extends StepRunner {
-  readonly #parent: ParentRun
+  readonly #run: Run
   readonly #part: number
   /** Aborts when this part is interrupted, which a cancellation may do before the whole run is aborted. */
   readonly #signal: AbortSignal
 
-  constructor(parent: ParentRun, { part, signal }: { part: number; signal: AbortSignal }) {
+  constructor(run: Run, { part, signal }: { part: number; signal: AbortSignal }) {
     super()
-    this.#parent = parent
+    this.#run = run
     this.#part = part
     this.#signal = signal
   }
@@ -45,46 +45,46 @@ export class RunSteps extends StepRunner {
   }
 
   async startTask(name: string, task: TaskRequest, key?: StepKey): Promise<string> {
-    const { effects, retries, scope } = this.#parent
+    const { writes, retries, scope } = this.#run
     this.#begin(name)
 
     return retries.startTask(this.#toId(name, key), async (attemptId) => {
-      const { upid, adopted } = await effects.startTaskOnce(attemptId, this.#withGuestCheck(task))
-      if (adopted) scope.card.note = scope.ports.strings[scope.record.language].common.adopted
+      const { upid, wasStartedEarlier } = await writes.startTaskOnce(attemptId, this.#withGuestCheck(task))
+      if (wasStartedEarlier) scope.card.note = scope.ports.strings[scope.record.language].common.adopted
       return upid
     })
   }
 
   async waitForTask(name: string, upid: string): Promise<TaskEnd> {
-    const { retries, tasks } = this.#parent
+    const { retries, tasks } = this.#run
     this.#begin(name)
     return retries.followTask(upid, (latestUpid) => tasks.waitForTask(this.#toId(name), latestUpid))
   }
 
   change(name: string, change: ChangeRequest, key?: StepKey): Promise<'made' | 'there'> {
-    const { effects, retries, scope } = this.#parent
+    const { writes, retries, scope } = this.#run
     const id = this.#toId(name, key)
-    const apply = () => effects.applyOnce(id, this.#withGuestCheck(change))
+    const apply = () => writes.applyOnce(id, this.#withGuestCheck(change))
     // Use the signal of the whole run, so that a change is stored even if its part was interrupted meanwhile.
     return this.#runAndStore(name, key, () => retries.sendCall(id, apply), scope.signal)
   }
 
   async askForSecret(name: string, ask: { purpose: string; label: string }): Promise<Secret> {
     this.#begin(name)
-    return askForSecret({ step: this.#toId(name), ...ask }, this.#parent.scope)
+    return askForSecret({ step: this.#toId(name), ...ask }, this.#run.scope)
   }
 
   hasFinished(name: string, key?: StepKey): boolean {
-    return this.#parent.scope.stored.read(`step:${this.#toId(name, key)}`) !== undefined
+    return this.#run.scope.stored.read(`step:${this.#toId(name, key)}`) !== undefined
   }
 
   limitStorageLoad<T>(name: string, load: StorageLoad, work: () => Promise<T>): Promise<T> {
-    return inStorageTurn(this.#parent.scope, { step: this.#toId(name), load }, work)
+    return inStorageTurn(this.#run.scope, { step: this.#toId(name), load }, work)
   }
 
   // Each part has verified its own result, or reports in a warning that it couldn't.
   runPart(position: { n: number; of: number }, job: JobRequest): Promise<Verified<Outcome>> {
-    return runPart(this.#parent, position, job) as Promise<Verified<Outcome>>
+    return runPart(this.#run, position, job) as Promise<Verified<Outcome>>
   }
 
   runParts(
@@ -92,7 +92,7 @@ export class RunSteps extends StepRunner {
     jobs: readonly JobRequest[],
     atOnce: number,
   ): Promise<Verified<PartResult[]>> {
-    return runParallelParts(this.#parent, step.name, jobs, atOnce) as Promise<Verified<PartResult[]>>
+    return runParallelParts(this.#run, step.name, jobs, atOnce) as Promise<Verified<PartResult[]>>
   }
 
   #toId(name: string, key?: StepKey): string {
@@ -100,7 +100,7 @@ export class RunSteps extends StepRunner {
   }
 
   #begin(name: string): void {
-    const { signal, card } = this.#parent.scope
+    const { signal, card } = this.#run.scope
     signal.throwIfAborted()
     card.showStep(this.#toId(name))
   }
@@ -112,7 +112,7 @@ export class RunSteps extends StepRunner {
     work: () => Promise<T>,
     signal: AbortSignal,
   ): Promise<T> {
-    const { stored, cancellation, ports, record, token } = this.#parent.scope
+    const { stored, cancellation, ports, record, token } = this.#run.scope
     this.#begin(name)
 
     const field = `step:${this.#toId(name, key)}` as const
@@ -134,7 +134,7 @@ export class RunSteps extends StepRunner {
    * so if guest 100 has been deleted and recreated since then, `send` throws instead of changing the new guest.
    */
   #withGuestCheck<R extends TaskRequest | ChangeRequest>(request: R): R {
-    const { scope, openedAtMs } = this.#parent
+    const { scope, openedAtMs } = this.#run
     const isPlanFresh = !scope.hasBegun && performance.now() - openedAtMs < planFreshMs
     if (isPlanFresh) return request
 

@@ -2,7 +2,7 @@
  * Follows the Proxmox tasks of one job run: shows their progress, collects their warnings, and stops them if the job is
  * cancelled. A task that can't be stopped is followed until it finishes, as long as its node keeps responding.
  *
- * Task states come from the shared task board, so that a single process polls Proxmox for all jobs. We don't store a
+ * Task states come from the shared list of tasks, so that a single process polls Proxmox for all jobs. We don't store a
  * task's result as a step, so after a crash the job follows its tasks again, including those that have already
  * finished.
  */
@@ -18,14 +18,14 @@ import { readTaskError } from '../../proxmox/tasks/task-error.ts'
 import type { TaskState } from '../../proxmox/tasks/task-poller.ts'
 import { readTaskWarnings } from '../../proxmox/tasks/task-warnings.ts'
 import { isStoppable, silenceTimeoutMs } from './cancellation.ts'
-import type { Effects } from './effects.ts'
 import { describeCause } from './leftovers.ts'
 import { hasMovedGuest, hasSwitched } from './migration-switch.ts'
 import type { RunScope } from './run-options.ts'
 import type { TaskStop } from './runs.ts'
 import { waitFor } from './wait-for.ts'
+import type { Writes } from './writes/writes.ts'
 
-type Options = RunScope & { effects: Effects }
+type Options = RunScope & { writes: Writes }
 
 interface Task {
   step: string
@@ -157,14 +157,14 @@ export class RunTasks {
    * @throws Cancelled if the job was cancelled and we gave up following the task.
    */
   async #follow({ step, upid }: Task, onChange: (state: TaskState) => void): Promise<TaskState> {
-    const { board, cancellation, proxmox } = this.#options
+    const { trackedTasks, cancellation, proxmox } = this.#options
     const stopper = this.#getStopper(upid)
     const following = new AbortController()
     const signal = AbortSignal.any([this.#options.signal, following.signal])
     void this.#watchForCancel({ step, upid }, signal, following)
 
     try {
-      const end = await board.follow(upid, signal, onChange)
+      const end = await trackedTasks.follow(upid, signal, onChange)
       // Wait for any pending stop request, because its response can arrive after the task has finished.
       await stopper.stopRequest
       if (end.exit === undefined) return end
@@ -278,11 +278,11 @@ class TaskStopper {
 
   /** Asks Proxmox to stop the task. If the request fails, shows the reason on the card and returns `failed`. */
   async #stop(): Promise<'accepted' | 'failed'> {
-    const { card, effects, ports, record, token } = this.#options
+    const { card, writes, ports, record, token } = this.#options
     const storeStopState = (stop: TaskStop) => ports.runs.write(record.id, token, `stop:${this.#upid}`, stop)
     try {
       await storeStopState('sent')
-      await effects.stop(this.#upid)
+      await writes.stop(this.#upid)
       return 'accepted'
     } catch (error) {
       if (error instanceof LostJob) throw error

@@ -4,7 +4,7 @@
  *
  * A job can have several runs, because its worker starts again from the top after a crash or a temporary failure.
  * run-steps.ts then returns the stored result of each finished step and reruns an unfinished one. Changes to Proxmox go
- * through `Effects`, which looks for an earlier request instead of repeating it.
+ * through `Writes`, which looks for an earlier request instead of repeating it.
  *
  * If another process takes over the job, the run is aborted and the worker's next step throws. If a user cancels the
  * job, `Cancellation` decides how much of the work continues.
@@ -12,7 +12,7 @@
 import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { createTranslate, interpolate } from '../../core/language.ts'
-import type { MessageError } from '../../core/message.ts'
+import type { Message, MessageError } from '../../core/message.ts'
 import type { Reason } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -25,18 +25,18 @@ import {
   type WorkerStrings,
 } from '../../core/worker.ts'
 import { Cancellation, predictCourse, wholeJob } from './cancellation.ts'
-import { Effects } from './effects.ts'
 import { describeLeftovers } from './leftovers.ts'
-import { LockRetries } from './lock-retries.ts'
 import { forEachGuest } from './locking/guest-turns.ts'
 import { describeEnd, recoverFromFailedRead, type WorkerEnd } from './read-back.ts'
 import { RunCard } from './run-card.ts'
-import type { ParentRun, RunOptions, RunScope } from './run-options.ts'
+import type { RunOptions, RunScope } from './run-options.ts'
 import { grantAccess, grantRoot } from './run-rights.ts'
 import { RunSteps } from './run-steps.ts'
 import { RunTasks } from './run-tasks.ts'
 import { firstJobOf, type JobRecord } from './runs.ts'
 import { waitFor } from './wait-for.ts'
+import { LockRetries } from './writes/lock-retries.ts'
+import { Writes } from './writes/writes.ts'
 
 const cleanUpTimeoutMs = 120_000
 const maxSavedLogLines = 1000
@@ -48,16 +48,17 @@ export class Run {
   readonly card: RunCard
   readonly cancellation: Cancellation
   readonly scope: RunScope
-  readonly effects: Effects
+  readonly writes: Writes
   readonly tasks: RunTasks
   readonly #strings: WorkerStrings
   readonly #abort = new AbortController()
   readonly signal = this.#abort.signal
   /** Retries requests that timed out waiting for one of Proxmox's own locks. */
-  readonly #retries: LockRetries
-  readonly #openedAtMs = performance.now()
+  readonly retries: LockRetries
+  /** When this process took the job, by `performance.now`. */
+  readonly openedAtMs = performance.now()
   /** Why each part couldn't read its result back. Any entry makes the result of the whole job unknown. */
-  readonly #unreadParts: Reason[] = []
+  readonly unreadParts: Reason[] = []
   /** The error code passed to `askToStop`, if it has been called. */
   #stopCode: string | undefined
 
@@ -69,38 +70,22 @@ export class Run {
     this.cancellation = new Cancellation(record.id, options.stored)
 
     this.scope = { ...options, card: this.card, signal: this.signal, cancellation: this.cancellation }
-    this.effects = new Effects(this.scope)
-    this.tasks = new RunTasks({ ...this.scope, effects: this.effects })
-    this.#retries = new LockRetries(this.scope)
+    this.writes = new Writes(this.scope)
+    this.tasks = new RunTasks({ ...this.scope, writes: this.writes })
+    this.retries = new LockRetries(this.scope)
   }
 
-  /**
-   * Runs the worker and returns its outcome, with the warnings from its Proxmox tasks added.
-   * @param attempt the attempt number, starting at 1
-   */
-  async work(attempt: number): Promise<Outcome> {
-    const context = this.#createContext(attempt, this.#request)
-    // An interrupted worker may throw an unrelated error, or swallow the error and return. Report the interruption in
-    // both cases.
-    const throwIfInterrupted = (): void => {
-      context.signal.throwIfAborted()
-      if (this.cancellation.hasCutShort) throw new Cancelled(this.record.id)
-    }
-
-    const { outcome, unread } = await this.scope.worker.run(context).then(
-      (verified): WorkerEnd => ({ outcome: verified }),
-      (error: unknown) => {
-        throwIfInterrupted()
-        return recoverFromFailedRead(error, { attempt, part: wholeJob }, this.scope)
-      },
-    )
-    throwIfInterrupted()
+  /** Runs the worker and returns its outcome, with the warnings from its Proxmox tasks added. */
+  async work(): Promise<Outcome> {
+    const context = this.createContext()
+    const { outcome, unread } = await this.#runWorker(context)
+    this.#throwIfInterrupted(context)
 
     const warnings = [...new Set([...(outcome.warnings ?? []), ...this.tasks.takeWarnings()])]
     // The job completed although a user asked to cancel it, so say that first.
     if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.tasks.stopFailures)
 
-    return describeEnd({ outcome: { ...outcome, warnings }, unread: this.#unreadParts[0] ?? unread }, this.scope)
+    return describeEnd({ outcome: { ...outcome, warnings }, unread: this.unreadParts[0] ?? unread }, this.scope)
   }
 
   /** Aborts the run, so that its next step throws `reason`. If called more than once, the first reason is used. */
@@ -159,12 +144,12 @@ export class Run {
 
     // Use a new run, because a cancelled or finished run can't send requests. End its card so that it shows no
     // progress.
-    const cleanUpRun = new Run({ ...this.scope, endedInAudit: undefined })
+    const cleanUpRun = new Run({ ...this.scope, attempt: 1, endedInAudit: undefined })
     cleanUpRun.card.end()
 
     const timer = setTimeout(() => cleanUpRun.abort(new Cancelled(record.id)), cleanUpTimeoutMs)
     try {
-      const context = cleanUpRun.#createContext(1, this.#request)
+      const context = cleanUpRun.createContext()
       await worker.cleanUp(context, await ports.runs.upids(record.id), await ports.runs.results(record.id), failure)
     } finally {
       clearTimeout(timer)
@@ -183,12 +168,13 @@ export class Run {
     })
   }
 
-  /** Builds the worker's `context.job`. `attempt` is 0 for hooks such as `leftovers`, which run outside any attempt. */
-  describeJob(attempt = 0): Context['job'] {
+  /** Builds the worker's `context.job`. */
+  describeJob(): Context['job'] {
+    const { attempt, hasBegun, stored } = this.scope
     const { id, cluster, requester, language, tz, card, target, node, since, run: retryCount = 0 } = this.record
     // This flag tells a worker to look for its VM before creating one: after a crash, a manual retry or data loss in
     // Redis.
-    const mayHaveActed = this.scope.hasBegun || retryCount > 0 || this.scope.stored.lossAt !== undefined
+    const mayHaveActed = hasBegun || retryCount > 0 || stored.lossAt !== undefined
     return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 
@@ -196,10 +182,8 @@ export class Run {
     return { worker: this.scope.worker, payload: this.record.payload }
   }
 
-  /**
-   * Builds the context for the job's worker, or for one of its parts (child jobs). See `RunContext` for each member.
-   */
-  #createContext(attempt: number, request: JobRequest, part: number = wholeJob): Context {
+  /** Builds the context for the job's worker, or for one of its parts. See `RunContext` for each member. */
+  createContext(request: JobRequest = this.#request, part: number = wholeJob): Context {
     const signal = AbortSignal.any([this.signal, this.cancellation.createInterruption(part, request.worker)])
     const { ports, proxmox, record } = this.scope
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
@@ -207,26 +191,15 @@ export class Run {
       { proxmox: proxmox(), root: clusterPorts.root },
       { record, worker: request.worker, signal },
     )
-    const parent: ParentRun = {
-      scope: this.scope,
-      request,
-      attempt,
-      effects: this.effects,
-      tasks: this.tasks,
-      retries: this.#retries,
-      openedAtMs: this.#openedAtMs,
-      unreadParts: this.#unreadParts,
-      contextFor: (job, partNumber) => this.#createContext(attempt, job, partNumber),
-    }
 
     return {
       payload: request.payload,
-      job: this.describeJob(attempt),
+      job: this.describeJob(),
       proxmox: clients.proxmox,
       // Using `root` or `access` throws unless the worker has declared that it needs them.
       root: grantRoot(request, { ...this.scope, ports: { ...clusterPorts, root: clients.root } }),
       access: grantAccess(request, this.scope),
-      step: new RunSteps(parent, { part, signal }),
+      step: new RunSteps(this, { part, signal }),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
       readStopRequest: () => this.#readStopRequest(),
@@ -248,19 +221,37 @@ export class Run {
         if (part === wholeJob && round.of > 1) this.card.round = round
       },
       addCardFields: async (fields) => this.card.addFields(fields),
-      postInThread: async (name, message, options) => {
-        // If the message asks the user to paste a command, add it to the journal before posting. The user may run the
-        // command even if the job then fails.
-        const asksToPaste = message.state === 'waiting' && message.log !== undefined
-        if (asksToPaste) await this.effects.recordManualChange(name, ports.strings[record.language].common.pasteStep)
-        await this.card.postInThread(name, message, options)
-      },
+      postInThread: (name, message, options) => this.#postInThread(name, message, options),
       strings: ports.strings[record.language],
       ...clusterPorts.services,
       translate: createTranslate(this.#strings.strings),
       userError: UserError.unchecked,
       signal,
     }
+  }
+
+  async #runWorker(context: Context): Promise<WorkerEnd> {
+    try {
+      return { outcome: await this.scope.worker.run(context) }
+    } catch (error) {
+      this.#throwIfInterrupted(context)
+      return recoverFromFailedRead(error, { part: wholeJob }, this.scope)
+    }
+  }
+
+  /** Reports an interruption, because an interrupted worker may throw an unrelated error, or swallow it and return. */
+  #throwIfInterrupted({ signal }: Context): void {
+    signal.throwIfAborted()
+    if (this.cancellation.hasCutShort) throw new Cancelled(this.record.id)
+  }
+
+  async #postInThread(name: string, message: Message, options?: { isReminder: boolean }): Promise<void> {
+    // If the message asks the user to paste a command, add it to the journal before posting. The user may run the
+    // command even if the job then fails.
+    const asksToPaste = message.state === 'waiting' && message.log !== undefined
+    const { common } = this.scope.ports.strings[this.record.language]
+    if (asksToPaste) await this.writes.recordManualChange(name, common.pasteStep)
+    await this.card.postInThread(name, message, options)
   }
 
   async #saveTaskLog(upid: string, lines: readonly string[]): Promise<void> {

@@ -9,7 +9,7 @@
  * - `cancel`: the user who asked to cancel the job
  * - `guests`: the progress of a job on many guests
  * - `step:NAME`: the result of a step
- * - `intent:NAME`: a marker that the step is about to send a request
+ * - `intent:NAME`: the journal's entry, which says that the step is about to send a request
  * - `upid:NAME`: the ID of the step's Proxmox task
  *
  * A frozen process may wake up after another one has taken over its job. To keep it from overwriting anything, results
@@ -77,13 +77,13 @@ export function jobCard(record: JobRecord, order: number, message: Message): Car
 /**
  * A marker that is stored just before a change is sent to Proxmox, so that after a crash we know it may have been sent.
  */
-export interface Intent {
+export interface JournalEntry {
   /** When the request was sent, in milliseconds on Quorum's clock. */
   sentAt: number
   /**
    * What we know about the request:
    *
-   * - `sent`: it may have been sent. A crash before the response leaves the intent in this state.
+   * - `sent`: it may have been sent. A crash before the response leaves the entry in this state.
    * - `unanswered`: the response was lost, so the request must not be sent again.
    * - `failed`: it finished with an error and may be sent again.
    */
@@ -165,7 +165,9 @@ const countersByState: Partial<Record<View['state'], string>> = {
 
 type RunField = 'plan' | 'guests' | `${'step' | 'intent' | 'noted' | 'upid' | 'stop' | 'log'}:${string}`
 
-/** Returns whether the field holds a step's result, intent or task ID. A job with such a field keeps its plan. */
+/**
+ * Returns whether the field holds a step's result, journal entry or task ID. A job with such a field keeps its plan.
+ */
 export const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
 
 /** A snapshot of everything that is stored about a job. Values without a valid signature read as `undefined`. */

@@ -34,9 +34,9 @@ redis.call('PEXPIRE', KEYS[1], ARGV[2])
 return redis.call('ZRANK', KEYS[1], ARGV[1])`
 
 /**
- * Implements `step.limitStorageLoad`: waits for a turn on each of the job's storages, then runs `work`. It recurses
- * once per storage, in alphabetical order, so that two jobs can't deadlock. The last parameter is only for that
- * recursion, and holds the storages that are left.
+ * Implements `step.limitStorageLoad`: waits until each of the job's storages has room for another job, then runs
+ * `work`. It recurses once per storage, in alphabetical order, so that two jobs can't deadlock. The last parameter is
+ * only for that recursion, and holds the storages that are left.
  */
 export async function inStorageTurn<T>(
   options: RunScope,

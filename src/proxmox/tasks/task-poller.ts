@@ -2,15 +2,15 @@
  * Polls Proxmox for the state of the tasks that jobs are waiting for.
  *
  * The only way to learn that a task such as a migration has finished is to poll. If each job did that itself, a hundred
- * jobs would send a hundred requests per second. Instead, jobs add their task IDs (UPIDs) to a shared `TaskBoard`, and
- * the one process that holds the lease polls for all of them and publishes the states.
+ * jobs would send a hundred requests per second. Instead, jobs add their task IDs (UPIDs) to a shared `TrackedTasks`,
+ * and the one process that holds the lease polls for all of them and publishes the states.
  *
- * A polling round starts every second. It reads the board and the task list of each node with running tasks, then the
- * status of one task and the logs of two, rotating through the tasks. So Proxmox gets at most (nodes + 3) requests per
- * second, however many tasks there are.
+ * A polling round starts every second. It reads the shared list and the task list of each node with running tasks, then
+ * the status of one task and the logs of two, rotating through the tasks. So Proxmox gets at most (nodes + 3) requests
+ * per second, however many tasks there are.
  *
  * The poller only reads from Proxmox and keeps no durable state of its own. If its process dies, another process
- * acquires the lease within about 5 s and rebuilds the states from the board and from Proxmox.
+ * acquires the lease within about 5 s and rebuilds the states from the shared list and from Proxmox.
  */
 import { maxHistoryTasks } from '../calls/recent-tasks.ts'
 import { PveError } from '../errors/errors.ts'
@@ -28,7 +28,7 @@ export interface TrackedTask {
 }
 
 /** The tasks that jobs in any process are waiting for, with their states. One process at a time polls them all. */
-export interface TaskBoard {
+export interface TrackedTasks {
   /** Acquires or renews the exclusive right to poll. Returns `false` if another process holds it. */
   acquireLease(ttlMs: number): Promise<boolean>
   tracked(): Promise<TrackedTask[]>
@@ -51,7 +51,7 @@ export interface TaskPollerOptions {
   /** Wraps each round, so that rounds that keep failing or hang can be reported. By default, failures are ignored. */
   supervise?(round: () => Promise<void>): Promise<unknown>
   proxmox: Pick<Proxmox, 'tasks' | 'task' | 'taskLog'>
-  board: TaskBoard
+  trackedTasks: TrackedTasks
   clock: PollerClock
   /** Rounds per second, for tests against a fast simulator. Doesn't affect timeouts. Defaults to 1. */
   tempo?: number | undefined
@@ -91,7 +91,7 @@ export class TaskPoller {
   readonly #busyNodes = new Set<string>()
   readonly #statusTurns = new Turns<FollowedTask>()
   readonly #logTurns = new Turns<FollowedTask>()
-  #isReadingBoard = false
+  #isReadingTrackedTasks = false
   #running: { stop: AbortController; ended: Promise<void> } | undefined
 
   constructor(options: TaskPollerOptions) {
@@ -121,13 +121,13 @@ export class TaskPoller {
    * must not delay polling the others.
    */
   async #startRoundAndPause(stop: AbortSignal): Promise<void> {
-    const { board, clock, tempo = 1, restMs = 0, supervise = (round) => round().catch(() => {}) } = this.#options
+    const { trackedTasks, clock, tempo = 1, restMs = 0, supervise = (round) => round().catch(() => {}) } = this.#options
     // Aborting `pause` ends the wait for the next round. `newTask` records whether a task was added in the meantime.
     const pause = new AbortController()
     const endPause = () => pause.abort()
     stop.addEventListener('abort', endPause)
     const newTask = new AbortController()
-    const unsubscribers = [board.onTracked(() => newTask.abort())]
+    const unsubscribers = [trackedTasks.onTracked(() => newTask.abort())]
 
     // Start the round, and wait until it finishes or its interval is over. If the round fails, the interval wins.
     const round = new Promise<'idle' | 'polled'>((resolve) => {
@@ -138,7 +138,7 @@ export class TaskPoller {
 
     // If the round sent no requests, let a new task end the pause. We can poll it immediately without exceeding the
     // rate limit.
-    if (outcome === 'idle') unsubscribers.push(board.onTracked(endPause))
+    if (outcome === 'idle') unsubscribers.push(trackedTasks.onTracked(endPause))
     await interval
 
     // With nothing to poll, rest for longer. A new task or `stop` ends this pause too.
@@ -157,8 +157,8 @@ export class TaskPoller {
   async round(waitHalfRound = async (): Promise<void> => {}): Promise<'idle' | 'polled'> {
     // Skip the round if an earlier one is still waiting for Redis. During an outage, rounds would otherwise pile up and
     // then all send their requests at the same time.
-    if (this.#isReadingBoard) return 'idle'
-    await this.#readBoard()
+    if (this.#isReadingTrackedTasks) return 'idle'
+    await this.#readTrackedTasks()
     if (this.#tasks.size === 0) return 'idle'
 
     // Republish finished tasks, because a job would wait forever if Redis had lost its task's final state.
@@ -175,21 +175,22 @@ export class TaskPoller {
   }
 
   /**
-   * Acquires or renews the lease and syncs our tasks with the board. Clears them if another process holds the lease.
+   * Acquires or renews the lease and syncs our tasks with the shared list. Clears them if another process holds the
+   * lease.
    */
-  async #readBoard(): Promise<void> {
-    const { board } = this.#options
-    this.#isReadingBoard = true
+  async #readTrackedTasks(): Promise<void> {
+    const { trackedTasks } = this.#options
+    this.#isReadingTrackedTasks = true
     try {
-      if (await board.acquireLease(leaseMs)) return this.#syncTracked(await board.tracked())
+      if (await trackedTasks.acquireLease(leaseMs)) return this.#syncTracked(await trackedTasks.tracked())
       this.#tasks.clear()
       this.#published.clear()
     } finally {
-      this.#isReadingBoard = false
+      this.#isReadingTrackedTasks = false
     }
   }
 
-  /** Adds the board's new tasks and drops those it no longer lists, unless their final log is still unread. */
+  /** Adds the shared list's new tasks and drops those it no longer lists, unless their final log is still unread. */
   #syncTracked(tracked: readonly TrackedTask[]): void {
     const trackedUpids = new Set(tracked.map(({ upid }) => upid))
     for (const [upid, task] of this.#tasks) {
@@ -293,7 +294,7 @@ export class TaskPoller {
 
     this.#published.set(state.upid, { text, atMs })
     try {
-      await this.#options.board.publish(state.upid, state)
+      await this.#options.trackedTasks.publish(state.upid, state)
     } catch (error) {
       this.#published.delete(state.upid) // So that the next round doesn't skip this state as a duplicate.
       throw error

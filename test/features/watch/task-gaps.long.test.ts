@@ -6,7 +6,7 @@ import { compareSnapshot } from '../../../src/features/watch/compare.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import { maxHistoryTasks, RecentTasks } from '../../../src/proxmox/calls/recent-tasks.ts'
 import { TasksReply } from '../../../src/proxmox/replies/task.ts'
-import { type TaskBoard, TaskPoller } from '../../../src/proxmox/tasks/task-poller.ts'
+import { TaskPoller, type TrackedTasks } from '../../../src/proxmox/tasks/task-poller.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { crashGuest } from '../../../src/simulator/faults/guest-faults.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
@@ -204,13 +204,13 @@ test('the ends of the tasks that jobs wait for are found behind 200 consoles wit
   await site.openConsoles(200)
 
   const ended = new Set<string>()
-  const board: TaskBoard = {
+  const trackedTasks: TrackedTasks = {
     acquireLease: async () => true,
     tracked: async () => upids.map((upid) => ({ upid, wantsLog: false })),
     publish: async (upid, { exit }) => void (exit === 'OK' && ended.add(upid)),
     onTracked: () => () => {},
   }
-  const poller = new TaskPoller({ proxmox, board, clock: { now, wait: async () => {} } })
+  const poller = new TaskPoller({ proxmox, trackedTasks, clock: { now, wait: async () => {} } })
   await poller.round()
   await poller.round()
   expect(ended.size).toBe(upids.length)

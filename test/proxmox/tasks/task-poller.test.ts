@@ -6,10 +6,10 @@ import { parseUpid } from '../../../src/proxmox/replies/upid.ts'
 import { parseTaskPercent } from '../../../src/proxmox/tasks/progress.ts'
 import {
   type PollerClock,
-  type TaskBoard,
   TaskPoller,
   type TaskState,
   type TrackedTask,
+  type TrackedTasks,
 } from '../../../src/proxmox/tasks/task-poller.ts'
 import { formatUpid } from '../../fixtures/format-upid.ts'
 import { gate } from '../../fixtures/test-redis.ts'
@@ -41,7 +41,7 @@ class ManualClock implements PollerClock {
 /** Lets everything that can go on now go on. */
 const settle = () => new Promise((done) => setImmediate(done))
 
-class MemoryBoard implements TaskBoard {
+class MemoryBoard implements TrackedTasks {
   tasks = new Map<Upid, boolean>()
   states = new Map<Upid, TaskState>()
   published: TaskState[] = []
@@ -140,14 +140,14 @@ function noSuchTask(upid: Upid) {
 }
 
 let clock: ManualClock
-let board: MemoryBoard
+let trackedTasks: MemoryBoard
 let cluster: FakeCluster
 let poller: TaskPoller
 beforeEach(() => {
   clock = new ManualClock()
-  board = new MemoryBoard()
+  trackedTasks = new MemoryBoard()
   cluster = new FakeCluster()
-  poller = new TaskPoller({ proxmox: cluster, board, clock })
+  poller = new TaskPoller({ proxmox: cluster, trackedTasks, clock })
 })
 
 async function rounds(count: number): Promise<void> {
@@ -157,13 +157,13 @@ async function rounds(count: number): Promise<void> {
   }
 }
 
-const stateOf = (task: FakeTask) => board.states.get(task.upid) as TaskState
+const stateOf = (task: FakeTask) => trackedTasks.states.get(task.upid) as TaskState
 const counts = (kind: string) => cluster.requests.filter((request) => request.startsWith(kind)).length
 
 describe('a task', () => {
   test('is followed from its start to its end', async () => {
     const task = cluster.add('pve2')
-    board.track(task.upid)
+    trackedTasks.track(task.upid)
     await rounds(1)
     expect(stateOf(task)).toEqual({ upid: task.upid, running: true, starttime: 5_001, logTail: [], logTotal: 0 })
     task.exit = 'OK'
@@ -176,7 +176,7 @@ describe('a task', () => {
   test('that failed or was stopped says how', async () => {
     for (const exit of ['received interrupt', 'WARNINGS: 1', 'unexpected status']) {
       const task = cluster.add('pve1')
-      board.track(task.upid)
+      trackedTasks.track(task.upid)
       task.exit = exit
       await rounds(1)
       expect(stateOf(task)).toMatchObject({ running: false, exit })
@@ -185,21 +185,21 @@ describe('a task', () => {
 
   test('ends as soon as its own status says so, and a list that lags does not bring it back', async () => {
     const task = cluster.add('pve1')
-    board.track(task.upid)
-    board.track(cluster.add('pve1').upid)
+    trackedTasks.track(task.upid)
+    trackedTasks.track(cluster.add('pve1').upid)
     task.listLags = true
     task.exit = 'OK'
     await rounds(3)
     expect(stateOf(task)).toMatchObject({ running: false, exit: 'OK' })
-    const seen = board.published.filter((state) => state.upid === task.upid).map((state) => state.running)
+    const seen = trackedTasks.published.filter((state) => state.upid === task.upid).map((state) => state.running)
     expect(seen.slice(seen.indexOf(false))).not.toContain(true)
   })
 
   test('that its node’s list does not show is asked for its own status', async () => {
     const task = cluster.add('pve1')
     task.isUnlisted = true
-    board.track(task.upid)
-    for (let i = 0; i < 5; i++) board.track(cluster.add('pve1').upid)
+    trackedTasks.track(task.upid)
+    for (let i = 0; i < 5; i++) trackedTasks.track(cluster.add('pve1').upid)
     await rounds(2)
     task.exit = 'OK'
     await rounds(1)
@@ -208,55 +208,55 @@ describe('a task', () => {
 
   test('that the node no longer knows has ended without an exit', async () => {
     const task = cluster.add('pve1')
-    board.track(task.upid)
+    trackedTasks.track(task.upid)
     cluster.running.pop()
     await rounds(2)
     expect(stateOf(task).running).toBe(false)
     expect(stateOf(task)).not.toHaveProperty('exit')
   })
 
-  test('is not asked about any more once it has ended or left the board', async () => {
+  test('is not asked about any more once it has ended or left the shared list', async () => {
     const [ended, left] = [cluster.add('pve1'), cluster.add('pve2')]
-    board.track(ended.upid)
-    board.track(left.upid)
+    trackedTasks.track(ended.upid)
+    trackedTasks.track(left.upid)
     ended.exit = 'OK'
     await rounds(1)
-    board.tasks.delete(left.upid)
+    trackedTasks.tasks.delete(left.upid)
     cluster.requests = []
     await rounds(3)
     expect(cluster.requests).toEqual([])
   })
 
-  test('whose state the board has lost is published again', async () => {
+  test('whose state the shared list has lost is published again', async () => {
     const task = cluster.add('pve1')
-    board.track(task.upid)
+    trackedTasks.track(task.upid)
     task.exit = 'OK'
     await rounds(1)
-    board.states.clear()
+    trackedTasks.states.clear()
     await rounds(4)
     expect(stateOf(task)).toMatchObject({ exit: 'OK' })
   })
 
-  test('is followed although the board also has something that is no task', async () => {
+  test('is followed although the shared list also has something that is no task', async () => {
     const task = cluster.add('pve1')
-    board.track('garbage')
-    board.track(task.upid)
+    trackedTasks.track('garbage')
+    trackedTasks.track(task.upid)
     task.exit = 'OK'
     await rounds(1)
     expect(stateOf(task)).toMatchObject({ exit: 'OK' })
   })
 
   test('whose state has not changed is published every three seconds', async () => {
-    board.track(cluster.add('pve1').upid)
+    trackedTasks.track(cluster.add('pve1').upid)
     await rounds(3)
-    expect(board.published).toHaveLength(1)
+    expect(trackedTasks.published).toHaveLength(1)
     await rounds(1)
-    expect(board.published).toHaveLength(2)
+    expect(trackedTasks.published).toHaveLength(2)
   })
 
   test('whose own status cannot be read is unknown, and has not ended', async () => {
     const task = cluster.add('pve1')
-    board.track(task.upid)
+    trackedTasks.track(task.upid)
     const response = { endpoint: '', status: 595, reason: '', text: 'No route to host', fields: {} }
     cluster.task = () => Promise.reject(new PveError({ method: 'GET', path: '/status' }, response))
 
@@ -268,7 +268,7 @@ describe('a task', () => {
   test('whose log has its last line is asked for its status before the others', async () => {
     const tasks = Array.from({ length: 6 }, () => cluster.add('pve1'))
     const ended = Object.assign(tasks[4]!, { exit: 'OK', listLags: true, log: ['TASK OK'] })
-    for (const task of tasks) board.track(task.upid, task === ended)
+    for (const task of tasks) trackedTasks.track(task.upid, task === ended)
 
     await rounds(2)
 
@@ -277,7 +277,7 @@ describe('a task', () => {
 
   test('that ended by its own status gets its end time from a later list', async () => {
     const ended = Object.assign(cluster.add('pve1'), { exit: 'OK', endtime: 5_009, listLags: true })
-    for (const { upid } of [ended, cluster.add('pve1')]) board.track(upid)
+    for (const { upid } of [ended, cluster.add('pve1')]) trackedTasks.track(upid)
     await rounds(1)
     expect(stateOf(ended).exit).toBe('OK')
 
@@ -288,17 +288,17 @@ describe('a task', () => {
   })
 
   test('is not published by a process that has lost the lease while its request was under way', async () => {
-    board.track(cluster.add('pve3').upid)
+    trackedTasks.track(cluster.add('pve3').upid)
     cluster.hung = []
     const round = poller.round()
     await settle()
-    board.leads = false
+    trackedTasks.leads = false
     await poller.round()
 
     for (const respond of cluster.hung) respond()
     await round
 
-    expect(board.published).toEqual([])
+    expect(trackedTasks.published).toEqual([])
   })
 })
 
@@ -306,8 +306,8 @@ describe('a node that does not answer', () => {
   test('leaves its tasks as last seen, and unknown since then', async () => {
     const task = cluster.add('pve1')
     const other = cluster.add('pve2')
-    board.track(task.upid, true)
-    board.track(other.upid)
+    trackedTasks.track(task.upid, true)
+    trackedTasks.track(other.upid)
     task.log.push('transferred 1.0 GiB of 2.0 GiB (50.00%)')
     await rounds(1)
     cluster.down.add('pve1')
@@ -325,8 +325,8 @@ describe('a node that does not answer', () => {
 
   test('costs one request a round and holds up no other', async () => {
     const [quick, slow] = [cluster.add('pve1'), cluster.add('pve3')]
-    board.track(quick.upid)
-    board.track(slow.upid, true)
+    trackedTasks.track(quick.upid)
+    trackedTasks.track(slow.upid, true)
     cluster.hung = []
     poller.start()
     await settle()
@@ -346,8 +346,8 @@ describe('a node that does not answer', () => {
 describe('logs', () => {
   test('are read only for those whom someone watches, with their percent', async () => {
     const [watched, other] = [cluster.add('pve1'), cluster.add('pve1')]
-    board.track(watched.upid, true)
-    board.track(other.upid)
+    trackedTasks.track(watched.upid, true)
+    trackedTasks.track(other.upid)
     watched.log.push('create full clone of drive scsi0', 'transferred 0.0 B of 2.0 GiB (0.00%)')
     await rounds(1)
     expect(stateOf(watched)).toMatchObject({ percent: 0, logTotal: 2 })
@@ -359,13 +359,13 @@ describe('logs', () => {
 
   test('are read to their last line after the end, even if nobody tracks the task any more', async () => {
     const task = cluster.add('pve1')
-    board.track(task.upid, true)
+    trackedTasks.track(task.upid, true)
     await rounds(1)
     task.exit = 'disk full'
     cluster.requests = []
     task.log.push('writing')
     await poller.round()
-    board.tasks.delete(task.upid)
+    trackedTasks.tasks.delete(task.upid)
     task.log.push('TASK ERROR: disk full')
     await rounds(3)
     expect(stateOf(task)).toMatchObject({ exit: 'disk full', logTail: ['writing', 'TASK ERROR: disk full'] })
@@ -374,7 +374,7 @@ describe('logs', () => {
 
   test('of which the last line was half written are read again from there', async () => {
     const task = cluster.add('pve1')
-    board.track(task.upid, true)
+    trackedTasks.track(task.upid, true)
     task.log.push('one', 'tw')
     await rounds(1)
     task.log.splice(1, 1, 'two', 'three')
@@ -384,7 +384,7 @@ describe('logs', () => {
 
   test('that are very long are not read through', async () => {
     const task = cluster.add('pve1')
-    board.track(task.upid, true)
+    trackedTasks.track(task.upid, true)
     task.log.push(...Array.from({ length: 20_000 }, (_, i) => `line ${i + 1}`))
     await rounds(2)
     expect(stateOf(task).logTotal).toBe(20_000)
@@ -397,7 +397,7 @@ describe('logs', () => {
   test('take turns, so that each is read however many there are', async () => {
     const tasks = Array.from({ length: 9 }, () => cluster.add('pve1'))
     for (const task of tasks) {
-      board.track(task.upid, true)
+      trackedTasks.track(task.upid, true)
       task.log.push('begun')
     }
     await rounds(5)
@@ -409,9 +409,9 @@ describe('logs', () => {
 describe('requests', () => {
   test('list the tasks since the oldest one, with room for 50 others, and more if one was missing', async () => {
     const list = vi.spyOn(cluster, 'tasks')
-    const acquireLease = vi.spyOn(board, 'acquireLease')
+    const acquireLease = vi.spyOn(trackedTasks, 'acquireLease')
     const [, missing] = [cluster.add('pve1'), cluster.add('pve1')]
-    for (const { upid } of cluster.running) board.track(upid)
+    for (const { upid } of cluster.running) trackedTasks.track(upid)
     missing.isUnlisted = true
 
     await rounds(2)
@@ -423,7 +423,7 @@ describe('requests', () => {
   })
 
   test('for a status and a log follow the list after half a second, unless the list has failed', async () => {
-    for (const node of ['pve1', 'pve2']) board.track(cluster.add(node).upid, true)
+    for (const node of ['pve1', 'pve2']) trackedTasks.track(cluster.add(node).upid, true)
     cluster.down.add('pve1')
     poller.start()
     await settle()
@@ -437,7 +437,7 @@ describe('requests', () => {
 
   test('for a log that cannot be read end with their task', async () => {
     const task = cluster.add('pve1')
-    board.track(task.upid, true)
+    trackedTasks.track(task.upid, true)
     const readLog = vi.spyOn(cluster, 'taskLog').mockRejectedValue(new Error('unreadable'))
     await rounds(2)
     task.exit = 'OK'
@@ -454,7 +454,7 @@ describe('requests', () => {
       for (let i = 0; i < 5; i++) {
         const task = cluster.add(nodes[i % 3] as string)
         if (i === 4) task.isUnlisted = true
-        board.track(task.upid, i % 2 === 0)
+        trackedTasks.track(task.upid, i % 2 === 0)
       }
       for (const task of cluster.running.filter((one) => one.starttime % 3 === 0 && one.starttime < 5_000 + second * 4))
         task.exit = 'OK'
@@ -468,20 +468,20 @@ describe('requests', () => {
   })
 
   test('are made by nobody who does not lead', async () => {
-    board.track(cluster.add('pve1').upid)
-    board.leads = false
+    trackedTasks.track(cluster.add('pve1').upid)
+    trackedTasks.leads = false
     await rounds(3)
-    expect([cluster.requests, board.published]).toEqual([[], []])
+    expect([cluster.requests, trackedTasks.published]).toEqual([[], []])
   })
 
   test('are made at once for a new task when there was nothing to do, and then once a second', async () => {
     poller.start()
     await settle()
     const task = cluster.add('pve1')
-    board.track(task.upid)
+    trackedTasks.track(task.upid)
     await settle()
     expect(stateOf(task)).toMatchObject({ running: true })
-    board.track(cluster.add('pve1').upid)
+    trackedTasks.track(cluster.add('pve1').upid)
     await settle()
     expect(counts('list')).toBe(1)
     await clock.advance(999)
@@ -494,9 +494,9 @@ describe('requests', () => {
   })
 
   test('do not pile up while Redis is down, to reach Proxmox all at once afterwards', async () => {
-    for (let i = 0; i < 300; i++) board.track(cluster.add('pve1').upid, true)
+    for (let i = 0; i < 300; i++) trackedTasks.track(cluster.add('pve1').upid, true)
     const redis = gate()
-    board.acquireLease = () => redis.pass().then(() => true)
+    trackedTasks.acquireLease = () => redis.pass().then(() => true)
     poller.start()
     for (let i = 0; i < 60; i++) await clock.advance(1_000)
     redis.open()
@@ -510,14 +510,14 @@ describe('requests', () => {
 
   test('rest while there is no task, and follow a new one at once and then each second', async () => {
     let readCount = 0
-    board.acquireLease = async () => ++readCount > 0
-    poller = new TaskPoller({ proxmox: cluster, board, clock, restMs: 5_000 })
+    trackedTasks.acquireLease = async () => ++readCount > 0
+    poller = new TaskPoller({ proxmox: cluster, trackedTasks, clock, restMs: 5_000 })
     poller.start()
     await settle()
     for (let i = 0; i < 4; i++) await clock.advance(1_000)
     expect(readCount).toBe(1)
 
-    board.track(cluster.add('pve1').upid)
+    trackedTasks.track(cluster.add('pve1').upid)
     await settle()
     expect(counts('list')).toBe(1)
     await clock.advance(1_000)
@@ -525,21 +525,21 @@ describe('requests', () => {
     await poller.stop()
   })
 
-  test('go on after the board has failed', async () => {
+  test('go on after the shared list has failed', async () => {
     const errors: unknown[] = []
     poller = new TaskPoller({
       proxmox: cluster,
-      board,
+      trackedTasks,
       clock,
       supervise: (round) => round().catch((error) => errors.push(error)),
     })
     const task = cluster.add('pve1')
-    board.track(task.upid)
-    const { publish } = board
-    board.publish = () => Promise.reject(new Error('Redis is down'))
+    trackedTasks.track(task.upid)
+    const { publish } = trackedTasks
+    trackedTasks.publish = () => Promise.reject(new Error('Redis is down'))
     poller.start()
     await settle()
-    board.publish = publish
+    trackedTasks.publish = publish
     await clock.advance(1_000)
     expect(errors).toMatchObject([{ message: 'Redis is down' }])
     expect(stateOf(task)).toMatchObject({ running: true })

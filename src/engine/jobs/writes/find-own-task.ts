@@ -8,11 +8,11 @@
  * Task times use the clock of their node, and clocks differ, so we first convert the time of the order to that node's
  * clock.
  */
-import { bestEffort } from '../../core/observed.ts'
-import { noNode } from '../../core/order.ts'
-import type { ProxmoxWriterPort } from '../../core/ports.ts'
-import type { TaskRequest } from '../../core/step-runner.ts'
-import type { RunOptions } from './run-options.ts'
+import { bestEffort } from '../../../core/observed.ts'
+import { noNode } from '../../../core/order.ts'
+import type { ProxmoxWriterPort } from '../../../core/ports.ts'
+import type { TaskRequest } from '../../../core/step-runner.ts'
+import type { RunOptions } from '../run-options.ts'
 
 /** Allowance for the error in comparing two nodes' clocks, which we can't read at exactly the same moment. */
 const clockSlackSeconds = 2
@@ -20,18 +20,18 @@ const clockSlackSeconds = 2
 export const hostSlackSeconds = 30
 
 /**
- * Finds and claims the task that an earlier run of this job started for `effect`. Returns its UPID, or `undefined` if
+ * Finds and claims the task that an earlier run of this job started for `request`. Returns its UPID, or `undefined` if
  * there is none.
  *
  * The search starts from the time of the order, which is part of the signed job. So it also works if Redis has lost the
- * intent (the record that we store before sending a request).
+ * journal entry.
  */
-export async function findOwnTask(effect: TaskRequest, options: RunOptions): Promise<string | undefined> {
+export async function findOwnTask(request: TaskRequest, options: RunOptions): Promise<string | undefined> {
   const { ports, record, proxmox } = options
-  const { by: client = proxmox() } = effect
+  const { by: client = proxmox() } = request
 
-  const sinceSeconds = await readOrderTime(effect.node, client, options)
-  const tasks = await listTasks(client, effect, sinceSeconds)
+  const sinceSeconds = await readOrderTime(request.node, client, options)
+  const tasks = await listTasks(client, request, sinceSeconds)
   if (tasks.length === 0) return undefined
 
   // The job's known tasks belong to other steps, or to earlier iterations of this step.
@@ -40,11 +40,11 @@ export async function findOwnTask(effect: TaskRequest, options: RunOptions): Pro
 
   for (const task of tasks) {
     const isOurToken = task.user === user && (tokenid === undefined || task.tokenid === tokenid)
-    const isSameKind = effect.types.includes(task.type) && (effect.id === undefined || task.id === effect.id)
+    const isSameKind = request.types.includes(task.type) && (request.id === undefined || task.id === request.id)
     if (!isOurToken || !isSameKind || knownUpids.includes(task.upid)) continue
 
     const candidate = { upid: task.upid, id: task.id, running: task.endtime === undefined }
-    if (effect.isOurs && !(await effect.isOurs(candidate))) continue
+    if (request.isOurs && !(await request.isOurs(candidate))) continue
 
     const isClaimed = await ports.runs.claimTask(record.cluster, task.upid, record.id)
     if (isClaimed) return task.upid
@@ -75,13 +75,13 @@ async function readOrderTime(
   return nodeTime - ageSeconds - hostSlackSeconds
 }
 
-async function listTasks(client: Pick<ProxmoxWriterPort, 'tasks'>, effect: TaskRequest, sinceSeconds: number) {
+async function listTasks(client: Pick<ProxmoxWriterPort, 'tasks'>, request: TaskRequest, sinceSeconds: number) {
   // Proxmox can only filter by VMID. The caller compares other kinds of ID, such as file names.
-  const isVmid = /^\d+$/.test(effect.id ?? '')
+  const isVmid = /^\d+$/.test(request.id ?? '')
 
-  const lists = effect.types.map((type) => {
+  const lists = request.types.map((type) => {
     const filter = { source: 'all', since: Math.floor(sinceSeconds), typefilter: type } as const
-    return client.tasks(effect.node, isVmid ? { ...filter, vmid: Number(effect.id) } : filter)
+    return client.tasks(request.node, isVmid ? { ...filter, vmid: Number(request.id) } : filter)
   })
   return (await Promise.all(lists)).flat()
 }

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { LostJob } from '../../../src/core/errors.ts'
 import type { ChangeRequest, TaskRequest } from '../../../src/core/step-runner.ts'
-import type { Intent } from '../../../src/engine/jobs/runs.ts'
+import type { JournalEntry } from '../../../src/engine/jobs/runs.ts'
 import { readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { OutcomeUnknown, PveError } from '../../../src/proxmox/errors/errors.ts'
 import { currentSendCheck } from '../../../src/proxmox/http/send-check.ts'
@@ -37,7 +37,7 @@ describe('before a request is sent', () => {
   type History = (site: Site) => Promise<unknown>
 
   const intent =
-    (state: Intent['state'], secondsAgo: number): History =>
+    (state: JournalEntry['state'], secondsAgo: number): History =>
     (site) =>
       site.leaveBehind('intent:act', { state, sentAt: site.clock.ms - secondsAgo * 1000 })
   const dataLoss =

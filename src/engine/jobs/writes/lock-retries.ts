@@ -6,15 +6,15 @@
  * after the previous attempt has failed. After a crash, the job continues with the latest attempt. A call that Proxmox
  * rejects directly hasn't started a task, so it is retried under the same ID.
  */
-import { UserError } from '../../core/errors.ts'
-import { interpolate } from '../../core/language.ts'
-import { bestEffort } from '../../core/observed.ts'
-import { pause } from '../../core/pause.ts'
-import type { TaskEnd } from '../../core/step-runner.ts'
-import { isRepeatableCall, isRepeatableTask } from '../../proxmox/lock-timeouts.ts'
-import { findLatestAttempt, mayHaveChanged, toAttemptId } from './journal.ts'
-import type { RunScope } from './run-options.ts'
-import { type Intent, isUrgent } from './runs.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate } from '../../../core/language.ts'
+import { bestEffort } from '../../../core/observed.ts'
+import { pause } from '../../../core/pause.ts'
+import type { TaskEnd } from '../../../core/step-runner.ts'
+import { isRepeatableCall, isRepeatableTask } from '../../../proxmox/lock-timeouts.ts'
+import { findLatestAttempt, mayHaveChanged, toAttemptId } from '../journal.ts'
+import type { RunScope } from '../run-options.ts'
+import { isUrgent, type JournalEntry } from '../runs.ts'
 
 /**
  * The pause before each retry. Proxmox itself waits 10 seconds per attempt, so a job gives up after a little over three
@@ -45,7 +45,7 @@ export class LockRetries {
     } catch (error) {
       if (!this.#mayRetry(attempt) || !(error instanceof UserError) || !isRepeatableCall(error.cause)) throw error
       // The step may have sent several requests. Don't repeat it if one of them may have gone through.
-      if (mayHaveChanged(await ports.runs.read<Intent>(record.id, `intent:${step}`))) throw error
+      if (mayHaveChanged(await ports.runs.read<JournalEntry>(record.id, `intent:${step}`))) throw error
 
       return this.#afterPause(attempt, () => this.sendCall(step, send, attempt + 1))
     }
@@ -93,7 +93,7 @@ export class LockRetries {
   }
 
   /**
-   * Shows a retry note on the card, waits, and calls `tryAgain`. Cancelling the job ends the pause early, and `Effects`
+   * Shows a retry note on the card, waits, and calls `tryAgain`. Cancelling the job ends the pause early, and `Writes`
    * then refuses to send the request.
    */
   async #afterPause<T>(failedAttempt: number, tryAgain: () => Promise<T>): Promise<T> {

@@ -7,7 +7,7 @@
  */
 import { pause } from '../../core/pause.ts'
 import { redact } from '../../core/redact.ts'
-import type { TaskBoard, TaskState, TrackedTask } from '../../proxmox/tasks/task-poller.ts'
+import type { TaskState, TrackedTask, TrackedTasks } from '../../proxmox/tasks/task-poller.ts'
 import { capLeaseLua } from '../store/clock-steps.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
@@ -33,7 +33,7 @@ return redis.call('PUBLISH', KEYS[3], ARGV[1])`
 /** How often we check a task without being notified, because notifications are lost while the connection is down. */
 const checkIntervalMs = 2000
 
-export class RedisTaskBoard implements TaskBoard {
+export class RedisTrackedTasks implements TrackedTasks {
   readonly #redis: Redis
   readonly #base: string
   readonly #holder: string
