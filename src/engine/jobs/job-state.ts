@@ -50,8 +50,8 @@ export type JobState =
 export type EndState = Exclude<JobState, { name: 'waiting-for-root' | 'waiting-for-lock' | 'running' | 'retrying' }>
 
 /**
- * Returns the state that an event leads to. This has no side effects: `JobRunner` acts on the new state. A job that
- * waits goes back into the queue for 1 s, and one that is retried for 2, 4, 8 and 16 s.
+ * Returns the state that an event leads to. This has no side effects: `JobRunner` acts on the new state. For a diagram,
+ * see "The life of a job" in docs/develop/architecture.md.
  * @param attempt The number of the current attempt, starting at 1.
  */
 export function transition(attempt: number, event: JobEvent): JobState {

@@ -16,6 +16,7 @@ import type { WebChatContext } from './old-channel.ts'
 import { findJobs, findPendingOrders, findTurns } from './orders.ts'
 import { findOutages } from './outages.ts'
 import { findCommonShift, type ShiftContext } from './shift.ts'
+import { findJobSteps } from './steps.ts'
 import { findWebMessages } from './web-messages.ts'
 
 export type Format4Context = WebChatContext & ShiftContext
@@ -32,6 +33,7 @@ export async function* findFormat4Records(context: Format4Context): AsyncGenerat
   yield* findInboxEvents(context)
   yield* findCommonShift(context)
   yield* findDownloadJobs(context)
+  yield* findJobSteps(context)
   yield* findIncidentClusters(context)
   yield* findIncidents(context)
   yield* findHealthReports(context)
