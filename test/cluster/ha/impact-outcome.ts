@@ -10,7 +10,8 @@ const downStatements = [
 
 /**
  * Returns what the card says would happen to a guest, in the words of the table, such as `restarts on pve2` or
- * `stays down`. Returns `undefined` if it doesn't name the guest.
+ * `stays down`. An uncertain outcome has all that the card names, as in `restarts on pve2 or pve3, or stays down`.
+ * Returns `undefined` if the card doesn't name the guest.
  */
 export function readImpactOutcome(
   { title, text = '', fields = [], table }: Message,
@@ -26,11 +27,14 @@ export function readImpactOutcome(
   // A guest with a caveat has a field. Its result is in the field's name, unless the title has it.
   const field = fields.find(({ name }) => namesGuest(name))
   if (!field) return undefined
+  const possibleNodes = /^It may run on (.+?), or stay down\./.exec(field.value)?.[1]
+  if (possibleNodes) return `restarts on ${possibleNodes}, or stays down`
+
   for (const statement of [field.name, ...title.split('; ').filter(namesGuest)]) {
     const match = downStatements.find(([pattern]) => pattern.test(statement))
     if (match) return statement.replace(match[0], match[1])
   }
-  const node = /(?:recover it on|then) ([\w-]+)/.exec(field.value)?.[1]
+  const node = /(?:recover it on|then) ([\w-]+(?: or [\w-]+)*)/.exec(field.value)?.[1]
   // Return any other wording as it is, so that no test takes it for an outcome.
   return node === undefined ? field.value : `restarts on ${node}`
 }

@@ -52,7 +52,16 @@ async function addAffinities({ proxmox }: CommandHarness, pve: string, random: R
   }
 }
 
+/** Splits an outcome such as `restarts on pve2 or pve3, or stays down` into the three that it names. */
+const listNamedOutcomes = (outcome = ''): string[] =>
+  outcome.split(', or ').flatMap((part) => {
+    if (/^(stays down|down until)/.test(part)) return 'stays down'
+    const targets = /^restarts on (.+)$/.exec(part)?.[1]
+    return targets?.split(' or ').map((target) => `restarts on ${target}`) ?? part
+  })
+
 const seen = { restarts: 0, 'stays down': 0, unknown: 0 }
+let uncertainImpacts = 0
 
 test.each(seeds)('seed %i', async (seed) => {
   const random = createRandom(seed)
@@ -71,6 +80,8 @@ test.each(seeds)('seed %i', async (seed) => {
   const node = lab.configOf(managed[random.int(managed.length)]!.vmid).node
   const victims = managed.filter(({ vmid }) => lab.runningOn(vmid)?.name === node)
   const impact = await readImpact(harness, node)
+  const services = Object.values(lab.sim.nodes[0]!.config.ha.manager.service_status ?? {})
+  const isOtherNodeMigrating = services.some((service) => service.state === 'migrate' && service.node !== node)
 
   await failNode(lab, node)
   const claims = await readClaims(
@@ -84,7 +95,11 @@ test.each(seeds)('seed %i', async (seed) => {
   for (const { vmid, name } of victims) {
     const newNode = lab.runningOn(vmid)?.name
     const truth = newNode === undefined ? 'stays down' : 'restarts'
-    expect(impact[name], name).toMatch(newNode ? new RegExp(`^restarts on ${newNode}$`) : /^(stays down|down until)/)
+    const namedOutcomes = listNamedOutcomes(impact[name])
+    expect(namedOutcomes, name).toContain(newNode ? `restarts on ${newNode}` : 'stays down')
+    // Only the migration of another guest is a reason to name more than one outcome.
+    if (!isOtherNodeMigrating) expect(namedOutcomes, name).toHaveLength(1)
+    if (namedOutcomes.length > 1) uncertainImpacts += 1
 
     const claim = claims[name]!.alert!
     expect([truth, 'unknown'], name).toContain(claim)
@@ -100,4 +115,5 @@ test('the clusters have guests that restart and guests that stay down, and few u
   expect(seen.restarts).toBeGreaterThan(seeds.length / 2)
   expect(seen['stays down']).toBeGreaterThan(seeds.length / 8)
   expect(seen.unknown).toBeLessThan(seen.restarts / 5)
+  expect(uncertainImpacts).toBeLessThan(seen.restarts / 10)
 })

@@ -221,6 +221,7 @@ const forecastByCode: Partial<Record<PredictionCode, GuestForecast>> = {
   'may-not-start': 'mayRestart',
   'rule-unknown': 'ruleUnknown',
   'order-unknown': 'orderUnknown',
+  'migration-unknown': 'migrationUnknown',
 }
 
 /** Converts a predicted recovery into a forecast. Only returns `restarts` if a restart is actually predicted. */

@@ -52,7 +52,8 @@ export interface Prediction {
   /** The node on which the guest runs afterwards. */
   to?: string
   /**
-   * Set instead of `to` if HA's choice depends on the load or the HA version. The guest ends up on one of these nodes.
+   * Set instead of `to` if HA's choice depends on the load, the HA version or another guest's migration. The guest ends
+   * up on one of these nodes.
    */
   possibleTargets?: string[]
   /** The node to which HA later moves the guest back (failback). */

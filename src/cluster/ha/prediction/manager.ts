@@ -15,6 +15,7 @@ import { listLinkedSids } from '../affinity.ts'
 import { type ClusterModel, listMaintenanceNodes, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
 import { NodeSelector } from '../selection.ts'
 import { indexModel } from './model-index.ts'
+import type { PendingMigration } from './pending-migrations.ts'
 
 /**
  * How the manager chooses among nodes that the rules prefer equally. The `basic` scheduler picks the node with the
@@ -65,6 +66,8 @@ export class ManagerSimulation {
   /** The simulated guests by HA ID, sorted by that ID. */
   readonly #services = new Map<string, PlayedService>()
   readonly #loadByNode: Map<string, number>
+  /** The migrations that were under way at the start and haven't succeeded yet, by HA ID. */
+  readonly #pendingMigrations = new Map<string, PendingMigration>()
 
   /**
    * @param sids the HA IDs of the guests to simulate. Guests that rules link to them are included automatically. All
@@ -89,6 +92,28 @@ export class ManagerSimulation {
   /** Returns a copy of the current state of each simulated guest, by HA ID. */
   listServices(): Map<string, PlayedService> {
     return new Map([...this.#services].map(([sid, service]) => [sid, { ...service }]))
+  }
+
+  /**
+   * Puts guests into the migrations that HA has already begun, and advances these to the moment at which the manager
+   * reacts to the loss of a node. The guests must be among those that the constructor got.
+   * @param online the nodes that may receive guests
+   */
+  resumeMigrations(migrations: readonly PendingMigration[], online: readonly string[]): void {
+    const selector = new NodeSelector(this.#model.affinities, online, (sid) => this.#listNodesForRules(sid))
+
+    for (const migration of migrations) {
+      const service = this.#services.get(migration.sid)
+      if (!service) continue
+      this.#pendingMigrations.set(migration.sid, migration)
+
+      // The rules tell where the guest goes if we don't know its target, or if the attempt fails as that node is gone.
+      const { target } = migration
+      if (target !== undefined && online.includes(target)) this.#update(service, { state: 'moving', target })
+      else this.#moveIfMisplaced(service, selector)
+
+      if (migration.pace === 'fast') this.#endAttempt(service, migration)
+    }
   }
 
   /** Simulates the fencing of a failed node, after which its guests are down and wait for a new node. */
@@ -119,32 +144,56 @@ export class ManagerSimulation {
     }
 
     for (let round = 0; round < maxRounds; round += 1) {
-      const hasChanged = this.#runRound(selector, workingNodes)
-      if (!hasChanged) return
+      if (this.#runRound(selector, workingNodes, 'continue')) continue
+      // Only pending migrations can still change something. Their end may free a node for a guest that is waiting.
+      if (this.#pendingMigrations.size === 0 || !this.#runRound(selector, workingNodes, 'end')) return
     }
   }
 
-  /** Runs one round of the manager, and returns whether anything changed. */
-  #runRound(selector: NodeSelector, workingNodes: ReadonlySet<string>): boolean {
+  /**
+   * Runs one round of the manager, and returns whether anything changed.
+   * @param slowMigrations what the pending migrations with the pace `slow` do in this round
+   */
+  #runRound(selector: NodeSelector, workingNodes: ReadonlySet<string>, slowMigrations: 'continue' | 'end'): boolean {
     let hasRoundChanged = false
 
     // Results from the nodes only arrive in the first pass. Later passes just react to what the manager itself changed.
     for (let pass = 0; pass < maxRounds; pass += 1) {
       let hasPassChanged = false
       for (const service of this.#services.values()) {
-        const { state, restartCount, failedNodes } = service
+        const { sid, state, restartCount, failedNodes } = service
+        const pending = state === 'moving' ? this.#pendingMigrations.get(sid) : undefined
+        if (pending?.pace === 'slow' && slowMigrations === 'continue') continue
+
         if (state === 'recovery') this.#recover(service, selector)
+        else if (pending && pass === 0) this.#endAttempt(service, pending)
         else if (workingNodes.has(service.node) && pass === 0) this.#applyResult(service, selector)
         else if (workingNodes.has(service.node) && state === 'started') this.#moveIfMisplaced(service, selector)
 
-        hasPassChanged ||= service.state !== state
+        const hasNewState = service.state !== state
+        hasPassChanged ||= hasNewState
+        // A migration that fails and begins again is no progress, or the rounds would never end.
+        const isRepeating = this.#pendingMigrations.has(sid)
         // A failed start is progress even if the state is the same. `failedNodes` is replaced whenever it changes.
         const hasFailedStart = service.restartCount !== restartCount || service.failedNodes !== failedNodes
-        hasRoundChanged ||= hasPassChanged || hasFailedStart
+        hasRoundChanged ||= (hasNewState && !isRepeating) || hasFailedStart
       }
       if (!hasPassChanged) break
     }
     return hasRoundChanged
+  }
+
+  /**
+   * Ends the current attempt of a pending migration, if there is one. After a failure the guest is `started` on its
+   * source until the manager's next pass, so the guests that are handled in between find its target free.
+   */
+  #endAttempt(service: PlayedService, { result }: PendingMigration): void {
+    const { sid, node, target } = service
+    if (target === undefined) return
+
+    const hasArrived = result === 'succeeds' && !this.#isBlocked(service, target)
+    this.#update(service, { state: 'started', node: hasArrived ? target : node, target: undefined })
+    if (hasArrived) this.#pendingMigrations.delete(sid)
   }
 
   /** Gives the guest of a fenced node a new node. If there is none, it stays in `recovery` for the next pass. */

@@ -65,6 +65,7 @@ export const outlookEn = {
     keptApart: '{guests} stays down: the rule {rule} keeps it apart from guests on every node that HA would choose.',
     startFails: 'HA cannot start {guests}: it tries only {unfit}, where a disk, bridge or device is missing.',
     ruleUnknown: 'What HA does for {guests} is unknown: an HA rule has a setting that Quorum does not know.',
+    migrationUnknown: 'What HA does for {guests} is unknown: it depends on how the migration of another guest ends.',
     orderUnknown: 'What HA does for {guests} is unknown: HA may first recover a guest that must be on another node.',
     maintenance: 'HA cannot restart {guests}: the nodes that could take over are in maintenance mode.',
     tied: 'HA cannot start {guests} on another node: a disk, CD image or device is unavailable outside {node}.',
@@ -108,6 +109,7 @@ export const outlookEn = {
     barred: 'If {node} stays offline, allow {guests} on other nodes: `ha group set {rule} restricted:false`.',
     keptApart: 'If {node} stays offline, change the HA rules of {guests}.',
     ruleUnknown: 'Check the HA rules of {guests}.',
+    migrationUnknown: 'Check which guest HA is migrating, and whether that keeps failing.',
     orderUnknown: 'Ask again in 4 minutes.',
     maintenance:
       'If {node} stays offline, end the maintenance mode of another node: ha-manager crm-command node-maintenance disable NODE',
@@ -180,6 +182,7 @@ export const outlookEs = defineTranslation(outlookEn, {
     startFails:
       'HA no puede iniciar {guests}: solo prueba en {unfit}, donde falta un disco, un bridge o un dispositivo.',
     ruleUnknown: 'No se sabe qué hará HA con {guests}: una regla de HA tiene un ajuste que Quorum no conoce.',
+    migrationUnknown: 'No se sabe qué hará HA con {guests}: depende de cómo termine la migración de otro guest.',
     orderUnknown: 'No se sabe qué hará HA con {guests}: puede recuperar antes un guest que debe estar en otro nodo.',
     maintenance: 'HA no puede reiniciar {guests}: los nodos que podrían servir están en modo de mantenimiento.',
     tied: 'HA no puede iniciar {guests} en otro nodo: un disco, una imagen de CD o un dispositivo no está disponible fuera de {node}.',
@@ -223,6 +226,7 @@ export const outlookEs = defineTranslation(outlookEn, {
     barred: 'Si {node} no vuelve, permite {guests} en otros nodos: `ha group set {rule} restricted:false`.',
     keptApart: 'Si {node} no vuelve, cambia las reglas de HA de {guests}.',
     ruleUnknown: 'Revisa las reglas de HA de {guests}.',
+    migrationUnknown: 'Revisa qué guest está migrando HA, y si esa migración sigue fallando.',
     orderUnknown: 'Pregunta otra vez en 4 minutos.',
     maintenance:
       'Si {node} no vuelve, termina el modo de mantenimiento de otro nodo: ha-manager crm-command node-maintenance disable NODE',

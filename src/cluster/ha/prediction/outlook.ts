@@ -175,6 +175,7 @@ const commandsByForecast = {
   deadLrm: ['ha status'],
   deadTarget: ['ha status'],
   haUnknown: ['ha status'],
+  migrationUnknown: ['ha status'],
   overdue: ['ha status', 'node wake {node}'],
 } as const satisfies Partial<Record<GuestForecast, readonly string[]>>
 

@@ -10,8 +10,10 @@ import { findUnfamiliarRule } from '../affinity.ts'
 import { type ClusterModel, listMaintenanceNodes, openNodesOf } from '../cluster-model.ts'
 import type { LossKind, Prediction } from './impact.ts'
 import { listScorings, ManagerSimulation, type Scoring } from './manager.ts'
+import { mergeMigrationCases, mergeVersions } from './merge-predictions.ts'
 import { indexModel } from './model-index.ts'
 import type { NodeFailure, ShutdownAction } from './node-failure.ts'
+import { listMigrationCases, type PendingMigration } from './pending-migrations.ts'
 import { predictGuest } from './predict-guest.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
 
@@ -27,17 +29,29 @@ export function predictGuests(model: ClusterModel, loss: Loss): Prediction[] {
   const guests = indexModel(model).guestsByNode.get(loss.node) ?? []
 
   // A guest whose rule has settings that we don't recognize may end up on any node. Its load then makes the targets of
-  // the other guests unpredictable too.
+  // the other guests unpredictable too. So does the load of more migrations than we can try in every combination.
+  const { cases, isComplete } = listMigrationCases(model, loss.node)
   const hasUnfamiliarRule = guests.some(({ sid }) => findUnfamiliarRule(model.affinities, sid))
-  const scorings: Scoring[] = hasUnfamiliarRule ? ['unpredictable'] : listScorings(model)
+  const scorings: Scoring[] = hasUnfamiliarRule || !isComplete ? ['unpredictable'] : listScorings(model)
 
-  const failures = scorings.map((scoring) => simulateLoss(model, loss, scoring))
-  // There are two simulations if we don't know the HA version, and one otherwise.
-  return guests.map((guest) => failures.map((failure) => predictGuest(model, guest, failure)).reduce(mergeVersions))
+  // There are two scorings if we don't know the HA version, and several cases while HA is migrating a guest.
+  const failuresByScoring = scorings.map((scoring) =>
+    cases.map((migrations) => simulateLoss(model, loss, scoring, migrations)),
+  )
+  return guests.map((guest) => {
+    const predictInAll = (failures: readonly NodeFailure[]): Prediction =>
+      failures.map((failure) => predictGuest(model, guest, failure)).reduce(mergeMigrationCases)
+    return failuresByScoring.map(predictInAll).reduce(mergeVersions)
+  })
 }
 
 /** Simulates three phases: the recovery of nodes that are already offline, the loss of this node, and its return. */
-function simulateLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFailure {
+function simulateLoss(
+  model: ClusterModel,
+  loss: Loss,
+  scoring: Scoring,
+  migrations: readonly PendingMigration[],
+): NodeFailure {
   const { node } = loss
   const isInMaintenance = listMaintenanceNodes(model).includes(node)
   const action = decideShutdownAction(loss.kind, { policy: model.policy, isInMaintenance })
@@ -50,8 +64,9 @@ function simulateLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFa
 
   const { guestsByNode } = indexModel(model)
   const guests = [node, ...earlierFailures].flatMap((name) => guestsByNode.get(name) ?? [])
-  const sids = guests.map(({ sid }) => sid)
+  const sids = [...guests, ...migrations].map(({ sid }) => sid)
   const manager = new ManagerSimulation(model, sids, scoring)
+  manager.resumeMigrations(migrations, online)
 
   if (earlierFailures.length > 0) {
     for (const name of earlierFailures) manager.fence(name)
@@ -83,21 +98,4 @@ export function decideShutdownAction(
   // `freeze` leaves the guests until the node is back. Proxmox's default, `conditional`, only does that for a reboot.
   if (policy === 'freeze') return 'freeze'
   return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'
-}
-
-/**
- * Merges the predictions for two possible HA versions into one that holds for both, keeping only what they agree on.
- */
-function mergeVersions(first: Prediction, second: Prediction): Prediction {
-  const { sid, name, from, values } = first
-  if (first.outcome !== second.outcome) return { sid, name, from, values, outcome: 'unknown', code: 'version-unknown' }
-
-  const { to, home, ...shared } = first
-  const merged: Prediction = home !== undefined && home === second.home ? { ...shared, home } : shared
-  if (to === undefined || second.to === undefined) return merged
-  if (to === second.to) return { ...merged, to }
-
-  merged.possibleTargets = [to, second.to].sort()
-  if (merged.outcome === 'moves') merged.code = 'recovered-by-version'
-  return merged
 }

@@ -61,7 +61,10 @@ export function settleCluster(model: ClusterModel): ClusterModel {
     guests: model.guests.map((guest) => moveGuest(guest, services.get(guest.sid)?.node ?? guest.node)),
     managed: model.managed.map((managed) => {
       const service = services.get(managed.sid)
-      return service ? { ...managed, node: service.node, maintenanceNode: service.maintenanceNode } : managed
+      if (!service) return managed
+
+      const { node, target, maintenanceNode } = service
+      return { ...managed, node, target, maintenanceNode }
     }),
   }
 }

@@ -29,6 +29,10 @@ export const impactEn = {
     'rule-unknown': 'Rule {rule} has a setting that Quorum does not know ({keys}). See: ha rules',
     'order-unknown':
       'It must be apart from a guest of {other}, which is offline too, and HA may recover that one first.',
+    'target-by-migration':
+      'HA would recover it on {to}. Which one is uncertain: HA is migrating another guest, and it depends on how and when that ends. See: ha status',
+    'migration-unknown':
+      'It may run on {to}, or stay down. That is uncertain: HA is migrating another guest, and it depends on how and when that ends. See: ha status',
     'is-moving': 'HA is moving it right now. Ask again in a minute.',
     'never-settles': 'Its rules may make HA move it back and forth. See: ha rules',
     'recovered-only': 'HA would recover it on {to}, the only node that can take it.',
@@ -194,6 +198,10 @@ export const impactEs = defineTranslation(impactEn, {
     'order-unknown':
       'Debe estar separada de un guest de {other}, que también está fuera de línea, y HA podría recuperar ese primero.',
     'is-moving': 'HA la está moviendo ahora. Pregunta otra vez en un minuto.',
+    'target-by-migration':
+      'HA la recuperaría en {to}. No se sabe en cuál: HA está migrando otro guest, y depende de cómo y cuándo termine. Mira: ha status',
+    'migration-unknown':
+      'Puede funcionar en {to}, o quedar sin servicio. No se sabe: HA está migrando otro guest, y depende de cómo y cuándo termine. Mira: ha status',
     'never-settles': 'Sus reglas pueden hacer que HA la mueva de un lado a otro. Mira: ha rules',
     'recovered-only': 'HA la recuperaría en {to}, el único nodo que puede recibirla.',
     'recovered-by-load': 'El destino está abierto: depende del planificador de HA (crs) y de la carga de ese momento.',
