@@ -47,7 +47,13 @@ function deletesPlannedRule(line: string, card: Message): boolean {
   return rule !== undefined && isPlan(card) && (card.fields ?? []).some(({ name }) => name.startsWith(`${rule}:`))
 }
 
-/** Follows suggested commands recursively. No job is ever run, so every command sees the same cluster. */
+/** The errors for a guest's name that doesn't exist, or that can't be looked up because a node is offline. */
+const unknownGuest = /^(?:unknown-guest|guest-names-unknown)/
+
+/**
+ * Follows suggested commands recursively. No job is ever run, so every command sees the same cluster. Only a draft (an
+ * HA group without guests) is stored at once, and is there for the commands that follow.
+ */
 export class SuggestionWalk {
   /** The reply to each command that we have sent. */
   readonly cards = new Map<string, Message>()
@@ -77,11 +83,14 @@ export class SuggestionWalk {
     if (/^(?:help|doctor show:all)/.test(line)) return
     // Ignore the table of `doctor`, which lists the commands that it has checked. Its advice is in the fields.
     const advice = line === 'doctor' ? { ...card, table: { columns: [], rows: [] } } : card
-    for (const next of suggestionsOf(advice, this.#placeholders)) {
+    const suggestions = suggestionsOf(advice, this.#placeholders)
+    for (const next of suggestions) {
       const { error } = await this.#type(next)
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
       // A plan may suggest deleting the rule that it creates. Its job hasn't run, so that rule doesn't exist yet.
       if (error?.code === 'ha-no-rule' && deletesPlannedRule(next, card)) continue
+      // A reply may suggest making a clone and then moving it. The clone's job hasn't run, so that guest doesn't exist.
+      if (error && unknownGuest.test(error.code) && (await this.#movesSuggestedClone(next, suggestions))) continue
       // A button that opens an HA group's form submits the current settings, which the user is then meant to change.
       if (
         error?.code === 'ha-nothing-to-change' &&
@@ -109,6 +118,15 @@ export class SuggestionWalk {
     for (const next of suggestionsOf(card, this.#placeholders))
       if (await this.#leadsToChange(next, [...trail, line])) return true
     return false
+  }
+
+  /** Returns whether the command moves a guest that one of `suggestions` clones, and that clone is accepted. */
+  async #movesSuggestedClone(line: string, suggestions: readonly string[]): Promise<boolean> {
+    const guest = /^vm (?:migrate|disk move) (\S+)/.exec(line)?.[1]
+    const clone = suggestions.find(
+      (other) => other.startsWith('vm clone ') && other.split(' ').includes(`name:${guest}`),
+    )
+    return clone !== undefined && isPlan(await this.#type(clone))
   }
 
   async #type(line: string): Promise<Message> {
