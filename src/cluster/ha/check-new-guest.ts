@@ -87,7 +87,7 @@ export async function checkNewGuest(
   const problems = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
   const fitNodes = listFitNodes(findStartBlockers(guest, config, startFacts, nodeNames), nodeNames)
   if (blockers[0] && !anyway && maySuggestGroup && fitNodes.length > 1) {
-    const group = chooseOwnGroupName(toAffinities(snapshot), vmid)
+    const group = chooseOwnGroupName(toAffinities(snapshot), vmid, await services.drafts.list(cluster))
     const values = { problems: problems.join(' '), group, restriction: formatRestriction(fitNodes) }
     throw UserError.unchecked(blockers[0].code, { ...blockers[0].values, ...values, textCode: 'ha-some-nodes' })
   }

@@ -110,6 +110,8 @@ export interface ManagedGuest {
   /** The guest's node according to the HA manager. `node` and `state` are omitted until the manager picks it up. */
   node?: string
   state?: string
+  /** The node to which HA is migrating the guest. */
+  target?: string | undefined
   /** The node that the guest left because that node entered maintenance mode. */
   maintenanceNode?: string | undefined
   /** Whether HA would currently recover the guest, and if not, why. */
@@ -262,5 +264,11 @@ function modelManagedGuest(
 
   const service = manager?.services[sid]
   if (service?.node === undefined) return guest
-  return { ...guest, node: service.node, state: service.state, maintenanceNode: service.maintenanceNode }
+  return {
+    ...guest,
+    node: service.node,
+    state: service.state,
+    target: service.target,
+    maintenanceNode: service.maintenanceNode,
+  }
 }

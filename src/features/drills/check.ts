@@ -258,7 +258,15 @@ function checkFailover(facts: NodeFaultFacts): DrillCheck[] {
  * result is evaluated against the prediction.
  */
 const isUnpredictable = ({ code }: Prediction): boolean =>
-  ['rule-unknown', 'version-unknown', 'order-unknown', 'cpu-unknown', 'is-moving', 'never-settles'].includes(code)
+  [
+    'rule-unknown',
+    'version-unknown',
+    'order-unknown',
+    'migration-unknown',
+    'cpu-unknown',
+    'is-moving',
+    'never-settles',
+  ].includes(code)
 
 /**
  * Builds the failure for a drill that would move no guest, and suggests `kind:shutdown` if that would help. Under the

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { visibleText } from '../../card-text.ts'
 import { openHaHarness } from '../../commands/fixtures/ha-harness.ts'
+import { openCluster } from './failing-cluster.ts'
 
 test('ha add names no rule if the guest only has to leave a node in maintenance mode', async () => {
   const harness = await openHaHarness()
@@ -14,4 +15,16 @@ test('ha add names no rule if the guest only has to leave a node in maintenance 
   const explain = async (language: string) => visibleText(await harness.say('ha add db --explain', 'admin', language))
   expect(await explain('en')).toContain('HA may migrate it to pve2, pve3, because pve1 takes no guests now.')
   expect(await explain('es')).toContain('HA puede hacer la migración a pve2, pve3, porque pve1 no recibe guests ahora.')
+})
+
+test('ha add suggests a name for a new group that no draft has', async () => {
+  const harness = await openCluster('9.2', [])
+  const { cluster } = harness.sim
+  for (const node of cluster.nodes.slice(0, 2)) node.interfaces.push({ iface: 'vmbr1', type: 'bridge', active: 1 })
+  await harness.proxmox.createGuest('pve1', 'qemu', { vmid: 100, name: 'web1', net0: 'virtio,bridge=vmbr1' })
+  await cluster.clock.advance(20)
+  await harness.say('ha group create guest-100 nodes:pve3', 'admin')
+
+  const { error } = await harness.say('ha add 100', 'admin')
+  expect(error?.hint).toContain('ha group create guest-100-2 nodes:pve1,pve2 restricted:true')
 })

@@ -8,7 +8,7 @@
  * such a move. The drain job then disables failback and adds a mark to the guest's HA comment (see the helpers at the
  * end of this file), so that the cluster itself records what must be re-enabled later.
  */
-import { hasGap } from '../../../core/evidence/ha-protection.ts'
+import { hasGap, isHaMoving } from '../../../core/evidence/ha-protection.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
@@ -85,9 +85,11 @@ export function planDrain(
 ): Drain {
   const { model } = facts
   // We specify the target of each migration, so the cluster's configured scheduler doesn't apply. Predict with `basic`,
-  // which spreads the guests evenly.
+  // which spreads the guests evenly, and without the migrations under way, which would leave the targets open.
   const otherGuestLoad = model.otherGuestLoad === 'counted' ? 'counted' : 'ignored'
-  const { predictions } = predictNodeLoss({ ...model, scheduler: 'basic', otherGuestLoad }, { node, kind: 'migrate' })
+  const managed = model.managed.map((guest) => (isHaMoving(guest.state) ? { ...guest, state: 'started' } : guest))
+  const basicModel = { ...model, managed, scheduler: 'basic', otherGuestLoad } satisfies ClusterModel
+  const { predictions } = predictNodeLoss(basicModel, { node, kind: 'migrate' })
 
   const receivers = openNodesOf(model).filter(({ name }) => name !== node && !avoid.includes(name))
   const freeMemory = new Map(receivers.map((receiver) => [receiver.name, freeMemoryOf(receiver)]))

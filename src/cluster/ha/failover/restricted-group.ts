@@ -32,9 +32,13 @@ export function restrictToNodesLine(affinities: Affinities, vmid: number, nodes:
 export const formatRestriction = (nodes: readonly string[]): string =>
   `nodes:${nodes.toSorted().join(',')} restricted:true`
 
-/** Returns a name for a new group of one guest, such as `guest-100`, that no rule has. */
-export function chooseOwnGroupName({ nodeAffinities, resourceAffinities }: Affinities, vmid: number): string {
-  const takenNames = new Set([...nodeAffinities, ...resourceAffinities].map(({ name }) => name))
+/** Returns a name for a new group of one guest, such as `guest-100`, that no rule or draft has. */
+export function chooseOwnGroupName(
+  { nodeAffinities, resourceAffinities }: Affinities,
+  vmid: number,
+  drafts: readonly { name: string }[] = [],
+): string {
+  const takenNames = new Set([...nodeAffinities, ...resourceAffinities, ...drafts].map(({ name }) => name))
   let name = `guest-${vmid}`
   for (let suffix = 2; takenNames.has(name); suffix++) name = `guest-${vmid}-${suffix}`
   return name
