@@ -29,26 +29,41 @@ export { maxLineLength, type Token, tokenize } from './tokenize.ts'
  * @throws UserError `typed-secret`
  */
 export function assignArguments(tokens: readonly Token[], command: Command): GivenArguments {
+  const { given, error } = checkArguments(tokens, command)
+  if (error) throw error
+  return given
+}
+
+export interface CheckedArguments {
+  /** The arguments, as far as they could be assigned. */
+  given: GivenArguments
+  /** The first error in the line, with the rest in its `others`. */
+  error?: UserError
+}
+
+/** Like `assignArguments`, but returns the error instead of throwing it. */
+export function checkArguments(tokens: readonly Token[], command: Command): CheckedArguments {
   const { given, faults } = readArguments(tokens, command)
 
   // If the line had a secret, say so instead of reporting whatever the placeholder has been mistaken for.
   const hasFaultAndSecret = faults.length > 0 && tokens.some(({ text }) => text.includes(redactedPlaceholder))
   const hasSecretValue = Object.entries(given.values).some(([arg, value]) => hasLostSecret(arg, value))
-  if (hasFaultAndSecret || hasSecretValue) throw new UserError('typed-secret')
+  if (hasFaultAndSecret || hasSecretValue) return { given, error: new UserError('typed-secret') }
 
   // Missing or invalid values alone aren't errors yet. A form may still ask for them, and `convertArguments` validates
   // them.
-  if (faults.length === 0) return given
+  const [first, ...laterFaults] = faults
+  if (!first) return { given }
 
   // Don't also report an argument as missing if the user only mistyped its name.
   const mistypedNames = faults.map(({ values }) => values.near)
   const stillMissing = listMissingFaults(given, command).filter(({ values }) => !mistypedNames.includes(values.arg))
-  refuseAll([...faults, ...listValueFaults(given, command), ...stillMissing])
-  return given
+  const others = [...laterFaults, ...listValueFaults(given, command), ...stillMissing]
+  return { given, error: UserError.unchecked(first.code, first.values, { others }) }
 }
 
 /**
- * Like `assignArguments`, but returns the errors instead of throwing. For lines that are incomplete or have
+ * Like `checkArguments`, but only returns the errors of the assignment itself. For lines that are incomplete or have
  * placeholders.
  */
 export const readArguments = (tokens: readonly Token[], command: Command): ReadArguments =>

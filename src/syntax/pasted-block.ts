@@ -15,7 +15,7 @@ import { normalizeWord } from '../core/normalize-word.ts'
 import type { Catalogue, Found } from './catalogue.ts'
 import { readArguments } from './parse.ts'
 import { unwrapLine, withoutInvisible } from './pasted.ts'
-import { maxLineLength, type Token, tokenize } from './tokenize.ts'
+import { maxLineLength, type Token, tryTokenize } from './tokenize.ts'
 import { isFreeText } from './typed-value.ts'
 
 /** The maximum number of commands in a block. A longer block is rejected as a whole. */
@@ -298,11 +298,8 @@ function isWithinOneTypo(typed: string, spelling: string): boolean {
 
 /** Returns the tokens after `/pve`, or an empty list if the line can't be tokenized because of an unclosed quote. */
 function readTokens(line: string): Token[] {
-  try {
-    return tokenize(unwrapLine(line).replace(/^\//, ''))
-  } catch {
-    return []
-  }
+  const tokens = tryTokenize(unwrapLine(line).replace(/^\//, ''))
+  return Array.isArray(tokens) ? tokens : []
 }
 
 /** Returns the codes of the syntax errors in a command's arguments, such as `left-over` for surplus words. */

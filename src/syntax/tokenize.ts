@@ -29,9 +29,9 @@ const closingQuotes: Record<string, string> = {
 /** The maximum length of a command line. Longer lines are rejected before they are parsed. */
 export const maxLineLength = 4000
 
-/** Throws the `UserError` `too-long` if the line exceeds `maxLineLength`. */
-export function refuseLongLine(line: string): void {
-  if (line.length > maxLineLength) throw new UserError('too-long', { length: line.length, most: maxLineLength })
+/** Returns the `UserError` `too-long` if the line exceeds `maxLineLength`. */
+export function findLengthError({ length }: string): UserError | undefined {
+  return length > maxLineLength ? new UserError('too-long', { length, most: maxLineLength }) : undefined
 }
 
 /**
@@ -40,8 +40,15 @@ export function refuseLongLine(line: string): void {
  * @throws UserError `open-quote`, `too-long`
  */
 export function tokenize(line: string): Token[] {
-  refuseLongLine(line)
-  return locateTokens(line.normalize('NFC')).map(({ token }) => token)
+  const tokens = tryTokenize(line)
+  if (tokens instanceof UserError) throw tokens
+  return tokens
+}
+
+/** Like `tokenize`, but returns the error instead of throwing it. */
+export function tryTokenize(line: string): Token[] | UserError {
+  const located = findLengthError(line) ?? scanTokens(line.normalize('NFC'))
+  return located instanceof UserError ? located : located.map(({ token }) => token)
 }
 
 /** A token and its position. `line.slice(start, end)` is the token as it was typed, including its quotes. */
@@ -53,6 +60,12 @@ interface LocatedToken {
 
 /** Like `tokenize`, but also returns each token's position. The line must already be normalized to NFC. */
 export function locateTokens(line: string): LocatedToken[] {
+  const located = scanTokens(line)
+  if (located instanceof UserError) throw located
+  return located
+}
+
+function scanTokens(line: string): LocatedToken[] | UserError {
   const tokens: LocatedToken[] = []
   // Iterate over code points, and use `offsets` to map their indexes back to UTF-16 string offsets.
   const characters = [...line]
@@ -83,7 +96,7 @@ export function locateTokens(line: string): LocatedToken[] {
       }
 
       const end = characters.findIndex((character, j) => j > i && closers.includes(character))
-      if (end < 0) throw new UserError('open-quote', { quote: characters[i]! })
+      if (end < 0) return new UserError('open-quote', { quote: characters[i]! })
       text += characters.slice(i + 1, end).join('')
       i = end + 1
     }
