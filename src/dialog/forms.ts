@@ -20,12 +20,13 @@ import { buildOrderFields, describeFaults, fillForm, formTitle, introduceForm, n
 import { listObjectFaults } from '../orders/form-object.ts'
 import { cleanFormValues, cleanLine } from '../orders/intake.ts'
 import { createPendingOrder, savePending } from '../orders/order-card.ts'
-import { readLocale, readOrder } from '../orders/read-order.ts'
+import { buildOrder, readLocale } from '../orders/read-order.ts'
 import { findNameFault, nameField } from '../orders/typed-name.ts'
 import { openValueSources } from '../orders/value-sources.ts'
 import type { Entry } from '../syntax/catalogue.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
+import { parseLine } from '../syntax/parse-line.ts'
 import { splitBlock } from '../syntax/pasted-block.ts'
 import { readButtonOrder } from './buttons/command-buttons.ts'
 import { withImpliedGuest } from './conversation/scene.ts'
@@ -214,9 +215,10 @@ async function readIncompleteOrder(received: TypedLine, services: DispatchServic
   // Don't open a dialog for several pasted commands. Each of them asks for its arguments on its own card.
   if (splitBlock(typed.text, services.catalogue).lines.length > 1) return undefined
 
-  const locale = await readLocaleForLine(typed, services)
+  const line = { typed, parsed: parseLine(typed.text, services.catalogue) }
+  const locale = await readLocaleForLine(line, services)
   // Fill in the guest if the conversation implies one, as with `why?` under an alert.
-  const order = await withImpliedGuest(await readOrder(typed, locale, services), typed, services)
+  const order = await withImpliedGuest(await buildOrder(line, locale, services), line, services)
   return listMissingArguments(order, services.catalogue.commandAt(order.path)).length > 0 ? order : undefined
 }
 

@@ -12,11 +12,9 @@
 import { answerCardKey } from '../core/cards/card-keys.ts'
 import type { Arrival, Arrivals } from '../core/work/arrivals.ts'
 import { listGuestReferences, listLineSubjects } from '../core/work/subjects.ts'
-import type { DispatchServices, TypedLine } from '../orders/events.ts'
-import { readLocale, tryReadLine } from '../orders/read-order.ts'
+import type { DispatchServices, Line, TypedLine } from '../orders/events.ts'
+import { readLocale } from '../orders/read-order.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
-import { readArguments } from '../syntax/parse.ts'
-import { maxBlockLines, splitBlock } from '../syntax/pasted-block.ts'
 import {
   type BlockVerdict,
   nameSkippedProse,
@@ -26,16 +24,16 @@ import {
 } from './blocks/block-lines.ts'
 import { refuseFaultyBlock, refuseLongBlock } from './blocks/check-block.ts'
 import { askIfStillRunning, identifyBlock } from './blocks/repeated-block.ts'
-import { splitSentences } from './blocks/split-sentences.ts'
+import { readMessage } from './read-message.ts'
 import { mayDependOn, waitForTurn } from './turns.ts'
 
 export class LineOrder {
   readonly #arrivals: Arrivals
   readonly #services: DispatchServices
-  readonly #handleLine: (typed: TypedLine) => Promise<void>
+  readonly #handleLine: (line: Line) => Promise<void>
   #lastAtMs = 0
 
-  constructor(arrivals: Arrivals, services: DispatchServices, handleLine: (typed: TypedLine) => Promise<void>) {
+  constructor(arrivals: Arrivals, services: DispatchServices, handleLine: (line: Line) => Promise<void>) {
     this.#arrivals = arrivals
     this.#services = services
     this.#handleLine = handleLine
@@ -47,16 +45,14 @@ export class LineOrder {
    */
   async handleMessage(message: TypedLine): Promise<void> {
     const services = this.#services
-    const { lines: texts, skipped } = splitBlock(message.text, services.catalogue)
-    if (texts.length > maxBlockLines) return refuseLongBlock(message, texts, services)
+    const { kind, lines: parsedLines, skipped } = readMessage(message, services.catalogue)
+    if (kind === 'long-block') return refuseLongBlock(message, parsedLines, services)
 
-    // Several lines only form a block if at least one is a command. Otherwise they are independent free-text requests.
-    const isBlock = texts.length > 1 && texts.some((text) => tryReadLine(text, services.catalogue))
-    const separateTexts = texts.length > 1 ? texts : splitSentences(message, services.catalogue)
-    const typedLines = isBlock ? toLinesOfBlock(message, texts) : toSeparateLines(message, separateTexts)
-    const lines = typedLines.map((line) => ({ ...line, at: this.#toDistinctTime(message.at) }))
+    const isBlock = kind === 'block'
+    const lines = isBlock ? toLinesOfBlock(message, parsedLines) : toSeparateLines(message, parsedLines)
+    for (const { typed } of lines) typed.at = this.#toDistinctTime(message.at)
     const arrivals = lines.map((line) => this.#toArrival(line))
-    const cards = lines.map((line) => answerCardKey(line, services))
+    const cards = lines.map(({ typed }) => answerCardKey(typed, services))
 
     // Don't await anything before this point, so that messages are registered in the order in which they were
     // delivered.
@@ -92,7 +88,7 @@ export class LineOrder {
    * of its lines and returns `answered`.
    */
   async #checkBlock(
-    lines: readonly TypedLine[],
+    lines: readonly Line[],
     earlierPastes: readonly string[][],
     ahead: readonly Arrival[],
   ): Promise<BlockVerdict> {
@@ -114,27 +110,27 @@ export class LineOrder {
    * Returns the `Arrival` to register for a line. Returns `undefined` if the line needs no ordering: it isn't an exact
    * command, only asks for an explanation, or doesn't change or depend on anything in a cluster.
    */
-  #toArrival(line: TypedLine): Arrival | undefined {
-    const parsed = tryReadLine(line.text, this.#services.catalogue)
-    if (!parsed) return undefined
+  #toArrival({ typed, parsed }: Line): Arrival | undefined {
+    if (!parsed.entry) return undefined
 
     const { command } = parsed.entry
-    const { values, explain } = readArguments(parsed.rest, command).given
+    const { values, explain } = parsed.given
     const subjects = listLineSubjects(command, values)
     if (explain || subjects.changes.length + subjects.uses.length === 0) return undefined
 
     const guests = listGuestReferences(command, values)
-    return { card: answerCardKey(line, this.#services), identity: line.identity, subjects, guests }
+    return { card: answerCardKey(typed, this.#services), identity: typed.identity, subjects, guests }
   }
 
   /** Handles a line once the earlier lines have been planned. Shows a note if Proxmox is slow in the meantime. */
-  async #handleAfter(earlierLines: readonly Arrival[], line: TypedLine): Promise<void> {
+  async #handleAfter(earlierLines: readonly Arrival[], line: Line): Promise<void> {
     const services = this.#services
-    const place = { key: answerCardKey(line, services), target: line.target, thread: line.thread }
+    const { typed } = line
+    const place = { key: answerCardKey(typed, services), target: typed.target, thread: typed.thread }
     const findPlace = async (): Promise<NotePlace> => ({
       ...place,
-      asker: line.identity,
-      language: (await readLocale(line, services)).language,
+      asker: typed.identity,
+      language: (await readLocale(typed, services)).language,
     })
     const endNote = startWaitingNote(findPlace, services)
 

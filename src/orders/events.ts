@@ -5,17 +5,18 @@
 
 import type { AuditEntry, WriteAudit } from '../core/audit.ts'
 import type { Card, Outbox } from '../core/cards/outbox.ts'
-import type { ApprovalClass, ChangePlan, Command } from '../core/command.ts'
-import type { Conversations } from '../core/conversation.ts'
+import type { ApprovalClass } from '../core/command.ts'
+import type { Conversations, Turn } from '../core/conversation.ts'
 import type { Unavailable, UserError } from '../core/errors.ts'
 import type { Language, Locale } from '../core/language.ts'
 import type { ActionId, Message, Target } from '../core/message.ts'
-import type { Enqueue, Order, PendingOrders } from '../core/order.ts'
+import type { Enqueue, Order, PendingOrder, PendingOrders } from '../core/order.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
-import type { OwnErrors } from '../syntax/error-message.ts'
+import type { ParsedLine } from '../syntax/parse-line.ts'
 import type { Alerts } from './alerts.ts'
 import type { LimitedClusters } from './limited-clusters.ts'
+import type { Middleware } from './middleware.ts'
 
 /** A chat message or slash command that a user typed. */
 export interface TypedLine {
@@ -34,6 +35,45 @@ export interface TypedLine {
   laterLines?: readonly string[]
   /** The user's language tags on the platform, such as `es-EC`, in order of preference. */
   locales: string[]
+}
+
+/** One line of a message, with the result of parsing it. Pass this along instead of parsing the text again. */
+export interface Line {
+  typed: TypedLine
+  parsed: ParsedLine
+}
+
+/** A line, and what it is. See dialog/read-message.ts. */
+export type ClassifiedLine = TypedCommand | TypedSentence | TypedAnswer
+
+/** A command. It may have a mistake that no sentence would have, such as an unknown `key:value`. */
+export interface TypedCommand extends Line {
+  kind: 'command'
+}
+
+/** Free text, such as "why is web down". */
+export interface TypedSentence extends Line {
+  kind: 'sentence'
+  /** Why the text is not a command. The user sees this if we don't understand the sentence either. */
+  refusal: UserError
+}
+
+/** A yes, a no or a name that answers the user's open question. */
+export interface TypedAnswer extends Line {
+  kind: 'answer'
+  question: OpenQuestion
+  /** The click on the question's card that the line stands for. */
+  click: Click
+}
+
+/** A card that is waiting for the user's answer, and the turn (the user's message or click) that produced it. */
+export interface OpenQuestion {
+  turn: Turn
+  card: Card
+  /** The stored request, if the card is a form or a confirmation. */
+  pending: PendingOrder | undefined
+  /** Whether the user has since moved on to something else. A typed "no" still applies then, but a "yes" doesn't. */
+  isLeftBehind: boolean
 }
 
 /** A button click or form submission. */
@@ -91,7 +131,7 @@ export interface NextSteps {
   addToResult(card: Message, order: Order, services: DispatchServices): Promise<Message>
   addToRefusal(
     answer: Refusal,
-    refused: { typed: TypedLine; locale: Locale; error: Error },
+    refused: { line: Line; locale: Locale; error: Error },
     services: DispatchServices,
   ): Promise<Refusal>
 }
@@ -113,6 +153,8 @@ export interface DispatchServices extends Services {
   alerts?: Alerts
   /** The click routers, which are tried in order. The first that returns a handler wins. */
   cardClicks: readonly CardClicks[]
+  /** What the features add to the handling of every line, plan and reply. The first one is the outermost. */
+  middleware: readonly Middleware[]
   nextSteps: NextSteps
   enqueue: Enqueue
   audit: WriteAudit
@@ -129,15 +171,6 @@ export interface DispatchServices extends Services {
    * @param about describes the change for the audit trail
    */
   once(about: Omit<AuditEntry, 'kind'> & { card: string }, change: () => Promise<void>): Promise<void>
-  /**
-   * A hook that can extend the plan of every change. A student's lab uses it to show what the change costs in the exam.
-   */
-  amendPlan?(plan: ChangePlan, order: Order, command: Command): ChangePlan
-  /**
-   * A hook that is called once a change has been agreed to, before it is queued or made. A student's lab uses it to
-   * record changes for the course.
-   */
-  observeChange?(order: Order, plan: ChangePlan): Promise<void>
   /** Returns how many other users must approve a command of this class. */
   approvals(approvalClass: ApprovalClass): number
   /**
@@ -154,8 +187,6 @@ export interface DispatchServices extends Services {
    * `undefined` for an unrecognized error, which indicates a bug in Quorum.
    */
   explain(error: unknown): UserError | Unavailable | undefined
-  /** Returns replacement texts for the error if its cluster is unreachable because it was shut down on purpose. */
-  explainOutage(error: UserError | Unavailable, locale: Locale): Promise<OwnErrors>
   /** Logs an unexpected error and returns an ID by which it can be found in the log. */
   report(error: unknown, about: Record<string, unknown>): string
   hash(value: unknown): string

@@ -3,13 +3,13 @@
  * cluster, so it's safe to repeat. An order is planned when it's typed, on every confirmation or approval, and again
  * before its job runs.
  *
- * `planOrder` calls the command's `plan` function with a timeout and adds the warnings that apply to all commands. It
+ * `planOrder` calls the command's `plan` function with a timeout, and lets the features' middleware add to the plan. It
  * then runs the checks that depend on the plan: whether the plan requires a higher role, and whether it can be
  * scheduled.
  */
 import type { AuditEntry } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
-import type { Answer, ChangePlan, Command, Plan, RunPlan } from '../core/command.ts'
+import type { Answer, ChangePlan, Command, Plan } from '../core/command.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import {
   type HiddenList,
@@ -27,16 +27,16 @@ import type { Rights } from '../core/roles.ts'
 import { steadyNow } from '../core/time.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { refuseIfStillJoining } from '../core/work/joining.ts'
-import type { Interruption, JobRequest } from '../core/worker.ts'
 import { planLineOfBlock } from '../syntax/met-goal.ts'
 import { convertArguments } from '../syntax/parse.ts'
 import { planHash } from './agreed-plan.ts'
 import { refuseUnlessItCanWait } from './due-order.ts'
 import type { DispatchServices } from './events.ts'
-import { withLead } from './lead.ts'
+import { aroundPlan, finishReply } from './middleware.ts'
 import { nameClusterInFields } from './name-cluster.ts'
 import { shortTitle, showOnCard } from './order-card.ts'
 import { getPlanClusters, readingOnce } from './read-once.ts'
+import { noCluster } from './read-order.ts'
 import { openCluster, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
 
@@ -44,8 +44,6 @@ import { isBeforeDue } from './schedule.ts'
 const progressAfterMs = 1200
 /** The planning timeout for commands that don't involve a cluster. */
 const noClusterTimeoutMs = 20_000
-/** The value of `order.cluster` if the order doesn't involve a cluster. */
-const noCluster = ''
 
 interface PlanCall {
   order: Order
@@ -64,31 +62,33 @@ interface PlanCall {
 export function planOrder(order: Order, allServices: DispatchServices): Promise<Plan> {
   // Inside `readingOnce`, identical Proxmox requests are only sent once and share the response.
   return readingOnce(allServices, async (services) => {
-    const { cluster, language } = order
-    const command = services.catalogue.commandAt(order.path)
-    const { rights, proxmox: client } = await openForPlan(order, command, services)
-    const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
-
-    let { plan, hiddenLists } = await withTimeLimit(cluster, client, async (signal) => {
-      const call = { order, command, rights, signal, services }
-      return client ? planOnCluster(call, client) : { plan: await callCommand(call), hiddenLists: [] }
-    })
-
-    // `amendPlan` is only set in a student's lab, where it adds what the change would cost in the exam.
-    if (plan.kind !== 'answer' && services.amendPlan) plan = services.amendPlan(plan, order, command)
-    if (plan.kind === 'run') plan = warnOfOwnGuest(plan, order, services)
-    plan = noteHiddenLists(plan, hiddenLists, { command, cluster, language })
+    const plan = await aroundPlan(order, services, (current) => askCommandForPlan(current, services))
 
     // Throw if the plan needs a higher role than the requester has, or if it's scheduled but isn't an unattended job.
     if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
     await refuseUnlessItCanWait(order, plan, services)
-    if (plan.kind !== 'answer') return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
 
-    // For an answer, check whether any of its data came from a node without quorum since planning began.
-    const nodeWithoutQuorum = client?.nodeReadWithoutQuorum?.(beganAtMs)
-    if (nodeWithoutQuorum === undefined) return plan
-    return { ...plan, answer: withViewpoint(plan.answer, nodeWithoutQuorum, services.strings[language]) }
+    if (plan.kind === 'answer') return plan
+    return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
   })
+}
+
+/** Returns the command's own plan, with a warning if what it read from the cluster may be incomplete or outdated. */
+async function askCommandForPlan(order: Order, services: DispatchServices): Promise<Plan> {
+  const command = services.catalogue.commandAt(order.path)
+  const { rights, proxmox } = await openForPlan(order, command, services)
+  const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
+
+  const plan = await withTimeLimit(order.cluster, proxmox, (signal) => {
+    const call = { order, command, rights, signal, services }
+    return proxmox ? planOnCluster(call, proxmox) : callCommand(call)
+  })
+  if (plan.kind !== 'answer') return plan
+
+  // Check whether any of the data to show came from a node without quorum since planning began.
+  const nodeWithoutQuorum = proxmox?.nodeReadWithoutQuorum?.(beganAtMs)
+  if (nodeWithoutQuorum === undefined) return plan
+  return { ...plan, answer: withViewpoint(plan.answer, nodeWithoutQuorum, services.strings[order.language]) }
 }
 
 /** Returns the requester's rights, and the client with which the command is planned. */
@@ -127,19 +127,20 @@ async function withTimeLimit<T>(
 }
 
 /**
- * Calls the command with a Proxmox client. `hiddenLists` in the result says which of Proxmox's lists may be incomplete
- * because of the API token's privileges.
+ * Calls the command with a Proxmox client. The plan says which of Proxmox's lists may be incomplete because of the API
+ * token's privileges.
  */
-async function planOnCluster(call: PlanCall, client: ProxmoxPort): Promise<{ plan: Plan; hiddenLists: HiddenList[] }> {
+async function planOnCluster(call: PlanCall, client: ProxmoxPort): Promise<Plan> {
+  const { command, order } = call
   // Proxmox silently omits whatever the API token isn't allowed to see. Track that for commands that rely on complete
   // lists, so that a card that summarizes all guests can say if some are hidden.
   const reports: HiddenList[][] = []
-  const reader = judgesWholeLists(call.command) ? withHiddenLists(client, (lists) => reports.push(lists)) : client
+  const reader = judgesWholeLists(command) ? withHiddenLists(client, (lists) => reports.push(lists)) : client
 
   try {
     // Retry if a guest name isn't found, because Proxmox lists a renamed guest under its old name for a few seconds.
     const plan = await retryWithCurrentNames(reader, (proxmox) => callCommand(call, proxmox))
-    return { plan, hiddenLists: reports.at(-1) ?? [] }
+    return noteHiddenLists(plan, reports.at(-1) ?? [], { command, cluster: order.cluster, language: order.language })
   } catch (error) {
     // A node that is still joining has no certificate yet. Tell the user to wait instead of suggesting a repair.
     const refusal = call.services.explain(error)
@@ -191,24 +192,6 @@ function withDefaults(order: Order): Order {
 }
 
 /**
- * Adds a warning if the job would stop the guest that Quorum itself runs in. The plan's risk and hash are unaffected.
- */
-function warnOfOwnGuest(plan: RunPlan, { cluster, language }: Order, { power, strings }: DispatchServices): RunPlan {
-  const quorumLocation = power.findOwnPlace(cluster)
-  if (quorumLocation.kind !== 'guest') return plan
-
-  const interruption = listInterruptions(plan.job).find(({ vmid }) => vmid === quorumLocation.vmid)
-  if (!interruption) return plan
-
-  const warning = interpolate(strings[language].hosts.ownGuest[interruption.effect], { vmid: quorumLocation.vmid })
-  return { ...plan, warnings: [warning, ...plan.warnings] }
-}
-
-/** Returns the guests that a job takes out of service. If its worker doesn't declare any, checks the job's parts. */
-const listInterruptions = ({ worker, payload }: JobRequest): readonly Interruption[] =>
-  worker.interrupts?.(payload) ?? worker.parts?.(payload).flatMap(listInterruptions) ?? []
-
-/**
  * Adds a warning that the data comes from `node`, which has no quorum. A node in that state reports every node that it
  * can't reach as offline.
  */
@@ -239,7 +222,7 @@ export async function withProgress<T>(order: Order, services: DispatchServices, 
     const progress: Message = { title: shortTitle(order.line), state: 'running' }
     if (order.cluster !== noCluster) progress.text = interpolate(common.reading, { cluster: order.cluster })
     // Use `interim`, the lowest card stage, so that this can't overwrite a result that reaches the outbox first.
-    withLead(progress, order, services)
+    finishReply(progress, order, services)
       .then((message) => showOnCard(order, { ...message, state: 'running' }, CardStage.interim, services))
       .catch((error) => services.report(error, { card: order.card }))
   }, progressAfterMs)
@@ -266,7 +249,7 @@ export async function auditOrder(
     kind,
     who,
     target,
-    cluster: cluster || undefined,
+    cluster: cluster === noCluster ? undefined : cluster,
     card,
     path,
     line,

@@ -6,6 +6,7 @@ import { createReader } from '../../src/dialog/conversation/completion.ts'
 import { warmUpResolver } from '../../src/dialog/conversation/warm-up.ts'
 import { languageOfLine } from '../../src/dialog/resolver/guess-line.ts'
 import type { Catalogue } from '../../src/syntax/catalogue.ts'
+import { parseLine } from '../../src/syntax/parse-line.ts'
 import { inventory as small } from '../dialog/resolver/inventory.ts'
 import { type Figure, median, named, percentiles, round } from './figures.ts'
 
@@ -74,7 +75,7 @@ function nonsense(): string[] {
  */
 function timeLineMs(line: string, catalogue: Catalogue, names: typeof small = inventory): number {
   const startMs = performance.now()
-  languageOfLine(line, catalogue)
+  languageOfLine(parseLine(line, catalogue), catalogue)
   const reader = createReader({ ...names, guests: [...names.guests] }, catalogue, [])
   reader.interpret(completeLine(line, conversation, reader).sentence)
   return performance.now() - startMs

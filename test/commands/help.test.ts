@@ -3,6 +3,7 @@ import { stringsByLanguage } from '../../src/chat/web/page/texts.ts'
 import type { Message } from '../../src/core/message.ts'
 import { withHintButtons } from '../../src/dialog/buttons/hint-buttons.ts'
 import { withWordedButtons } from '../../src/syntax/labels/buttons.ts'
+import { parseLine } from '../../src/syntax/parse-line.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
 import { CommandHarness, catalogue, strings } from './fixtures/harness.ts'
 
@@ -157,7 +158,7 @@ describe('the hint of a refusal', () => {
     const offer = (identity: string) => {
       const about = {
         conversation: { identity, target: 'web:general' },
-        read: undefined,
+        parsed: parseLine('no such command', catalogue),
         strings: strings.en,
         own: undefined,
       }

@@ -30,6 +30,7 @@ import { drillClicks } from '../../src/features/drills/schedules/schedule-cards.
 import type { HealthStore } from '../../src/features/health/health-store.ts'
 import { incidentClicks } from '../../src/features/incidents/cards/incident-clicks.ts'
 import type { Oncall } from '../../src/features/incidents/oncall/oncall.ts'
+import { powerMiddleware } from '../../src/features/power/answers/middleware.ts'
 import type { Click, DispatchServices, TypedLine } from '../../src/orders/events.ts'
 import { LimitedClusters } from '../../src/orders/limited-clusters.ts'
 import { Pace } from '../../src/proxmox/http/pace.ts'
@@ -101,10 +102,16 @@ export function startDispatch() {
     counters: new MemoryCounters(),
     restoreTests: new MemoryRestoreTests(),
     student: undefined as never,
-    // This hook is synchronous, so it has to throw. A rejected promise would be mistaken for a plan.
-    amendPlan() {
-      throw reached
-    },
+    middleware: [
+      powerMiddleware,
+      {
+        async plan(order, next) {
+          const plan = await next(order)
+          if (plan.kind !== 'answer') throw reached
+          return plan
+        },
+      },
+    ],
     entriesOf: undefined,
     planReaders: undefined as never,
     refuseAmbiguousHost: () => {},
@@ -167,7 +174,6 @@ export function startDispatch() {
     once: (_about, change) => change(),
     approvals: (of) => (of === 'endangers' ? 0 : 1),
     explain: () => undefined,
-    explainOutage: async () => ({}),
     explainLine: () => undefined,
     report: (error) => `q-${String(error)}`,
     hash: (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12),

@@ -4,7 +4,7 @@ import { splitSentences } from '../../src/dialog/blocks/split-sentences.ts'
 
 const catalogue = await loadCatalogue()
 const split = (text: string, target = 'web:general'): string[] =>
-  splitSentences({ event: 'e', identity: 'web:ana', locales: [], target, text }, catalogue)
+  splitSentences({ event: 'e', identity: 'web:ana', locales: [], target, text }, catalogue).map((line) => line.text)
 
 test.each([
   ['what is down?', 'give web1 8gb of ram'],

@@ -2,7 +2,8 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { writeDueMoment } from '../../src/core/values/due-moment.ts'
 import { withHintButtons } from '../../src/dialog/buttons/hint-buttons.ts'
 import type { TypedLine } from '../../src/orders/events.ts'
-import { readLine, readOrder } from '../../src/orders/read-order.ts'
+import { readOrder } from '../../src/orders/read-order.ts'
+import { parseLine } from '../../src/syntax/parse-line.ts'
 import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
 import { CommandHarness, catalogue, strings } from '../commands/fixtures/harness.ts'
 
@@ -102,9 +103,9 @@ test('with a root worker, an update needs nobody and can be ordered for later', 
 
 test('the button that corrects a refused line keeps its time', async () => {
   const error = { code: 'example', says: '', hint: '`ha add 100 anyway:true`, or see `vm show 100`' }
-  const read = readLine('ha add web1 at:sat 22:00', catalogue)
+  const parsed = parseLine('ha add web1 at:sat 22:00', catalogue)
   const conversation = { identity: 'web:admin', target: 'web:general' }
-  const refusal = { conversation, read, strings: strings.en, own: undefined }
+  const refusal = { conversation, parsed, strings: strings.en, own: undefined }
 
   const { message } = await withHintButtons({ title: '', state: 'refused', error }, refusal, harness.services)
   expect(message.actions?.map(({ line }) => line)).toEqual(['ha add 100 at:"sat 22:00" anyway:true', 'vm show 100'])

@@ -1,10 +1,20 @@
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
+import type { DispatchServices } from '../../src/orders/events.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 
 const testRedis = await TestRedis.start()
 afterAll(() => testRedis.close())
+
+/** Runs `work` once a job has been recorded as ordered, just before its card is shown and it is queued. */
+function beforeQueueing(services: DispatchServices, work: () => Promise<void>): void {
+  const { audit } = services
+  services.audit = async (entry) => {
+    await audit(entry)
+    if (entry.kind === 'ordered') await work()
+  }
+}
 
 describe.each([
   ['a confirmation', 'toy risk 100', 'web:ana', 'confirm', 'cancel', {}],
@@ -40,9 +50,9 @@ describe.each([
   test('is refused once the job is being queued', async () => {
     const { services, agree, refuse, readCard, findJob } = await ask()
     let code: string | undefined
-    services.observeChange = async () => {
+    beforeQueueing(services, async () => {
       code = (await refuse())?.error?.code
-    }
+    })
 
     await agree()
     expect([code, (await readCard())?.state]).toEqual(['just-begun', 'queued'])
@@ -51,7 +61,7 @@ describe.each([
 
   test('counts if the yes has failed', async () => {
     const { services, agree, refuse, readCard } = await ask()
-    services.observeChange = () => Promise.reject(UserError.unchecked('bad-argument', { arg: 'vmid' }))
+    beforeQueueing(services, () => Promise.reject(UserError.unchecked('bad-argument', { arg: 'vmid' })))
 
     await agree()
     expect(await refuse()).toBeUndefined()

@@ -5,6 +5,7 @@ import { answer, type Command, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { commandButton, type Message } from '../../src/core/message.ts'
 import type { GuestPlacement } from '../../src/core/order.ts'
+import { arg } from '../../src/core/values/args.ts'
 import { bindToSeenGuests } from '../../src/orders/order-guests.ts'
 import { readLine, readOrder } from '../../src/orders/read-order.ts'
 import { replan } from '../../src/orders/replan.ts'
@@ -273,10 +274,11 @@ describe('a line', () => {
     )
   })
 
-  test("in an incident's thread means that incident only if the command asks for it and has no arguments", async () => {
+  test("in an incident's thread means that incident only if the command takes one and has no arguments", async () => {
     const { services, changeCommand } = changedToy(testRedis)
     services.alerts = { incidentOfThread: async () => 'i-7' } as never
-    changeCommand('toy change', { takesIncidentOfThread: true })
+    const args = services.catalogue.commandAt('toy change').args.extend({ incident: arg.incident().optional() })
+    changeCommand('toy change', { args })
     async function readValues(text: string) {
       const typed = { event: 'e1', identity: 'web:ana', target: 'web:room', thread: 'i-7', text, locales: [] }
       return (await readOrder(typed, { language: 'en', tz: 'UTC' }, services)).values
@@ -285,6 +287,9 @@ describe('a line', () => {
     expect(await readValues('toy change')).toEqual({ incident: 'i-7' })
     expect(await readValues('toy change 100')).toEqual({ vmid: '100' })
     expect(await readValues('toy risk')).toEqual({})
+
+    changeCommand('toy change', { cluster: false })
+    expect(await readValues('toy change')).toEqual({})
   })
 
   test('of a pasted block knows the cards of the lines before it, and the lines after it', async () => {

@@ -10,14 +10,15 @@
 import { CardStage } from '../../core/cards/outbox.ts'
 import { Unavailable } from '../../core/errors.ts'
 import { Dispatch } from '../../dialog/dispatch.ts'
-import { readLocaleForLine } from '../../dialog/resolver/guess-line.ts'
+import { guessCommand, readLocaleForLine } from '../../dialog/resolver/guess-line.ts'
 import { conversationOf, isCourseChannel, isInOwnConversation } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { arrangeReport } from '../../features/course/exam/report-line.ts'
 import { expandReply } from '../../features/course/student-replies.ts'
-import type { Click, DispatchServices, Timer, TypedLine } from '../../orders/events.ts'
+import type { Click, DispatchServices, Line, Timer, TypedLine } from '../../orders/events.ts'
 import { readLocale } from '../../orders/read-order.ts'
-import { answerLine, decline, findCommandGroup } from './answers.ts'
+import { parseLine } from '../../syntax/parse-line.ts'
+import { answerLine, decline, groupOf } from './answers.ts'
 import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
@@ -46,21 +47,25 @@ export class ClassDispatch {
     const { identity } = typed
     const services = this.#services
 
-    const group = findCommandGroup(typed.text, services)
-    if (group === 'class') return this.#teachers.handleLine(typed)
+    // The class has its own inbox, from which a line arrives as plain text.
+    const parsed = parseLine(typed.text, services.catalogue)
+    const line = { typed, parsed }
 
-    if (!(await this.#registry.mayStudy(identity))) return decline(typed, services, 'not-a-student', { identity })
-    if (group === 'doctor') return decline(typed, services, 'no-doctor')
-    if (group !== 'learn' && !this.#registry.seatOf(identity)) return decline(typed, services, 'not-started')
+    const group = groupOf(guessCommand(parsed, services.catalogue))
+    if (group === 'class') return this.#teachers.handleLine(typed, parsed)
 
-    const seat = this.#registry.seatOf(identity) ?? (await this.#enroll(typed))
-    if (seat === 'class-full') return decline(typed, services, seat, { size: this.#registry.size })
+    if (!(await this.#registry.mayStudy(identity))) return decline(line, services, 'not-a-student', { identity })
+    if (group === 'doctor') return decline(line, services, 'no-doctor')
+    if (group !== 'learn' && !this.#registry.seatOf(identity)) return decline(line, services, 'not-started')
+
+    const seat = this.#registry.seatOf(identity) ?? (await this.#enroll(line))
+    if (seat === 'class-full') return decline(line, services, seat, { size: this.#registry.size })
 
     await this.#registry.chats.copyLine(seat.record, typed)
 
     // The lab always replies in the student's own conversation, so redirect a message that was typed elsewhere.
-    const event = isInOwnConversation(typed) ? typed.event : await this.#pointToConversation(typed)
-    const { thread: _thread, ...line } = {
+    const event = isInOwnConversation(typed) ? typed.event : await this.#pointToConversation(line)
+    const { thread: _thread, ...typedInLab } = {
       ...typed,
       event,
       // `follows` lists the earlier lines of a pasted block. If this line was redirected, so were they.
@@ -69,7 +74,9 @@ export class ClassDispatch {
       text: arrangeReport(expandReply(typed.text)),
       target: conversationOf(identity),
     }
-    await this.#runInLab(seat, line, (dispatch) => dispatch.handleLine(line))
+    const parsedInLab = typedInLab.text === typed.text ? parsed : parseLine(typedInLab.text, services.catalogue)
+    const lineInLab = { typed: typedInLab, parsed: parsedInLab }
+    await this.#runInLab(seat, lineInLab, (dispatch) => dispatch.handleLine(typedInLab, parsedInLab))
   }
 
   async click(clicked: Click): Promise<void> {
@@ -84,7 +91,8 @@ export class ClassDispatch {
     if (!(await this.#registry.mayStudy(identity))) return decline(clicked, services, 'not-a-student', { identity })
 
     const line = card.message.actions?.find(({ id }) => id === clicked.action)?.line ?? ''
-    if (findCommandGroup(line, services) === 'doctor') return decline(clicked, services, 'no-doctor')
+    const entry = guessCommand(parseLine(line, services.catalogue), services.catalogue)
+    if (groupOf(entry) === 'doctor') return decline(clicked, services, 'no-doctor')
 
     const seat = this.#registry.seatOf(identity)
     if (!seat) return decline(clicked, services, 'not-started')
@@ -102,10 +110,10 @@ export class ClassDispatch {
   }
 
   /** Enrolls the author. On Slack and Discord, also tells them that their direct messages are now for practice. */
-  async #enroll(typed: TypedLine): Promise<Seat | 'class-full'> {
-    const { identity } = typed
+  async #enroll(line: Line): Promise<Seat | 'class-full'> {
+    const { identity } = line.typed
     const { access, outbox } = this.#services
-    const { language } = await readLocaleForLine(typed, this.#services)
+    const { language } = await readLocaleForLine(line, this.#services)
     const name = access.nameOf(identity).replace(/^web:/, '')
     const seat = await this.#registry.enroll({ identity, name, chatLanguage: language })
 
@@ -121,18 +129,20 @@ export class ClassDispatch {
    * Tells the student where the reply will appear. Returns a new event ID for that reply, because each event can only
    * have one chat message.
    */
-  async #pointToConversation(typed: TypedLine): Promise<string> {
+  async #pointToConversation(line: Line): Promise<string> {
+    const { typed } = line
     const target = conversationOf(typed.identity)
     const code = isCourseChannel(target) ? 'moved-to-channel' : 'moved-to-direct'
-    await answerLine(typed, this.#services, (language) =>
+    await answerLine(line, this.#services, (language) =>
       notice(code, language, { channel: target.slice('web:'.length) }),
     )
     return toMovedEvent(typed.event)
   }
 
-  async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
+  async #runInLab(seat: Seat, event: Line | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
     const services = this.#services
-    const { language } = await readLocale(event, services)
+    const sender = 'typed' in event ? event.typed : event
+    const { language } = await readLocale(sender, services)
     if (seat.queue.waitingCount >= maxWaitingEvents)
       return decline(event, services, 'too-many-lines', { count: maxWaitingEvents })
 
@@ -141,7 +151,7 @@ export class ClassDispatch {
     } catch (error) {
       // Rethrow outages, so that the inbox retries the event once Redis is back.
       if (error instanceof Unavailable) throw error
-      await decline(event, services, 'lab-failed', { incident: services.report(error, { student: event.identity }) })
+      await decline(event, services, 'lab-failed', { incident: services.report(error, { student: sender.identity }) })
     }
   }
 }

@@ -7,10 +7,12 @@
  */
 import { type ArgumentHelp, argumentHelp } from '../../chat/discord/argument-help.ts'
 import { Forms, type OpenForm } from '../../dialog/forms.ts'
+import { guessCommand } from '../../dialog/resolver/guess-line.ts'
 import { conversationOf, type LineOrigin } from '../../features/course/classroom/conversation.ts'
 import { type NoteForm, noteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import type { Click, DispatchServices } from '../../orders/events.ts'
-import { findCommandGroup } from './answers.ts'
+import { parseLine } from '../../syntax/parse-line.ts'
+import { groupOf } from './answers.ts'
 import type { Router } from './router.ts'
 
 export type DialogForms = Pick<Forms, keyof Forms>
@@ -41,7 +43,7 @@ export function routeForms(forms: Forms, services: DispatchServices, router: Rou
     async prepare(event) {
       if ('action' in event) return prepareClick(event)
 
-      const group = findCommandGroup(event.text, services)
+      const group = groupOf(guessCommand(parseLine(event.text, services.catalogue), services.catalogue))
       // Don't open a dialog directly for course commands. Their reply has a button that opens it.
       if (group === 'learn' || group === 'class') return undefined
 

@@ -25,6 +25,7 @@ import type { StudentRecord } from '../../features/course/classroom/student-file
 import type { Lesson } from '../../features/course/lesson.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
 import type { DispatchServices } from '../../orders/events.ts'
+import type { Middleware } from '../../orders/middleware.ts'
 import { waitLoop, watchWaitingOrders } from '../../orders/waiting/wait.ts'
 import { KnownNodes } from '../../proxmox/http/known-nodes.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -34,6 +35,7 @@ import { localMembership } from '../membership.ts'
 import { createRuntime, type Runtime } from '../runtime.ts'
 import { migrateStore } from '../store.ts'
 import { runWorker } from '../worker/worker.ts'
+import { type ChangeObserver, observeChanges } from './observe-changes.ts'
 
 /** The bot whose process runs the students' clusters. */
 export interface Host {
@@ -69,7 +71,10 @@ interface Options {
   sim: RunningSim
   language: Language
   outbox: BullOutbox
-  services: Pick<DispatchServices, 'student' | 'preferences' | 'amendPlan' | 'observeChange'>
+  services: Pick<DispatchServices, 'student' | 'preferences'>
+  /** Runs inside the middleware of the features. */
+  middleware: Middleware
+  observeChange: ChangeObserver
 }
 
 const studentPrefix = ({ runtime }: Host, clusterId: string): string => `${runtime.prefix}-student-${clusterId}`
@@ -104,6 +109,8 @@ export async function startInstallation(options: Options): Promise<StudentInstal
   // Use the host's hash function, because that is how the chats find the card that replies to an event. Modify the
   // object in place, since the worker uses it for planning too.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
+  services.middleware = [...services.middleware, options.middleware]
+  observeChanges(services, options.observeChange)
   // Poll the student's waiting commands. When a wait ends, put a timer into the bot's inbox, with no delay.
   runtime.loops.start(
     waitLoop,

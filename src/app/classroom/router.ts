@@ -21,8 +21,9 @@ import {
 } from '../../features/course/classroom/conversation.ts'
 import type { Student } from '../../features/course/classroom/student.ts'
 import type { Teaching } from '../../features/course/classroom/teaching.ts'
-import type { Click, DispatchServices, Timer, TypedLine } from '../../orders/events.ts'
-import { decline, findCommandGroup } from './answers.ts'
+import type { Click, DispatchServices, Line, Timer } from '../../orders/events.ts'
+import { type ParsedLine, parseLine } from '../../syntax/parse-line.ts'
+import { decline, groupOf } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'
 import type { Host } from './installation.ts'
 import { Registry } from './registry.ts'
@@ -41,7 +42,7 @@ declare module '../../core/services.ts' {
 export interface Router {
   /** The class's students. `undefined` if the course is disabled. */
   registry?: Registry
-  handleLine(typed: TypedLine): Promise<void>
+  handleLine(line: Line): Promise<void>
   click(clicked: Click): Promise<void>
   handleTimer(timer: Timer): Promise<void>
   /** Returns whether this user's input in this channel is practice, and so must not reach the real clusters. */
@@ -70,15 +71,15 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
     return !isInThreadOfRealAlert
   }
 
-  /** Returns whether the command needs a cluster although there is no real one, as in `quorum class`. */
-  function needsMissingCluster(line: string): boolean {
-    if (services.clusterNames.length > 0) return false
-    const entry = guessCommand(line, services.catalogue)
-    return entry !== undefined && entry.command.cluster !== false
-  }
+  /** Returns whether the line is a command of the course, or needs a cluster while there is no real one. */
+  function isClassLine(parsed: ParsedLine): boolean {
+    const entry = guessCommand(parsed, services.catalogue)
+    if (!entry) return false
 
-  const isClassLine = (line: string): boolean =>
-    courseGroups.includes(findCommandGroup(line, services)) || needsMissingCluster(line)
+    // `quorum class` runs without any real cluster.
+    const needsMissingCluster = entry.command.cluster !== false && services.clusterNames.length === 0
+    return needsMissingCluster || courseGroups.some((group) => group === groupOf(entry))
+  }
 
   /** Returns whether the card is waiting for the user to answer or confirm a `class` command. */
   async function isClassQuestion(card: string): Promise<boolean> {
@@ -87,8 +88,8 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   }
 
   /** Converts a typed "yes" or "no" for a pending `class` command into a click, since only the class can handle it. */
-  async function findClassDecision(typed: TypedLine): Promise<Click | undefined> {
-    const answer = await findTypedAnswer(typed, services)
+  async function findClassDecision(line: Line): Promise<Click | undefined> {
+    const answer = await findTypedAnswer(line, services)
     return answer && (await isClassQuestion(answer.click.card)) ? answer.click : undefined
   }
 
@@ -96,12 +97,13 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
     registry,
     isPractice,
     servicesOf: async (student) => (await registry.seatOf(student)?.open())?.services,
-    async handleLine(typed): Promise<void> {
-      if (isClassLine(typed.text) || (await isPractice(typed))) return classInbox.said(typed)
+    async handleLine(line): Promise<void> {
+      const { typed, parsed } = line
+      if (isClassLine(parsed) || (await isPractice(typed))) return classInbox.said(typed)
 
-      const decision = await findClassDecision(typed)
+      const decision = await findClassDecision(line)
       if (decision) await classInbox.clicked(decision)
-      else await dispatch.handleLine(typed)
+      else await dispatch.handleLine(typed, parsed)
     },
     /**
      * Routes by the card rather than the channel, so that a real alert in a student's direct messages keeps working.
@@ -112,7 +114,8 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
 
       const line = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
       // A button that runs a class command is forwarded as if the user had typed that command.
-      if (line !== undefined && isClassLine(line)) return classInbox.said({ ...clicked, text: line })
+      if (line !== undefined && isClassLine(parseLine(line, services.catalogue)))
+        return classInbox.said({ ...clicked, text: line })
 
       if (await isClassQuestion(clicked.card)) return classInbox.clicked(clicked)
 
@@ -142,7 +145,8 @@ function withoutCourse(services: DispatchServices): Router {
   return {
     isPractice: async (speaker) => isOwnChannel(speaker),
     servicesOf: async () => undefined,
-    handleLine: (typed) => (isOwnChannel(typed) ? decline(typed, services, 'course-off') : dispatch.handleLine(typed)),
+    handleLine: (line) =>
+      isOwnChannel(line.typed) ? decline(line, services, 'course-off') : dispatch.handleLine(line.typed, line.parsed),
     async click(clicked): Promise<void> {
       const card = await services.outbox.find(clicked.card)
       if (card?.student === undefined) await dispatch.click(clicked)

@@ -279,13 +279,15 @@ export class StudentLab {
       sim: this.#sim,
       language: this.#language,
       outbox: this.#outbox,
-      services: {
-        student: this.student,
-        preferences: this.#preferences,
+      services: { student: this.student, preferences: this.#preferences },
+      middleware: {
         // During an exam, add a warning to the commands that can cost the student points.
-        amendPlan: (plan, order, command) => withPrice(plan, order, command, this.student),
-        observeChange: (order, plan) => this.#recordChange(order, plan),
+        plan: async (order, next, { catalogue }) => {
+          const plan = await next(order)
+          return plan.kind === 'answer' ? plan : withPrice(plan, order, catalogue.commandAt(order.path), this.student)
+        },
       },
+      observeChange: (order, plan) => this.#recordChange(order, plan),
     })
   }
 }

@@ -14,6 +14,7 @@ import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import type { ChatInspectors } from '../../features/doctor/chat-checks.ts'
 import type { CardClicks, DispatchServices } from '../../orders/events.ts'
+import type { Middleware } from '../../orders/middleware.ts'
 import type { AccessTokens, Clusters } from '../../proxmox/port.ts'
 import type { openWriters } from '../clusters.ts'
 import type { Runtime } from '../runtime.ts'
@@ -29,6 +30,8 @@ export interface Feature {
   wrapReaders?(runtime: Runtime, readers: Clusters): Clusters
   /** Returns a handler for the buttons on the feature's own chat messages (cards). */
   clicks?(runtime: Runtime): CardClicks
+  /** Hooks around the handling of every line, plan and reply, whichever command it belongs to. */
+  middleware?: Middleware
 
   /** Runs before the bot handles its first incoming message or delivers its first card. */
   extendBot?(context: ProcessContext): BotExtension

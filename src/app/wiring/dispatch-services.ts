@@ -29,7 +29,7 @@ import { PersonRemoval } from '../removal/remove-person.ts'
 import { type Runtime, strings } from '../runtime.ts'
 import { createAccountSearch } from '../team.ts'
 import { findThreadBelow } from '../thread-below.ts'
-import { type FeatureServices, limitToCluster, listCardClicks } from './feature-hooks.ts'
+import { type FeatureServices, limitToCluster, listCardClicks, listMiddleware } from './feature-hooks.ts'
 
 /** How long a user has to confirm or approve a request. */
 const decisionTimeoutMs = 15 * 60_000
@@ -71,6 +71,7 @@ export function createDispatchServices(parts: {
     clustersWithRootEntry: config.clusters.filter(({ root }) => root !== undefined).map(({ name }) => name),
     isSimulated: environment.labControl !== undefined,
     cardClicks: listCardClicks(runtime),
+    middleware: listMiddleware(),
     hosts: config.hosts.map(({ name, endpoint, cluster }) => ({ name, endpoint, cluster })),
     channels: describeChannels(config),
     preferences: parts.preferences,

@@ -7,6 +7,7 @@
  */
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { CardClicks } from '../../orders/events.ts'
+import type { Middleware } from '../../orders/middleware.ts'
 import type { Clusters } from '../../proxmox/port.ts'
 import type {
   ClusterContext,
@@ -67,6 +68,10 @@ export function wrapReaders(runtime: Runtime, readers: Clusters): Clusters {
 
 export function listCardClicks(runtime: Runtime): CardClicks[] {
   return features.flatMap((feature) => feature.clicks?.(runtime) ?? [])
+}
+
+export function listMiddleware(): Middleware[] {
+  return features.flatMap((feature) => feature.middleware ?? [])
 }
 
 /** Adds the bot-only services to `context.services`, and returns the features' additions to message delivery. */

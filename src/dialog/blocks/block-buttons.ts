@@ -18,12 +18,13 @@ import type { Order } from '../../core/order.ts'
 import type { CardClick, CardClicks, Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/flow/execute.ts'
 import { readNamedVmids } from '../../orders/order-guests.ts'
-import { readOrder } from '../../orders/read-order.ts'
+import { buildOrder } from '../../orders/read-order.ts'
 import { openCluster } from '../../orders/rights.ts'
 import { hasEndedBadly, readOutcome } from '../../orders/waiting/order-outcome.ts'
-import { answerError } from '../conversation/answers.ts'
-import { beginTurn, rememberOrder } from '../conversation/history.ts'
-import { timeStepMs, toLinesOfBlock, toRequest } from './block-lines.ts'
+import { parseLine } from '../../syntax/parse-line.ts'
+import { replyWithError, toRequest } from '../conversation/answers.ts'
+import { addToHistory, rememberOrder } from '../conversation/history.ts'
+import { timeStepMs, toLinesOfBlock } from './block-lines.ts'
 
 const texts = defineTexts({
   en: {
@@ -105,11 +106,13 @@ async function runLines(
   const { event, identity, locales, at = services.now() } = click
   const message: Omit<TypedLine, 'text'> = { event, identity, locales, target: card.target }
   if (card.thread !== undefined) message.thread = card.thread
-  const lines = toLinesOfBlock(message, lineTexts).map((line, i) => ({ ...line, at: at + i * timeStepMs }))
+  const parsedLines = lineTexts.map((text) => parseLine(text, services.catalogue))
+  const lines = toLinesOfBlock(message, parsedLines)
+  for (const [i, { typed }] of lines.entries()) typed.at = at + i * timeStepMs
 
-  // Parse and authorize every line before claiming the card. If this user's role isn't enough, a colleague can still
+  // Authorize every line before claiming the card. If this user's role isn't enough, a colleague can still
   // use the button.
-  const orders = await Promise.all(lines.map((line) => readOrder(line, locale, services)))
+  const orders = await Promise.all(lines.map((line) => buildOrder(line, locale, services)))
   // Skip this check on a redelivery, since the block's own commands may have replaced a guest by then.
   if (!(await services.outbox.find(orders[0]!.card))) await refuseReplacedGuests(orders, card, services)
   await claimCard(card, click, services)
@@ -125,10 +128,10 @@ async function runLines(
     const line = lines[i]!
     if (earlierCards.length > 0) order.follows = [...earlierCards, ...(order.follows ?? [])]
     // Record the line in the conversation history as if it had been typed, so that replying "yes" confirms it.
-    await beginTurn(line, { thread: line.thread }, services)
-    await rememberOrder(line, order, services)
+    await addToHistory(line.typed, { thread: line.typed.thread }, services)
+    await rememberOrder(line.typed, order, services)
     await executeOrder(order, services).catch((error) =>
-      answerError(error, toRequest(line, locale, services), services),
+      replyWithError(error, toRequest(line, locale, services), services),
     )
   }
   return orders.map((order) => order.card)

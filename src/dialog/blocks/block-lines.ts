@@ -2,13 +2,14 @@
  * Helpers for a chat message with several lines, such as a pasted "block" of commands. They turn each line into its own
  * event, which gets its own reply card, and reply to the parts of a block that aren't run.
  */
-import { answerCardKey, eventOfLine } from '../../core/cards/card-keys.ts'
+import { eventOfLine } from '../../core/cards/card-keys.ts'
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
-import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { DispatchServices, Line, TypedLine } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
-import { putAnswer, type UserRequest } from '../conversation/answers.ts'
+import type { ParsedLine } from '../../syntax/parse-line.ts'
+import { postReply, toRequest, type UserRequest } from '../conversation/answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
 
 const texts = defineTexts({
@@ -22,24 +23,22 @@ export const timeStepMs = 1 / 1024
 /** The result of checking a block. `answered` means that every line already has a reply and none should run. */
 export type BlockVerdict = 'may-run' | 'answered'
 
-/** Turns each text into a separate event, and so a separate reply card. The lines don't wait for each other. */
-export const toSeparateLines = (message: Omit<TypedLine, 'text'>, lineTexts: readonly string[]): TypedLine[] =>
-  lineTexts.map((text, i) => ({ ...message, text, event: eventOfLine(message.event, i) }))
-
-/** Like `toSeparateLines`, but each line waits for the lines before it, and carries the text of those after it. */
-export function toLinesOfBlock(message: Omit<TypedLine, 'text'>, lineTexts: readonly string[]): TypedLine[] {
-  const lines = toSeparateLines(message, lineTexts)
-  return lines.map((separate, i) => {
-    const line: TypedLine = { ...separate, laterLines: lineTexts.slice(i + 1) }
-    if (i > 0) line.follows = lines.slice(0, i).map(({ event }) => event)
-    return line
-  })
+/** Turns each line into a separate event, and so a separate reply card. The lines don't wait for each other. */
+export function toSeparateLines(message: Omit<TypedLine, 'text'>, lines: readonly ParsedLine[]): Line[] {
+  return lines.map((parsed, i) => ({
+    typed: { ...message, text: parsed.text, event: eventOfLine(message.event, i) },
+    parsed,
+  }))
 }
 
-/** Returns the details needed to reply to a line. */
-export function toRequest(line: TypedLine, locale: Locale, services: DispatchServices): UserRequest {
-  const { identity, target, thread, text } = line
-  return { identity, target, thread, card: answerCardKey(line, services), line: text, locale }
+/** Like `toSeparateLines`, but each line waits for the lines before it, and carries the text of those after it. */
+export function toLinesOfBlock(message: Omit<TypedLine, 'text'>, parsedLines: readonly ParsedLine[]): Line[] {
+  const lines = toSeparateLines(message, parsedLines)
+  for (const [i, { typed }] of lines.entries()) {
+    typed.laterLines = parsedLines.slice(i + 1).map(({ text }) => text)
+    if (i > 0) typed.follows = lines.slice(0, i).map((earlier) => earlier.typed.event)
+  }
+  return lines
 }
 
 /**
@@ -58,12 +57,12 @@ export async function answerAsNotRun(
     error: { code: 'line-dropped', says, hint: line },
     replacedBy: shownCard,
   }
-  await putAnswer({ message, onlyTo: request.identity }, request, services)
+  await postReply({ message, onlyTo: request.identity }, request, services)
 }
 
 /** Tells the author which text between the commands was ignored, on an extra card after those of the commands. */
 export async function nameSkippedProse(
-  lines: readonly TypedLine[],
+  lines: readonly Line[],
   skipped: readonly string[],
   services: DispatchServices,
 ): Promise<void> {
@@ -72,6 +71,7 @@ export async function nameSkippedProse(
   const quote = skipped.map((row) => shortTitle(row)).join('\n')
   const message: Message = { title: texts[locale.language].skipped, state: 'info', quote }
 
-  const request = toRequest({ ...first, event: eventOfLine(first.event, lines.length) }, locale, services)
-  await putAnswer({ message, onlyTo: first.identity }, request, services)
+  const typed = { ...first.typed, event: eventOfLine(first.typed.event, lines.length) }
+  const request = toRequest({ typed, parsed: first.parsed }, locale, services)
+  await postReply({ message, onlyTo: typed.identity }, request, services)
 }

@@ -11,17 +11,18 @@ import { refuseAll, UserError } from '../../core/errors.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
 import { readDueAtMs } from '../../orders/due-order.ts'
-import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { DispatchServices, Line, TypedLine } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
-import { readLine, readLocale, tryReadLine } from '../../orders/read-order.ts'
+import { readLocale } from '../../orders/read-order.ts'
 import { errorMessage } from '../../syntax/error-message.ts'
-import { argumentFaults, assignArguments, convertArguments, readArguments } from '../../syntax/parse.ts'
+import { argumentFaults, convertArguments } from '../../syntax/parse.ts'
+import type { ParsedLine } from '../../syntax/parse-line.ts'
 import { toBareLine } from '../../syntax/pasted.ts'
 import { maxBlockLines } from '../../syntax/pasted-block.ts'
 import { listCompleteLines, repairHint } from '../../syntax/repair-hint.ts'
-import { auditRefusal, putAnswer, type UserRequest } from '../conversation/answers.ts'
+import { auditRefusal, postReply, toRequest } from '../conversation/answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
-import { answerAsNotRun, type BlockVerdict, toRequest } from './block-lines.ts'
+import { answerAsNotRun, type BlockVerdict } from './block-lines.ts'
 
 const texts = defineTexts({
   en: {
@@ -37,49 +38,46 @@ const texts = defineTexts({
 /** Replies that the block has more than `maxBlockLines` lines, and records the rejection in the audit log. */
 export async function refuseLongBlock(
   typed: TypedLine,
-  lines: readonly string[],
+  lines: readonly ParsedLine[],
   services: DispatchServices,
 ): Promise<void> {
-  const { identity, target } = typed
+  const { identity, target, thread, text } = typed
   const locale = await readLocale(typed, services)
   const error = new UserError('long-block', { count: lines.length, most: maxBlockLines })
-  const line = shortTitle(`${lines[0]} …`)
+  const line = shortTitle(`${lines[0]?.text} …`)
   const message = errorMessage(services.strings[locale.language], {}, error, { title: line })
 
   await services.audit({ kind: 'refused', who: identity, target, result: error.code })
-  await putAnswer({ message, onlyTo: identity }, toRequest(typed, locale, services), services)
+  const request = { identity, target, thread, card: answerCardKey(typed, services), line: text, locale }
+  await postReply({ message, onlyTo: identity }, request, services)
 }
 
 /**
  * Checks every line and returns `may-run` if all are valid. Otherwise it replies to each invalid line with its error,
  * marks the other lines as not run, and returns `answered`.
  */
-export async function refuseFaultyBlock(
-  lines: readonly TypedLine[],
-  services: DispatchServices,
-): Promise<BlockVerdict> {
+export async function refuseFaultyBlock(lines: readonly Line[], services: DispatchServices): Promise<BlockVerdict> {
   const locale = await readLocaleForLine(lines[0]!, services)
   const faults = lines.map((line) => findFault(line, locale, services))
   const firstFaulty = lines.find((_, i) => faults[i])
   if (!firstFaulty) return 'may-run'
 
   const { nothingRun, faultyLine } = texts[locale.language]
-  const faultyLines = lines.flatMap(({ text }, i) =>
-    faults[i] ? interpolate(faultyLine, { number: i + 1, line: quoteLine(text) }) : [],
+  const faultyLines = lines.flatMap(({ typed }, i) =>
+    faults[i] ? interpolate(faultyLine, { number: i + 1, line: quoteLine(typed.text) }) : [],
   )
   const says = [nothingRun, ...faultyLines].join('\n')
-  const shownCard = answerCardKey(firstFaulty, services)
+  const shownCard = answerCardKey(firstFaulty.typed, services)
 
   for (const [i, line] of lines.entries()) {
-    const request = toRequest(line, locale, services)
     const fault = faults[i]
-    if (fault) await refuseLine(request, fault, says, services)
-    else await answerAsNotRun(request, { says, shownCard }, services)
+    if (fault) await refuseLine(line, { fault, text: says }, locale, services)
+    else await answerAsNotRun(toRequest(line, locale, services), { says, shownCard }, services)
   }
   return 'answered'
 }
 
-function findFault(line: TypedLine, locale: Locale, services: DispatchServices): UserError | undefined {
+function findFault(line: Line, locale: Locale, services: DispatchServices): UserError | undefined {
   try {
     checkLine(line, locale, services)
     return undefined
@@ -90,16 +88,16 @@ function findFault(line: TypedLine, locale: Locale, services: DispatchServices):
 }
 
 /**
- * Parses and validates one line without running it.
+ * Validates one line without running it.
  * @throws UserError for an unknown command or argument, or a malformed value
  */
-function checkLine(line: TypedLine, locale: Locale, services: DispatchServices): void {
-  const { entry, rest } = readLine(line.text, services.catalogue)
-  const { command, path } = entry
+function checkLine({ typed, parsed }: Line, locale: Locale, services: DispatchServices): void {
   // Skip `learn report`. The course rewrites its text into arguments first, so the typed form would not parse here.
-  if (path === 'learn report') return
+  if (parsed.entry?.path === 'learn report') return
+  if (!parsed.entry || parsed.error) throw parsed.error
 
-  const given = assignArguments(rest, command)
+  const { entry, given } = parsed
+  const { command, path } = entry
   const faults = argumentFaults(given, command)
   refuseAll(faults.filter(({ code }) => code !== 'missing-argument'))
   if (faults.length === 0)
@@ -108,14 +106,14 @@ function checkLine(line: TypedLine, locale: Locale, services: DispatchServices):
   if (given.at === undefined) return
 
   const order: Order = {
-    card: answerCardKey(line, services),
+    card: answerCardKey(typed, services),
     path,
     values: given.values,
-    line: line.text,
+    line: typed.text,
     cluster: given.cluster ?? '',
-    requester: line.identity,
-    askedAt: line.at ?? services.now(),
-    target: line.target,
+    requester: typed.identity,
+    askedAt: typed.at ?? services.now(),
+    target: typed.target,
     ...locale,
   }
   readDueAtMs(given.at, order, services)
@@ -126,14 +124,15 @@ function checkLine(line: TypedLine, locale: Locale, services: DispatchServices):
  * command, because it would run without the rest of the block.
  */
 async function refuseLine(
-  request: UserRequest,
-  fault: UserError,
-  text: string,
+  refusedLine: Line,
+  { fault, text }: { fault: UserError; text: string },
+  locale: Locale,
   services: DispatchServices,
 ): Promise<void> {
-  const { identity, locale } = request
-  const parsed = tryReadLine(request.line, services.catalogue)
-  const entry = parsed?.entry
+  const request = toRequest(refusedLine, locale, services)
+  const { identity } = request
+  const { parsed } = refusedLine
+  const { entry } = parsed
   await auditRefusal(request, { path: entry?.path, result: fault.code }, services)
 
   const line = shortTitle(request.line)
@@ -141,8 +140,8 @@ async function refuseLine(
   const values = { title: line, command: entry?.path ?? '', line: toBareLine(request.line), identity }
   const message = { ...errorMessage(services.strings[locale.language], commandErrors, fault, values), text }
   // Add corrected commands to the error's hint, where we can suggest any.
-  const refused = parsed && { entry: parsed.entry, given: readArguments(parsed.rest, parsed.entry.command).given }
+  const refused = parsed.entry && { entry: parsed.entry, given: parsed.given }
   const { error, suggestions } = repairHint(message.error!, refused, services.catalogue)
   message.error = { ...error, commands: listCompleteLines(suggestions) }
-  await putAnswer({ message, onlyTo: identity }, request, services)
+  await postReply({ message, onlyTo: identity }, request, services)
 }

@@ -8,12 +8,11 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import { listBlockLines } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { DispatchServices, TypedLine } from '../../orders/events.ts'
-import { tryReadLine } from '../../orders/read-order.ts'
+import type { DispatchServices, Line } from '../../orders/events.ts'
 import { readOutcome } from '../../orders/waiting/order-outcome.ts'
-import { readArguments } from '../../syntax/parse.ts'
+import { toRequest } from '../conversation/answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
-import { answerAsNotRun, type BlockVerdict, toRequest } from './block-lines.ts'
+import { answerAsNotRun, type BlockVerdict } from './block-lines.ts'
 
 const texts = defineTexts({
   en: {
@@ -32,15 +31,14 @@ const texts = defineTexts({
  * Hashes a block's parsed commands and its cluster, to recognize a block that is pasted twice. The hash is the same for
  * another user, for an alias of a command, and for another order of its arguments.
  */
-export function identifyBlock(lines: readonly TypedLine[], { catalogue, channels, hash }: DispatchServices): string {
-  const commands = lines.map(({ text }) => {
-    const parsed = tryReadLine(text, catalogue)
-    if (!parsed) return text
+export function identifyBlock(lines: readonly Line[], { channels, hash }: DispatchServices): string {
+  const commands = lines.map(({ parsed }) => {
+    if (!parsed.entry) return parsed.text
 
-    const { values, ...options } = readArguments(parsed.rest, parsed.entry.command).given
+    const { values, ...options } = parsed.given
     return [parsed.entry.path, Object.entries(values).sort(), options]
   })
-  return hash([channels.clusterOf(lines[0]!.target) ?? '', commands])
+  return hash([channels.clusterOf(lines[0]!.typed.target) ?? '', commands])
 }
 
 /**
@@ -49,7 +47,7 @@ export function identifyBlock(lines: readonly TypedLine[], { catalogue, channels
  * @param earlierPastes the card keys of each earlier paste of this block
  */
 export async function askIfStillRunning(
-  lines: readonly TypedLine[],
+  lines: readonly Line[],
   earlierPastes: readonly string[][],
   services: DispatchServices,
 ): Promise<BlockVerdict> {
@@ -58,8 +56,8 @@ export async function askIfStillRunning(
   // If the message is redelivered after a crash, stick to the first decision. The question is stored before any other
   // card and is the only one with an expiry, so an existing card without an expiry means that the block was allowed to
   // run.
-  const [first, ...others] = lines as [TypedLine, ...TypedLine[]]
-  const key = answerCardKey(first, services)
+  const [first, ...others] = lines as [Line, ...Line[]]
+  const key = answerCardKey(first.typed, services)
   const existingCard = await services.outbox.find(key)
   if (existingCard && existingCard.block?.expiresAtMs === undefined) return 'may-run'
 
@@ -70,10 +68,10 @@ export async function askIfStillRunning(
   const { language } = locale
   const says = interpolate(texts[language].says, { line: openLine ?? '…' })
   if (!existingCard) {
-    const { identity: onlyTo, target, thread } = first
+    const { identity: onlyTo, target, thread } = first.typed
     const message = buildQuestion(lines, says, language, services)
     const block = {
-      lines: lines.map(({ text }) => text),
+      lines: lines.map(({ typed }) => typed.text),
       expiresAtMs: services.now() + services.decisionTimeoutMs,
     }
     const card = { key, target, language, onlyTo, block, message, order: CardStage.waiting }
@@ -85,7 +83,7 @@ export async function askIfStillRunning(
 }
 
 function buildQuestion(
-  lines: readonly TypedLine[],
+  lines: readonly Line[],
   says: string,
   language: keyof typeof texts,
   { strings }: DispatchServices,
@@ -94,7 +92,7 @@ function buildQuestion(
   return {
     title,
     state: 'waiting',
-    text: `${says}\n${listBlockLines(lines.map(({ text }) => text))}`,
+    text: `${says}\n${listBlockLines(lines.map(({ typed }) => typed.text))}`,
     actions: [
       { id: 'confirm', label: runAgain },
       { id: 'cancel', label: strings[language].actions.cancel },

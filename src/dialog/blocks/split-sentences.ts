@@ -6,27 +6,32 @@
  * still needs a click. When in doubt, we don't split the message.
  */
 import type { TypedLine } from '../../orders/events.ts'
-import { tryReadLine } from '../../orders/read-order.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import { readArguments } from '../../syntax/parse.ts'
+import { type ParsedLine, parseLine } from '../../syntax/parse-line.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { maxBlockLines } from '../../syntax/pasted-block.ts'
 import { maxLineLength } from '../../syntax/tokenize.ts'
 import { findMeantCandidate, interpret } from '../resolver/interpret.ts'
 
-/** Returns one text per line if every line is a request on its own. Otherwise returns the whole message as one text. */
-export function splitSentences({ text, target }: TypedLine, catalogue: Catalogue): string[] {
+/** Returns one line per row if every row is a request on its own. Otherwise returns the whole message as one line. */
+export function splitSentences(message: TypedLine, catalogue: Catalogue): ParsedLine[] {
+  const rows = listRows(message).map((row) => parseLine(row, catalogue))
+  const areRequests = rows.length > 0 && rows.every((row, i) => isRequest(row, rows[i - 1]?.text ?? '', catalogue))
+  return areRequests ? rows : [parseLine(message.text, catalogue)]
+}
+
+/** Returns the rows of the message, or an empty list if it has only one or too many. */
+function listRows({ text, target }: TypedLine): string[] {
   // Discord turns line breaks into spaces, so there we also split after a question mark.
   const rowEnd = target.startsWith('discord:') ? /\n|(?<=\?)\s/ : /\n/
-  if (text.length > maxLineLength || !rowEnd.test(text)) return [text]
+  if (text.length > maxLineLength || !rowEnd.test(text)) return []
 
   const rows = unwrapLine(text)
     .replace(/^chat\n/, '')
     .split(rowEnd)
     .map((row) => row.trim())
     .filter((row) => row !== '')
-  if (rows.length < 2 || rows.length > maxBlockLines) return [text]
-  return rows.every((row, i) => isRequest(row, rows[i - 1] ?? '', catalogue)) ? rows : [text]
+  return rows.length < 2 || rows.length > maxBlockLines ? [] : rows
 }
 
 /** Matches a row that continues the previous one, such as "but not before the backup" after "stop web1". */
@@ -34,13 +39,12 @@ const continuation =
   /^(?:but|if|unless|not|except|when|after|before|because|and|or|pero|si|no|salvo|cuando|porque|y|o)\s/i
 
 /** Returns whether a row is a request on its own that can't change anything without a further click. */
-function isRequest(row: string, rowBefore: string, catalogue: Catalogue): boolean {
+function isRequest({ text: row, entry, error }: ParsedLine, rowBefore: string, catalogue: Catalogue): boolean {
   if (/\/pve\b/i.test(row) || (continuation.test(row) && !row.endsWith('?'))) return false
 
   // An exact command only qualifies if it is read-only. Anything else is interpreted as natural language.
-  const parsed = tryReadLine(row, catalogue)
-  if (parsed && parsed.entry.command.risk !== 'reads') return false
-  if (parsed && readArguments(parsed.rest, parsed.entry.command).faults.length === 0) return true
+  if (entry && entry.command.risk !== 'reads') return false
+  if (entry && !error) return true
 
   const intendedEntry = findMeantCandidate(interpret(row, catalogue))?.entry
   if (!intendedEntry || intendedEntry.path === 'hello') return false

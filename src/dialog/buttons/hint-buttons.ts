@@ -13,19 +13,17 @@ import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import type { Conversation } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import type { ReadLine } from '../../orders/read-order.ts'
 import { toRoleScope } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import type { OwnErrors } from '../../syntax/error-message.ts'
 import { fixButtons } from '../../syntax/labels/fix-buttons.ts'
-import { readArguments } from '../../syntax/parse.ts'
+import type { ParsedLine } from '../../syntax/parse-line.ts'
 import { listCompleteLines, repairHint, type Suggestion } from '../../syntax/repair-hint.ts'
 
 /** The context of a rejected command. */
 interface Refusal {
   conversation: Conversation
-  /** The parsed command line, or `undefined` if the command wasn't recognized. */
-  read: ReadLine | undefined
+  parsed: ParsedLine
   strings: Strings
   /** The command's own error texts, which take precedence over the shared ones. */
   own: OwnErrors
@@ -37,13 +35,13 @@ interface Refusal {
  */
 export async function withHintButtons(
   message: Message,
-  { conversation, read, strings, own }: Refusal,
+  { conversation, parsed, strings, own }: Refusal,
   services: DispatchServices,
 ): Promise<Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>> {
   if (!message.error) return { message }
 
   const { catalogue } = services
-  const refused = read && { entry: read.entry, given: readArguments(read.rest, read.entry.command).given }
+  const refused = parsed.entry && { entry: parsed.entry, given: parsed.given }
   // `repairHint` extracts the commands from the hint, and completes them from the rejected line where it can.
   const repaired = repairHint(message.error, refused, catalogue)
   const findClusterOf = ({ values }: Suggestion) =>

@@ -1,26 +1,26 @@
 /**
  * Replies to a chat message or click that failed or didn't result in a command.
  *
- * `answerError` records the error in the audit log and posts a card that explains why nothing was done, with buttons
+ * `replyWithError` records the error in the audit log and posts a card that explains why nothing was done, with buttons
  * for what the user can do next. Errors that are the user's own mistake are normally shown only to that user.
  */
 
+import { answerCardKey } from '../../core/cards/card-keys.ts'
 import { type Card, CardStage, stageOf } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
 import { type Action, type ActionId, opensForm, type Target } from '../../core/message.ts'
-import { bestEffort } from '../../core/observed.ts'
 import type { PendingOrder } from '../../core/order.ts'
-import type { Identity } from '../../core/roles.ts'
+import { type Identity } from '../../core/roles.ts'
 import { putReply } from '../../orders/audience.ts'
-import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { Click, DispatchServices, Line, TypedLine } from '../../orders/events.ts'
 import { withAskButton } from '../../orders/flow/ask-for-role.ts'
 import { fillForm } from '../../orders/form.ts'
-import { withLeadsOnError } from '../../orders/lead.ts'
+import { aroundReply, type FailedLine, type Reply } from '../../orders/middleware.ts'
 import { shortTitle } from '../../orders/order-card.ts'
-import { tryReadLine } from '../../orders/read-order.ts'
 import { formatFormLine } from '../../orders/request.ts'
 import { errorMessage } from '../../syntax/error-message.ts'
+import { type ParsedLine, parseLine } from '../../syntax/parse-line.ts'
 import { toBareLine } from '../../syntax/pasted.ts'
 import { withHintButtons } from '../buttons/hint-buttons.ts'
 import type { Unresolved } from '../resolver/resolve-line.ts'
@@ -34,6 +34,8 @@ export interface UserRequest {
   card: string
   /** The typed text. For a click, this is the equivalent command, or the action's ID if the command isn't known yet. */
   line: string
+  /** The result of parsing `line`, if that has been done already. */
+  parsed?: ParsedLine
   action?: ActionId
   locale: Locale
   /** Set if the channel has already seen the card, so that an error on it isn't made private. */
@@ -45,19 +47,23 @@ export interface UserRequest {
   run?: number
 }
 
-type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'offer' | 'onlyTo'>
+/** Returns the details needed to reply to a line. */
+export function toRequest({ typed, parsed }: Line, locale: Locale, services: DispatchServices): UserRequest {
+  const { identity, target, thread } = typed
+  return { identity, target, thread, card: answerCardKey(typed, services), line: parsed.text, parsed, locale }
+}
 
 /** Posts a reply on the request's card, in the request's thread if it has one. */
-export async function putAnswer(answer: Answer, attempt: UserRequest, services: DispatchServices): Promise<void> {
-  const { card: key, identity, target, thread, locale } = attempt
-  const card: Card = { ...answer, key, target, language: locale.language, order: stageOf(attempt, CardStage.waiting) }
+export async function postReply(reply: Reply, request: UserRequest, services: DispatchServices): Promise<void> {
+  const { card: key, identity, target, thread, locale } = request
+  const card: Card = { ...reply, key, target, language: locale.language, order: stageOf(request, CardStage.waiting) }
   if (thread !== undefined) {
     card.thread = thread
-    card.message = { ...answer.message, thread }
+    card.message = { ...reply.message, thread }
   }
 
   // An error on a card that the channel has seen keeps that card's readers.
-  if (attempt.isPublic)
+  if (request.isPublic)
     await services.outbox.put({ ...card, audience: (await services.outbox.find(key))?.audience ?? {} })
   else await putReply({ ...card, audience: { asker: identity } }, identity, services)
 }
@@ -82,53 +88,58 @@ export function writePendingLine(
  * The last argument customizes the card: `says` replaces the error's explanation, `remark` becomes the card's text, and
  * `buttons` go before the other buttons.
  */
-export async function answerError(
+export async function replyWithError(
   thrown: unknown,
-  attempt: UserRequest,
+  request: UserRequest,
   services: DispatchServices,
-  { says, remark, buttons = [] }: Omit<Unresolved, 'kind'> = {},
+  changes: Omit<Unresolved, 'kind'> = {},
 ): Promise<void> {
-  const { identity, target, thread, line, action, locale } = attempt
-  const error = toExpectedError(thrown, attempt, services)
+  const { identity, target, thread, locale } = request
+  const error = toExpectedError(thrown, request, services)
   // We can't reply without Redis. Rethrow, so that the event is redelivered once Redis is back.
   if (error.code === 'redis-gone' || error.code === 'audit-gone') throw error
 
-  const read = tryReadLine(line, services.catalogue)
-  const path = read?.entry.path
-  await auditRefusal(attempt, { path, result: error.code }, services)
+  const parsed = request.parsed ?? parseLine(request.line, services.catalogue)
+  await auditRefusal(request, { path: parsed.entry?.path, result: error.code }, services)
 
-  // Build the card. It is titled with the clicked button's label or the typed line.
+  const typed: TypedLine = { event: request.card, identity, target, text: request.line, locales: [] }
+  if (thread !== undefined) typed.thread = thread
+  // The command's own error texts override the general ones.
+  const errorTexts = parsed.entry?.command.text[locale.language].errors
+  const failed: FailedLine = { kind: 'error', line: { typed, parsed }, locale, error, errorTexts }
+
+  const reply = await aroundReply(failed, services, (cause) => buildErrorReply(cause, request, changes, services))
+  await postReply(reply, request, services)
+}
+
+async function buildErrorReply(
+  { line, locale, error, errorTexts }: FailedLine,
+  request: UserRequest,
+  { says, remark, buttons = [] }: Omit<Unresolved, 'kind'>,
+  services: DispatchServices,
+): Promise<Reply> {
+  const { identity } = request
+  const { parsed } = line
   const strings = services.strings[locale.language]
-  const errors = path === undefined ? undefined : services.catalogue.commandAt(path).text[locale.language].errors
-  // The command's own error texts, and those for a deliberately shut down cluster, override the general ones.
-  const own = { ...errors, ...(await services.explainOutage(error, locale)) }
-  const buttonLabel = line === action ? (strings.actions as Record<string, string>)[action] : undefined
-  const title = buttonLabel ?? shortTitle(line)
+
+  const title = (request.line === request.action && (strings.actions as Record<string, string>)[request.action]) || shortTitle(request.line)
   // Don't shorten this copy of the line, because a hint may repeat it with a correction.
-  const wholeLine = toBareLine(line).replace(/\s+/g, ' ')
-  const message = errorMessage(strings, own, error, { title, command: path ?? '', line: wholeLine, identity })
+  const wholeLine = toBareLine(parsed.text).replace(/\s+/g, ' ')
+  const values = { title, command: parsed.entry?.path ?? '', line: wholeLine, identity }
+  const message = errorMessage(strings, errorTexts, error, values)
   if (error.code === 'internal') message.state = 'failed'
   if (says && message.error) message.error.says = says
   if (remark) message.text = remark
 
-  const hinted = await withHintButtons(message, { conversation: attempt, read, strings, own }, services)
+  const hinted = await withHintButtons(message, { conversation: request, parsed, strings, own: errorTexts }, services)
   // If the user doesn't have the required role, add a button that asks those who do to run the command.
-  const answer: Answer = await withAskButton(hinted, error, attempt, services)
-  if (buttons.length > 0) answer.message.actions = joinButtons(buttons, answer.message.actions ?? [])
+  const reply: Reply = await withAskButton(hinted, error, request, services)
+  if (buttons.length > 0) reply.message.actions = joinButtons(buttons, reply.message.actions ?? [])
   // Show a user's own mistake only to them. An outage or a bug concerns the whole channel.
-  if (error instanceof UserError && error.code !== 'internal' && !attempt.isPublic) answer.onlyTo = identity
+  if (error instanceof UserError && error.code !== 'internal' && !request.isPublic) reply.onlyTo = identity
 
   // Add a button for a command that would remedy the error, if we know one.
-  const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
-  if (thread !== undefined) typed.thread = thread
-  Object.assign(answer, await services.nextSteps.addToRefusal(answer, { typed, locale, error }, services))
-  // Add any urgent notice ("lead"), such as a power cut. It doesn't come from Proxmox, so we can show it even if the
-  // cluster is down.
-  if (read?.entry.command.lead) {
-    const answerWithLeads = withLeadsOnError(answer, { typed, locale, error }, services)
-    Object.assign(answer, await bestEffort(answerWithLeads, 'the error must be answered, and is not green'))
-  }
-  await putAnswer(answer, attempt, services)
+  return { ...reply, ...(await services.nextSteps.addToRefusal(reply, { line, locale, error }, services)) }
 }
 
 /**

@@ -13,15 +13,12 @@
  */
 
 import type { Turn } from '../../core/conversation.ts'
-import type { UserError } from '../../core/errors.ts'
 import { interpolate, type Language, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { DispatchServices, TypedLine } from '../../orders/events.ts'
-import { tryReadLine } from '../../orders/read-order.ts'
+import type { DispatchServices, OpenQuestion, TypedSentence } from '../../orders/events.ts'
 import { questionCard } from '../resolver/cards.ts'
 import type { Entity } from '../resolver/entities.ts'
-import { languageOfLine } from '../resolver/guess-line.ts'
-import { findMeantCandidate, type Interpretation } from '../resolver/interpret.ts'
+import { detectLanguage, findMeantCandidate, type Interpretation } from '../resolver/interpret.ts'
 import { hasTerm } from '../resolver/lexicon.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { questionTerms } from '../resolver/sentence.ts'
@@ -32,8 +29,8 @@ import type { CompletedLine } from './complete-line.ts'
 import { listMentionedNames, type Resolver } from './completion.ts'
 import { recall, remember } from './history.ts'
 import { titleAsStatement } from './offer-buttons.ts'
-import { findAgreeButton, findOpenQuestion, type OpenQuestion, repeats, withdraw } from './open-question.ts'
-import { readReply, splitOpeningYes } from './replies.ts'
+import { findAgreeButton, findOpenQuestion, repeats, withdraw } from './open-question.ts'
+import { readYesOrNo, splitOpeningYes } from './replies.ts'
 import { type Understood, understand } from './understand.ts'
 
 /**
@@ -45,26 +42,22 @@ const minScoreAfterRefusal = 0.8
 /** The maximum number of names that we list when asking which one is meant. */
 const maxChoices = 10
 
-/**
- * Works out the reply to a free-text message.
- * @param refusal the error with which the message was rejected as an exact command
- */
+/** Works out the reply to a free-text message. */
 export async function converse(
-  typed: TypedLine,
+  { typed, parsed, refusal }: TypedSentence,
   typedLocale: Locale,
-  refusal: UserError,
   services: DispatchServices,
 ): Promise<Resolution & { locale: Locale }> {
   const history = await recall(typed, services)
   const latestQuestion = await findOpenQuestion(history, services)
   // Ignore the question if the user has since moved on to something else.
   const question = latestQuestion?.isLeftBehind ? undefined : latestQuestion
-  const { sentence: text, isExplained } = splitOptions(typed.text)
-  const isYesOrNo = readReply(text) !== undefined
+  const { sentence: text, cluster: namedCluster, isExplained } = splitOptions(parsed.text)
+  const isYesOrNo = readYesOrNo(text) !== undefined
 
-  const exactCommand = tryReadLine(typed.text, services.catalogue)?.entry
+  const exactCommand = parsed.entry
   const understood = await understand(
-    { typed, locale: typedLocale, history, question, exact: exactCommand && refusal },
+    { typed, text, namedCluster, isYesOrNo, locale: typedLocale, history, question, exact: exactCommand && refusal },
     services,
   )
   const { scene, completed, interpretation } = understood
@@ -74,7 +67,8 @@ export async function converse(
   const { words } = scene.reader.read(text)
   // A word's `term` is its meaning. Only verbs that can request a change have a grammatical `form`.
   const hasVerb = !isYesOrNo && words.some(({ form, term }) => form || term === 'run')
-  const keepsLanguage = isFollowUp && !hasVerb && languageOfLine(text, services.catalogue) === undefined
+  const findOwnLanguage = () => (parsed.entry ? parsed.language : detectLanguage(text, services.catalogue))
+  const keepsLanguage = isFollowUp && !hasVerb && findOwnLanguage() === undefined
   const language = (keepsLanguage && history.find((turn) => turn.language)?.language) || typedLocale.language
   const locale = { ...typedLocale, language }
   const texts = resolverTexts[language]

@@ -2,7 +2,7 @@
  * Stores and retrieves a user's recent messages and clicks ("turns") in a channel or thread, so that we can understand
  * follow-ups such as "yes" or "reboot it".
  *
- * Events are handled concurrently and by several processes, so a turn is written in two stages. `beginTurn` records
+ * Events are handled concurrently and by several processes, so a turn is written in two stages. `addToHistory` records
  * that it exists before any other work, which stops a "yes" from confirming a request while a correction to it is still
  * being parsed. `remember` adds the details before the reply is shown. The entries are merged when the history is read.
  */
@@ -33,7 +33,7 @@ const toTurn = (event: ChatEvent, details: Details, services: DispatchServices):
 })
 
 /** Records a new turn in both the user's history and the channel's. */
-export async function beginTurn(event: ChatEvent, details: Details, services: DispatchServices): Promise<void> {
+export async function addToHistory(event: ChatEvent, details: Details, services: DispatchServices): Promise<void> {
   const channelTurn = toTurn(event, { thread: details.thread }, services)
   await Promise.all([
     remember(event, details, services),
@@ -76,7 +76,7 @@ export async function rememberClick(clicked: Click, { language }: Locale, servic
   if (!card || (line === undefined && !isOnlyOffer)) return
 
   const commandDetails = isOnlyOffer ? {} : { sentence: line, line, cluster: card.cluster || undefined, language }
-  await beginTurn(clicked, { ...commandDetails, thread: threadOfAnswer(card), isClick: true }, services)
+  await addToHistory(clicked, { ...commandDetails, thread: threadOfAnswer(card), isClick: true }, services)
 }
 
 /** Returns the user's earlier turns in the message's channel or thread, newest first. */

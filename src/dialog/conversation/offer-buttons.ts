@@ -22,7 +22,7 @@ import { spellLine } from '../../syntax/spell-line.ts'
 import { readButtonOrder, withClusterOf } from '../buttons/command-buttons.ts'
 import { nextCard } from '../resolver/cards.ts'
 import { resolverTexts } from '../resolver/texts.ts'
-import { beginTurn } from './history.ts'
+import { addToHistory } from './history.ts'
 
 /** Returns the handler for a click, or `undefined` if the click wasn't on an offer's button. */
 export const offerClicks: CardClicks = async (clicked, locale, services) => {
@@ -82,7 +82,7 @@ async function offerNext({ offer, ...card }: Card, clicked: Click, services: Dis
 
   const { language = 'en', cluster, thread } = card
   const event = { ...clicked, event: `${clicked.event} next`, at: services.now() }
-  await beginTurn(event, { sentence: line, line, cluster, language, thread }, services)
+  await addToHistory(event, { sentence: line, line, cluster, language, thread }, services)
   await services.outbox.put({
     ...card,
     key: answerCardKey(event, services),

@@ -7,13 +7,11 @@
  */
 
 import { answerCardKey } from '../../core/cards/card-keys.ts'
-import type { Card } from '../../core/cards/outbox.ts'
 import type { Turn } from '../../core/conversation.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Language } from '../../core/language.ts'
 import { type Action, asksBack } from '../../core/message.ts'
-import type { PendingOrder } from '../../core/order.ts'
-import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { Click, DispatchServices, Line, OpenQuestion, TypedAnswer, TypedLine } from '../../orders/events.ts'
 import { decide } from '../../orders/flow/decisions.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
@@ -25,17 +23,7 @@ import { takesRemarks } from '../resolver/reading.ts'
 import { isTooLong, readWords, type Word } from '../resolver/words.ts'
 import { isLatestOfAll, recall } from './history.ts'
 import { withdrawOffer } from './offer-buttons.ts'
-import { readReply, splitOpeningYes, type YesOrNo } from './replies.ts'
-
-/** A card that is waiting for the user's answer, and the turn (the user's message or click) that produced it. */
-export interface OpenQuestion {
-  turn: Turn
-  card: Card
-  /** The stored request, if the card is a form or a confirmation. */
-  pending: PendingOrder | undefined
-  /** Whether the user has since moved on to something else. A typed "no" still applies then, but a "yes" doesn't. */
-  isLeftBehind: boolean
-}
+import { readYesOrNo, splitOpeningYes, type YesOrNo } from './replies.ts'
 
 /**
  * Returns the most recent card that is still waiting for the user's answer, if there is one.
@@ -65,18 +53,14 @@ export async function findOpenQuestion(
   return undefined
 }
 
-export interface TypedAnswer {
-  question: OpenQuestion
-  click: Click
-}
-
 /**
- * Returns the click that a message is equivalent to: a yes, a no, or the name that a confirmation asks the user to
- * type. Returns `undefined` if the message isn't a clear answer to a pending question.
+ * Returns the line as an answer, with the click that it is equivalent to. That is a yes, a no, or the name that a
+ * confirmation asks the user to type. Returns `undefined` if it isn't a clear answer to a pending question.
  */
-export async function findTypedAnswer(typed: TypedLine, services: DispatchServices): Promise<TypedAnswer | undefined> {
+export async function findTypedAnswer(line: Line, services: DispatchServices): Promise<TypedAnswer | undefined> {
+  const { typed, parsed } = line
   const text = unwrapLine(typed.text)
-  const reply = readReply(text)
+  const reply = readYesOrNo(text)
   const opening = splitOpeningYes(text)
   // With `isSoloByName`, a user who has no possible approver confirms by typing the target's name.
   const mayBeName = services.isSoloByName === true && /^\S+$/.test(text)
@@ -86,11 +70,14 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
   const question = await findOpenQuestion(history, services)
   if (!question) return undefined
 
-  const click = findNameClick(question, { ...typed, text }, services)
-  if (click) return { question, click }
+  const answerWith = (click: Click): TypedAnswer => ({ kind: 'answer', typed, parsed, question, click })
+
+  const mayBeWrongName = /^\S+$/.test(text) && reply !== 'no' && !parsed.entry
+  const nameClick = findNameClick(question, { ...typed, text }, { mayBeWrongName })
+  if (nameClick) return answerWith(nameClick)
   // Once the user has moved on, "cancel" or "abort" more likely refers to a job than to an old question.
   const mayMeanJob = question.isLeftBehind && /^\W*(?:abort|cancel|stop|alto)/i.test(text)
-  if (reply === 'no' && !mayMeanJob) return { question, click: toCancelClick(question, typed) }
+  if (reply === 'no' && !mayMeanJob) return answerWith(toCancelClick(question, typed))
   if (question.isLeftBehind) return undefined
 
   // A message that only starts with a yes counts if the rest repeats the request, as in "yes, reboot it".
@@ -112,7 +99,7 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
     return undefined
   }
 
-  return { question, click: toClick(button, question, typed) }
+  return answerWith(toClick(button, question, typed))
 }
 
 function toClick({ id, plan }: Action, { card }: OpenQuestion, typed: TypedLine): Click {
@@ -125,15 +112,18 @@ function toClick({ id, plan }: Action, { card }: OpenQuestion, typed: TypedLine)
  * typed, never a name inferred from the conversation. Any other single word, except a no or a command, is submitted as
  * a wrong name.
  */
-function findNameClick(question: OpenQuestion, typed: TypedLine, { catalogue }: DispatchServices): Click | undefined {
+function findNameClick(
+  question: OpenQuestion,
+  typed: TypedLine,
+  { mayBeWrongName }: { mayBeWrongName: boolean },
+): Click | undefined {
   const { form, actions } = question.card.message
   const name = question.pending?.nameToType
   const submit = actions?.find(({ id }) => id === 'form.submit')
   if (name === undefined || !form?.fields[0] || !submit || question.isLeftBehind) return undefined
 
   const { text } = typed
-  const isAttempt = /^\S+$/.test(text) && readReply(text) !== 'no' && !tryReadLine(text, catalogue)
-  if (!isAttempt && text.toLowerCase() !== name.toLowerCase()) return undefined
+  if (!mayBeWrongName && text.toLowerCase() !== name.toLowerCase()) return undefined
   return { ...toClick(submit, question, typed), values: { [form.fields[0].name]: text } }
 }
 

@@ -55,7 +55,7 @@ const patterns: readonly (readonly [YesOrNo, RegExp])[] = [
 const maxReplyLength = 80
 
 /** Classifies a message that consists only of agreement or refusal. Returns `undefined` for anything else. */
-export function readReply(text: string): YesOrNo | undefined {
+export function readYesOrNo(text: string): YesOrNo | undefined {
   if (text.length > maxReplyLength) return undefined
 
   const words = normalizeWord(unwrapLine(text))

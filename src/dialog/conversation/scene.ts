@@ -11,11 +11,10 @@ import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import type { AlertSubject } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
-import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { DispatchServices, Line, TypedLine } from '../../orders/events.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { findNamed } from '../resolver/entities.ts'
 import { type InexactLine, readInventory } from '../resolver/preview.ts'
-import { splitOptions } from '../resolver/resolve-line.ts'
 import { createReader, type Resolver } from './completion.ts'
 import { recall } from './history.ts'
 import { findAlertsAbove, findSubject, isNewer, type Subject } from './subjects.ts'
@@ -39,6 +38,14 @@ export interface Scene {
   turns: Turn[]
 }
 
+interface SceneSource {
+  typed: TypedLine
+  /** The value of `cluster:` in the message. */
+  namedCluster: string | undefined
+  locale: Locale
+  history: readonly Turn[]
+}
+
 /** Terms that suggest that a message may mention an ISO image. */
 const isoHints = ['iso', 'system', 'create', 'clone', 'new', 'setup', 'mount', 'called', 'make', 'need', 'vm', 'server']
 
@@ -47,22 +54,21 @@ const isoHints = ['iso', 'system', 'create', 'clone', 'new', 'setup', 'mount', '
  * conversation, or else the default.
  */
 export async function openScene(
-  { typed, locale, history }: { typed: TypedLine; locale: Locale; history: readonly Turn[] },
+  { typed, namedCluster, locale, history }: SceneSource,
   alerts: readonly AlertSubject[],
   services: DispatchServices,
 ): Promise<Scene> {
   // Choose the cluster. After a new alert in a direct message, the earlier conversation no longer decides it.
-  const explicitCluster = splitOptions(typed.text).cluster
   const clusterWithoutHistory = await bestEffort(
-    chooseCluster(explicitCluster, typed, services),
+    chooseCluster(namedCluster, typed, services),
     'the command reports a wrong cluster itself',
   )
   const rememberedCluster =
     alerts.length > 0 && isDirectMessage(typed) ? undefined : history.find(({ cluster }) => cluster)?.cluster
-  const cluster = explicitCluster === undefined ? (rememberedCluster ?? clusterWithoutHistory) : clusterWithoutHistory
+  const cluster = namedCluster === undefined ? (rememberedCluster ?? clusterWithoutHistory) : clusterWithoutHistory
 
   const isClusterFromMemory = cluster !== clusterWithoutHistory
-  const argument = isClusterFromMemory ? cluster : explicitCluster
+  const argument = isClusterFromMemory ? cluster : namedCluster
   const clusterArgument = argument === undefined ? '' : ` cluster:${argument}`
   const inexactLine = { said: typed, locale, services, clusterArgument }
 
@@ -95,7 +101,11 @@ export async function openScene(
  * command ends in a question mark or follows an alert, and there is exactly one subject. Otherwise the order is
  * returned unchanged, and the user is asked for the guest in a form.
  */
-export async function withImpliedGuest(order: Order, typed: TypedLine, services: DispatchServices): Promise<Order> {
+export async function withImpliedGuest(
+  order: Order,
+  { typed, parsed }: Line,
+  services: DispatchServices,
+): Promise<Order> {
   const command = services.catalogue.commandAt(order.path)
   if (command.risk !== 'reads' || !listMissingArguments(order, command).includes('guest')) return order
 
@@ -107,7 +117,7 @@ export async function withImpliedGuest(order: Order, typed: TypedLine, services:
   const relevantTurns =
     typed.thread === undefined && alerts.some((alert) => isNewer(alert, history, services)) ? [] : history
   const { subject, inventory, cluster } = await openScene(
-    { typed, locale: order, history: relevantTurns },
+    { typed, namedCluster: parsed.entry && parsed.given.cluster, locale: order, history: relevantTurns },
     alerts,
     services,
   )

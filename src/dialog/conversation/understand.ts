@@ -9,18 +9,20 @@ import { blank, type Turn } from '../../core/conversation.ts'
 import type { UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
 import { opensForm } from '../../core/message.ts'
-import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { DispatchServices, OpenQuestion, TypedLine } from '../../orders/events.ts'
 import type { Interpretation } from '../resolver/interpret.ts'
-import { splitOptions } from '../resolver/resolve-line.ts'
 import { asTyped, type CompletedLine, completeLine, type TurnContext } from './complete-line.ts'
 import { listMentionedNames, replaceWords } from './completion.ts'
-import { findAgreeButton, type OpenQuestion } from './open-question.ts'
-import { readReply } from './replies.ts'
+import { findAgreeButton } from './open-question.ts'
 import { openScene, type Scene } from './scene.ts'
 import { findAlertsAbove } from './subjects.ts'
 
 interface MessageContext {
   typed: TypedLine
+  /** The message without `--explain` and `cluster:NAME`. */
+  text: string
+  namedCluster: string | undefined
+  isYesOrNo: boolean
   locale: Locale
   /** The user's earlier messages and clicks, newest first. */
   history: readonly Turn[]
@@ -65,13 +67,11 @@ function interpretCompleted({ request, sentence, unused = '' }: CompletedLine, {
 
 /** Fills in what the message leaves to the conversation, such as "it" or the rest of the request after "no, 8G". */
 async function complete(
-  { typed, question, exact }: MessageContext,
+  { text, isYesOrNo, question, exact }: MessageContext,
   scene: Scene,
   services: DispatchServices,
 ): Promise<CompletedLine> {
   const { subject, reader } = scene
-  const { sentence: text } = splitOptions(typed.text)
-  const reply = readReply(text)
   const { actions = [] } = question?.card.message ?? {}
   // If the question has no single button for "yes", collect the command lines that the user can choose from.
   const offered =
@@ -79,7 +79,7 @@ async function complete(
 
   // A plain yes or no needs no completion. But without a pending question, "run it" (after a drill's plan, say) is a
   // request.
-  if ((reply && (question || !/\b(?:run|ejec|let'?s do)/i.test(text))) || !subject) return asTyped(text)
+  if ((isYesOrNo && (question || !/\b(?:run|ejec|let'?s do)/i.test(text))) || !subject) return asTyped(text)
 
   const previous = await findPrevious(scene, question, services)
   const completed = completeLine(text, { subject, ...previous, offered }, reader, exact)

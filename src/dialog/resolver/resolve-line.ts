@@ -71,11 +71,10 @@ export interface Unresolved {
 /** A message with more words than this is treated as a sentence rather than a mistyped command. */
 const maxWordsOfCommand = 2
 
-/** Matches the codes of parser errors that a sentence can cause, such as `why is web down` or `resumen de anoche`. */
+/** Matches the codes of the errors that a sentence can cause, such as `why is web down` or `resumen de anoche`. */
 const misreadPattern = /^(?:unknown-(?:command|guest|node)|left-over|bad-(?:argument|brief-time)|open-quote)/
 
-export const mayBeSentence = (error: unknown): error is UserError =>
-  error instanceof UserError && misreadPattern.test(error.code)
+export const mayBeSentence = (error: unknown): boolean => error instanceof UserError && misreadPattern.test(error.code)
 
 /** Matches the codes of errors that are about one invalid value, such as `unknown-node`. */
 const invalidValuePattern = /^(?:(?:unknown|bad|no|ha-no)-|access-who$)/
@@ -330,7 +329,7 @@ async function readOpenIncident(inexactLine: InexactLine): Promise<string[]> {
  * Replies to a bare group name such as `storage` with its help, plus buttons for what else it may mean
  * (`storage list`).
  */
-export async function answerGroup(order: Order, said: TypedLine, services: DispatchServices): Promise<void> {
+export async function showGroupHelp(order: Order, said: TypedLine, services: DispatchServices): Promise<void> {
   const inexactLine = { said, locale: { language: order.language, tz: order.tz }, services, clusterArgument: '' }
   const { candidates } = interpret(unwrapLine(said.text), services.catalogue)
   const others = candidates.filter(({ entry, isChange }) => entry.path !== 'help' && !isChange)

@@ -11,6 +11,7 @@ import { writeLine } from '../../../src/syntax/write-line.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
 import { MemoryIncidents } from '../../commands/fixtures/memory-incidents.ts'
 import { freezeCluster } from '../../commands/fixtures/read-each-once.ts'
+import { watchChanges } from '../watch-changes.ts'
 
 const vmids = { web1: 100, db1: 101, files: 102, web2: 103, test1: 104, dns: 200 }
 
@@ -104,8 +105,11 @@ export async function play(harness: CommandHarness, lines: readonly string[], al
   harness.conversations.forget()
   harness.forgetLanguages()
   delete harness.services.alerts
-  harness.services.observeChange = async ({ path, values, dueAtMs, defaults }) =>
-    void played.changes.push({ line: writeLine(catalogue.get(path)!, values), dueAtMs, defaults })
+  watchChanges(
+    harness.services,
+    async ({ path, values, dueAtMs, defaults }) =>
+      void played.changes.push({ line: writeLine(catalogue.get(path)!, values), dueAtMs, defaults }),
+  )
 
   const place = alert === undefined ? {} : { thread: alertAbout(harness, vmids[alert as keyof typeof vmids]) }
   for (const line of lines) played.cards.push(await harness.say(line, 'admin', 'en', place))

@@ -12,6 +12,7 @@ import { resolverTexts } from '../../../src/dialog/resolver/texts.ts'
 import { tryReadLine } from '../../../src/orders/read-order.ts'
 import { writeLine } from '../../../src/syntax/write-line.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
+import { watchChanges } from '../watch-changes.ts'
 import { fillForm, listWishes } from './form-values.ts'
 import { finishJob } from './jobs.ts'
 import { openSite, type Site, type SiteName } from './sites.ts'
@@ -97,7 +98,7 @@ class Player {
     this.#site = site
     this.#before = before
     this.#state = before
-    site.harness.services.observeChange = async (order) => void this.#orders.push(order)
+    watchChanges(site.harness.services, async (order) => void this.#orders.push(order))
   }
 
   difference(): Ends {

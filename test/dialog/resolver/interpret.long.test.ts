@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { languageOfLine } from '../../../src/dialog/resolver/guess-line.ts'
 import { interpret } from '../../../src/dialog/resolver/interpret.ts'
 import { readLine } from '../../../src/orders/read-order.ts'
+import { parseLine } from '../../../src/syntax/parse-line.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 
@@ -203,7 +204,7 @@ test.each([
   ['restart web', undefined],
   ['docker ps', undefined],
 ])('the language of "%s" is %s', (typed, language) => {
-  expect(languageOfLine(typed, catalogue)).toBe(language)
+  expect(languageOfLine(parseLine(typed, catalogue), catalogue)).toBe(language)
 })
 
 test('any words lead to at most three lines, each of which is an exact command', async () => {

@@ -5,7 +5,7 @@
  * Workers monitor each UPS, and suggest `cluster start` in the chat once the nodes are back. The bot handles the button
  * that aborts the countdown to a shutdown.
  */
-import { explainOutage } from '../../../features/power/planned-outage.ts'
+import { powerMiddleware } from '../../../features/power/answers/middleware.ts'
 import type { Power } from '../../../features/power/power.ts'
 import { suggestStart } from '../../../features/power/start/offer.ts'
 import { abortClicks } from '../../../features/power/ups/abort-clicks.ts'
@@ -33,24 +33,23 @@ declare module '../../../core/worker.ts' {
 const startOfferIntervalMs = 3000
 
 export const powerFeature = {
-  services({ runtime }): Pick<DispatchServices, 'power' | 'upsCountdowns' | 'explainOutage'> {
+  services({ runtime }): Pick<DispatchServices, 'power' | 'upsCountdowns'> {
     const { queueRedis, prefix, recordCrypto, audit, access } = runtime
-    const power = openPower(runtime)
 
     return {
-      power,
+      power: openPower(runtime),
       upsCountdowns: openCountdowns({
         store: new UpsStore(queueRedis, prefix, recordCrypto),
         audit: audit.log.append,
         access,
         hash: (value) => recordCrypto.name(value),
       }),
-      explainOutage: (error, locale) => explainOutage(power, error, locale),
     }
   },
 
   jobServices: ({ services }) => ({ power: services.power }),
   clicks: () => abortClicks,
+  middleware: powerMiddleware,
 
   startInWorker({ runtime, services, clusters, jobs, lab }) {
     for (const { name: cluster } of runtime.config.clusters) {

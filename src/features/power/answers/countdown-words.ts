@@ -10,10 +10,23 @@
  * "no, stop!" does, but "stop web1", "abort?" and "no, apagar" (no, shut down) don't.
  */
 
-import type { Shortcut } from '../../../core/command.ts'
 import { normalizeWord } from '../../../core/normalize-word.ts'
+import type { Services } from '../../../core/services.ts'
 import { isPowerCut } from '../../incidents/power-cut.ts'
 import { isAbortable } from './ups-situation.ts'
+
+/** Lets a few words run a command immediately in a specific situation. See shortcuts.ts. */
+export interface Shortcut {
+  /** The command that it runs. */
+  path: string
+  matches(text: string): boolean
+  /** Returns the command line to run, or `undefined` if the cluster isn't in that situation. */
+  findLine(place: {
+    cluster: string
+    incidentOfThread: string | undefined
+    services: Services
+  }): Promise<string | undefined>
+}
 
 // Regex fragments for the phrases below, such as "the cluster shutdown" and "the nodes", in both languages.
 const shutdownEn = '(?:(?:the|this|that) )?(?:(?:cluster|ups) )?(?:shut ?down|shutting down|count ?down|timer)'
@@ -60,10 +73,8 @@ function createMatcher(phrases: readonly string[]): Shortcut['matches'] {
   }
 }
 
-/**
- * Runs `cluster abort`. `findLine` returns the command line to run, or `undefined` if the shortcut doesn't apply now.
- */
 export const abortShortcut: Shortcut = {
+  path: 'cluster abort',
   matches: createMatcher(abortPhrases),
   async findLine({ cluster, services }) {
     const { outage } = await services.power.readUpsState(cluster)
@@ -86,6 +97,7 @@ const opposesShutdown = /^\W*(?:cancel\w*|stop|don.?t|do not|parar?|deten\w*|no)
  * Abort button.
  */
 export const suggestAbortShortcut: Shortcut = {
+  path: 'ups',
   matches(text) {
     const line = normalizeWord(text).replace(fillerWords, '')
     return !abortShortcut.matches(text) && (beginsWithAbort.test(line) || opposesShutdown.test(line))
@@ -101,6 +113,7 @@ export const suggestAbortShortcut: Shortcut = {
  * it acknowledges that incident instead.
  */
 export const ackShortcut: Shortcut = {
+  path: 'incident ack',
   matches: createMatcher(ackPhrases),
   async findLine({ cluster, incidentOfThread, services }) {
     const incidents = await services.incidents.list({ cluster, live: true })

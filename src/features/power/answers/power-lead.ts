@@ -9,15 +9,22 @@
  *     Quorum shuts the cluster down in 42 s (3 Mar, 03:12:40), unless you abort it.   [Abort]
  */
 
-import type { Lead } from '../../../core/command.ts'
-import { interpolate } from '../../../core/language.ts'
+import { interpolate, type Locale } from '../../../core/language.ts'
 import { type Action, commandButton, type Field, type Message } from '../../../core/message.ts'
+import type { Services } from '../../../core/services.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarning } from '../nut/texts.ts'
 import { leadTexts } from './texts.ts'
 import { isAbortable, type OnBattery, readUpsSituation, type UpsSituation } from './ups-situation.ts'
 
-type LeadContext = Parameters<Lead>[1]
+interface LeadContext {
+  cluster: string
+  locale: Locale
+  services: Services
+}
+
+/** Returns the card with any urgent notice added on top. It doesn't query Proxmox. */
+export type Lead = (card: Message, context: LeadContext) => Promise<Message>
 
 /**
  * Adds a power cut or UPS warning to a reply about the whole cluster. An "all is well" title is no longer true, so it

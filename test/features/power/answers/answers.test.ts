@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { abortShortcut } from '../../../../src/features/power/answers/countdown-words.ts'
+import { leadsByCommand } from '../../../../src/features/power/answers/reply-notices.ts'
+import { shortcuts } from '../../../../src/features/power/answers/shortcuts.ts'
 import { beginCountdown, harness, useSiteOnBattery } from './site-on-battery.ts'
 
 useSiteOnBattery()
@@ -39,6 +41,11 @@ describe('on battery', () => {
     beginCountdown()
     expect(JSON.stringify(await harness.say(line, 'stranger'))).not.toMatch(/battery|cluster abort/)
   })
+})
+
+test('every notice and shortcut belongs to a command that exists', () => {
+  const paths = [...leadsByCommand.keys(), ...shortcuts.map(({ path }) => path)]
+  expect(paths.map((path) => harness.services.catalogue.get(path)?.path)).toEqual(paths)
 })
 
 test('many words ask for an abort', () => {

@@ -5,24 +5,39 @@
  * Normally, free text goes to the resolver, which suggests a command with a button, but in these situations there is no
  * time for that. The expanded command runs as if the user had typed it, so it needs the usual role.
  */
-import type { Shortcut } from '../core/command.ts'
-import { unwrapLine } from '../syntax/pasted.ts'
-import { chooseCluster } from './choose-cluster.ts'
-import type { DispatchServices, TypedLine } from './events.ts'
+import { chooseCluster } from '../../../orders/choose-cluster.ts'
+import type { ClassifiedLine, DispatchServices, TypedLine } from '../../../orders/events.ts'
+import { parseLine } from '../../../syntax/parse-line.ts'
+import { unwrapLine } from '../../../syntax/pasted.ts'
+import { abortShortcut, ackShortcut, type Shortcut, suggestAbortShortcut } from './countdown-words.ts'
+
+export const shortcuts: readonly Shortcut[] = [abortShortcut, ackShortcut, suggestAbortShortcut]
 
 const maxShortcutLength = 100
 
-/** Returns the command line that the message currently stands for, or `undefined` if it isn't an active shortcut. */
-export async function expandShortcut(typed: TypedLine, services: DispatchServices): Promise<string | undefined> {
-  if (typed.text.length > maxShortcutLength) return undefined
+/** Matches a message that only says "cancel", such as `cancel`, `/pve cancel` or `Cancelar!`. */
+const cancelPattern = /^\W*(?:pve )?cancel\w*\W*$/i
+
+/** Returns the command that the line currently stands for, or the line itself if it isn't an active shortcut. */
+export async function expandShortcut(line: ClassifiedLine, services: DispatchServices): Promise<ClassifiedLine> {
+  const { typed } = line
+  if (typed.text.length > maxShortcutLength) return line
+
+  // "Stop" is also a "no" to an open question. The shortcut takes precedence, unless the user typed "cancel" while a
+  // confirmation is pending.
+  const answersConfirmation = line.kind === 'answer' && line.question.pending !== undefined
+  if (answersConfirmation && cancelPattern.test(typed.text)) return line
 
   const text = unwrapLine(typed.text)
-  const entry = services.catalogue.entries.find(({ command }) => command.shortcut?.matches(text))
-  if (!entry?.command.shortcut || (await isInThreadOfOpenChange(typed, services))) return undefined
+  const shortcut = shortcuts.find(({ matches }) => matches(text))
+  if (!shortcut || (await isInThreadOfOpenChange(typed, services))) return line
 
-  // If the shortcut applies to several clusters, return the bare command, which asks the user to choose.
-  const lines = await listShortcutLines(entry.command.shortcut, typed, services)
-  return lines.length > 1 ? entry.path : lines[0]
+  const [firstLine, secondLine] = await listShortcutLines(shortcut, typed, services)
+  if (firstLine === undefined) return line
+
+  // If the shortcut applies to several clusters, run the bare command, which asks the user to choose.
+  const command = secondLine === undefined ? firstLine : shortcut.path
+  return { kind: 'command', typed, parsed: parseLine(command, services.catalogue) }
 }
 
 /**
