@@ -1,5 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { CardStage } from '../../src/core/cards/outbox.ts'
 import { UserError } from '../../src/core/errors.ts'
+import { commandButton } from '../../src/core/message.ts'
 import { Dispatch } from '../../src/dialog/dispatch.ts'
 import { maxConversationEntries } from '../../src/engine/messaging/conversations.ts'
 import { gate, TestRedis } from '../fixtures/test-redis.ts'
@@ -13,6 +15,26 @@ beforeAll(async () => {
 })
 
 afterAll(() => testRedis.close())
+
+describe.concurrent('the refusal of a button', () => {
+  async function pressAs(identity: string) {
+    const { click, services } = toyDispatch(testRedis)
+    const button = commandButton('toy change 100 node:hidden-name', 'Change it')
+    const message = { title: 'A card', state: 'info' as const, actions: [button] }
+    await services.outbox.put({ key: 'c-1', target: 'web:room', cluster: 'main', order: CardStage.final, message })
+    return click(identity, 'c-1', button.id)
+  }
+
+  test('shows a user without a role only its label', async () => {
+    const refusal = await pressAs('web:stranger')
+    expect(refusal).toMatchObject({ title: 'Change it', error: { code: 'not-allowed' } })
+    expect(JSON.stringify(refusal)).not.toContain('hidden-name')
+  })
+
+  test('shows a viewer its command', async () => {
+    expect((await pressAs('web:eva'))?.title).toBe('toy change 100 node:hidden-name')
+  })
+})
 
 describe.concurrent('a typed line', () => {
   test('gets one card: an answer, a job or a refusal', async () => {

@@ -11,7 +11,7 @@ import { Unavailable, UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
 import { type Action, type ActionId, opensForm, type Target } from '../../core/message.ts'
 import type { PendingOrder } from '../../core/order.ts'
-import { type Identity } from '../../core/roles.ts'
+import { any, type Identity } from '../../core/roles.ts'
 import { putReply } from '../../orders/audience.ts'
 import type { Click, DispatchServices, Line, TypedLine } from '../../orders/events.ts'
 import { withAskButton } from '../../orders/flow/ask-for-role.ts'
@@ -122,7 +122,7 @@ async function buildErrorReply(
   const { parsed } = line
   const strings = services.strings[locale.language]
 
-  const title = (request.line === request.action && (strings.actions as Record<string, string>)[request.action]) || shortTitle(request.line)
+  const title = await chooseTitle(request, parsed, services)
   // Don't shorten this copy of the line, because a hint may repeat it with a correction.
   const wholeLine = toBareLine(parsed.text).replace(/\s+/g, ' ')
   const values = { title, command: parsed.entry?.path ?? '', line: wholeLine, identity }
@@ -140,6 +140,25 @@ async function buildErrorReply(
 
   // Add a button for a command that would remedy the error, if we know one.
   return { ...reply, ...(await services.nextSteps.addToRefusal(reply, { line, locale, error }, services)) }
+}
+
+/**
+ * Returns the title of an error card, which is normally the command line. A button's line can name guests that its card
+ * doesn't show, so a user who may not view the cluster only gets the button's label.
+ */
+async function chooseTitle(request: UserRequest, parsed: ParsedLine, services: DispatchServices): Promise<string> {
+  const { identity, target, thread: clickedKey, line, action, locale } = request
+  if (action === undefined) return shortTitle(line)
+
+  const commonLabels: Partial<Record<ActionId, string>> = services.strings[locale.language].actions
+  if (line === action) return commonLabels[action] ?? action
+
+  const card = clickedKey === undefined ? undefined : await services.outbox.find(clickedKey)
+  const cluster = (parsed.entry && parsed.given.cluster) || card?.cluster || any
+  if (await services.access.may(identity, 'viewer', { cluster, channel: target })) return shortTitle(line)
+
+  const label = card?.message.actions?.find(({ id }) => id === action)?.label
+  return label ?? parsed.entry?.path ?? commonLabels[action] ?? action
 }
 
 /**
