@@ -33,7 +33,6 @@ import { describeNamedCauses } from '../src/features/incidents/faults/fault-card
 import { describeUnseenBeginning } from '../src/features/incidents/faults/time-ranges.ts'
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import { describeJob, listNodeActFields } from '../src/features/incidents/own-acts.ts'
-import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { examples, phrases, text } from './down.text.ts'
 
 const maxGuests = 20
@@ -52,8 +51,6 @@ export default defineCommand({
   args: z.object({}),
   text,
   phrases,
-  // Put a warning on top of the reply if the power is out or the UPS has a problem.
-  lead: leadWithUps,
   examples,
   async plan(planContext) {
     const { caller, translate, services } = planContext

@@ -16,7 +16,6 @@ import { checkIds, checks } from '../src/features/health/checks.ts'
 import { readRunningWork } from '../src/features/health/disturbances.ts'
 import { leaveFindingsToJobs } from '../src/features/health/left-to-jobs.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
-import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { withProofCoverage } from '../src/features/restore-tests/coverage.ts'
 import { examples, phrases, text } from './health.text.ts'
 
@@ -35,7 +34,6 @@ export default defineCommand({
   positionals: ['check'],
   text,
   phrases,
-  lead: leadWithUps,
   examples,
   async plan(context) {
     const { args, services, cluster, caller } = context

@@ -43,7 +43,6 @@ import {
 } from '../src/features/health/status-lines.ts'
 import { createRenderContext, type RenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { isUnderWay, listNodeActFields } from '../src/features/incidents/own-acts.ts'
-import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { isShuttingDown, leavesGuestOff } from '../src/features/power/planned-outage.ts'
 import { examples, phrases, text } from './status.text.ts'
 
@@ -57,7 +56,6 @@ export default defineCommand({
   args: z.object({}),
   text,
   phrases,
-  lead: leadWithUps,
   examples,
   async plan(context) {
     const { cluster, translate, strings, services, caller } = context

@@ -12,8 +12,6 @@ import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import type { Language } from '../src/core/language.ts'
 import { commandButton, type Field } from '../src/core/message.ts'
 import { formatDuration, timestampMarkup } from '../src/core/time.ts'
-import { suggestAbortShortcut } from '../src/features/power/answers/countdown-words.ts'
-import { leadWithCountdown } from '../src/features/power/answers/power-lead.ts'
 import { describeUpsRisk, findUpsRisks } from '../src/features/power/nut/risks.ts'
 import {
   describeBattery,
@@ -31,10 +29,6 @@ export default defineCommand({
   args: z.object({}),
   text,
   phrases,
-  // During a shutdown countdown, a message such as "abort, the generator is on" runs this command, and `lead` adds the
-  // deadline and an Abort button to its reply.
-  shortcut: suggestAbortShortcut,
-  lead: leadWithCountdown,
   examples,
   async plan({ proxmox, cluster, services, caller, translate }) {
     const { power } = services

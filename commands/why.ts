@@ -29,7 +29,6 @@ import { describeJob, readOwnActs } from '../src/features/incidents/own-acts.ts'
 import { explainGuest, readGuestContext } from '../src/features/incidents/verdicts/explain-guest.ts'
 import { explainNode } from '../src/features/incidents/verdicts/explain-node.ts'
 import { readNodeHistory } from '../src/features/incidents/verdicts/node-history.ts'
-import { leadWithPowerCut } from '../src/features/power/answers/power-lead.ts'
 import { listNotesButton, mayReadNotes } from '../src/features/screen/notes.ts'
 import type { Guest, Resources } from '../src/proxmox/port.ts'
 import { examples, phrases, text } from './why.text.ts'
@@ -43,8 +42,6 @@ export default defineCommand({
   positionals: ['guest'],
   text,
   phrases,
-  // Mention a power cut at the top of the reply, if there is one.
-  lead: leadWithPowerCut,
   examples,
   async plan(context) {
     const { args, proxmox, strings, services, caller, signal } = context

@@ -7,7 +7,6 @@
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { abortShortcut } from '../../src/features/power/answers/countdown-words.ts'
 import { examples, phrases, text } from './abort.text.ts'
 
 export default defineCommand({
@@ -17,8 +16,6 @@ export default defineCommand({
   args: z.object({}),
   text,
   phrases,
-  // During a power cut, a short message such as "abort" runs this command directly.
-  shortcut: abortShortcut,
   examples,
   async plan({ cluster, channel, caller, translate, services, userError }) {
     const { upsCountdowns } = services

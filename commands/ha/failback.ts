@@ -36,8 +36,6 @@ export default defineCommand({
   subjects: { changes: ['guest:*'], uses: ['node:*', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [haFailback],
-  // If it is typed without arguments in an incident's thread, it applies to that incident.
-  takesIncidentOfThread: true,
   args: z.object({ incident: arg.incident().optional(), node: arg.node().optional() }),
   positionals: ['incident', 'node'],
   text,

@@ -9,7 +9,6 @@ import { acknowledgedAnswer, describeState } from '../../src/features/incidents/
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
-import { ackShortcut } from '../../src/features/power/answers/countdown-words.ts'
 import { examples, phrases, text } from './ack.text.ts'
 
 const hoursByChoice = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
@@ -26,8 +25,6 @@ export default defineCommand({
   positionals: ['incident'],
   text,
   phrases,
-  // During a power cut's countdown, a few words are enough to acknowledge that incident.
-  shortcut: ackShortcut,
   examples,
   async plan(context) {
     const { args, channel, caller, translate, services } = context

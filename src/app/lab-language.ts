@@ -4,11 +4,13 @@
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { type Language, pickLanguage } from '../core/language.ts'
-import type { Dispatch } from '../dialog/dispatch.ts'
 import { languageOfLine } from '../dialog/resolver/guess-line.ts'
-import type { DispatchServices } from '../orders/events.ts'
+import type { Click, DispatchServices, Line } from '../orders/events.ts'
 
-type Handler = Pick<Dispatch, 'handleLine' | 'click'>
+interface Handler {
+  handleLine(line: Line): Promise<void>
+  click(clicked: Click): Promise<void>
+}
 
 /** Stores the language in a file, because the bot detects it but the worker process needs it too. */
 export class LabLanguage {
@@ -40,11 +42,12 @@ export class LabLanguage {
   observe(handler: Handler, { preferences, catalogue }: DispatchServices): Handler {
     return {
       click: (clicked) => handler.click(clicked),
-      handleLine: async (typed) => {
+      handleLine: async (line) => {
+        const { typed, parsed } = line
         this.noteBrowser(typed.locales)
-        await handler.handleLine(typed)
+        await handler.handleLine(line)
 
-        const language = (await preferences.language(typed.identity)) ?? languageOfLine(typed.text, catalogue)
+        const language = (await preferences.language(typed.identity)) ?? languageOfLine(parsed, catalogue)
         if (language) this.#write(language)
       },
     }

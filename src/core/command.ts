@@ -10,14 +10,7 @@
 import type { z } from 'zod'
 import type { Inventory, NamedGuest } from './conversation.ts'
 import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
-import {
-  type Bilingual,
-  defineTexts,
-  type Language,
-  type Locale,
-  type Translate,
-  type WrittenTexts,
-} from './language.ts'
+import { type Bilingual, defineTexts, type Language, type Translate, type WrittenTexts } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { ArgumentDefaults, DrillTargets, GuestPlacement, Order } from './order.ts'
 import type { Permission } from './permissions.ts'
@@ -283,23 +276,6 @@ export type CommonPlanContext<Args = unknown> = Omit<PlanContext<Args, CommandSt
 /** The services available to commands. Their members are declared in src/app/services.ts and src/app/features/. */
 export type Services = import('./services.ts').Services
 
-/** Returns the card with any urgent notice added on top. It doesn't query Proxmox. See orders/lead.ts. */
-export type Lead = (card: Message, about: { cluster: string; locale: Locale; services: Services }) => Promise<Message>
-
-/**
- * Lets a few words run a command immediately in a specific situation, such as "stop" during the countdown to a
- * shutdown. See orders/shortcuts.ts.
- */
-export interface Shortcut {
-  matches(text: string): boolean
-  /** Returns the command line to run, or `undefined` if the cluster isn't in that situation. */
-  findLine(place: {
-    cluster: string
-    incidentOfThread: string | undefined
-    services: Services
-  }): Promise<string | undefined>
-}
-
 /** A chat command. `S` is the Zod schema of its arguments, and `E` is the type of its English texts. */
 export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandStrings = CommandStrings> {
   /** Other command groups that also get this command. For example, `vm start` is also available as `ct start`. */
@@ -345,10 +321,6 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
    * do, use `Worker.needsPerson` instead.
    */
   needsPerson?: true
-  /**
-   * If the command is typed without arguments in an incident's thread, pass that incident as its `incident` argument.
-   */
-  takesIncidentOfThread?: true
   /** The workers that run the command's jobs. Only list those that can't be inferred from `examples`. */
   workers?: readonly Pick<Worker, 'permissions'>[]
   /**
@@ -383,8 +355,6 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   text: Bilingual<E>
   examples: readonly Example[]
   phrases?: Phrases
-  shortcut?: Shortcut
-  lead?: Lead
   /**
    * Validates formats that the `args` schema leaves for `plan` to check, without reading the cluster. When a user
    * pastes a block of several commands, we check them all with this before running any.

@@ -52,8 +52,6 @@ export async function carryOutPlan(
 
   const { card, requester: who, target, cluster, path, line } = order
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
-    // `observeChange` is only set in a student's lab, where it records the change for the course.
-    await services.observeChange?.(order, plan)
     let result = await plan.act(order.card)
     // Without a question, the result is the only card that can show the plan's warnings.
     if (!agreement) result = withWarnings(result, plan.warnings, services.strings[order.language])
@@ -119,7 +117,6 @@ export async function withClaim(
 async function queueJob(job: OrderedJob, order: Order, plan: RunPlan, services: DispatchServices): Promise<void> {
   const guests = await readAuditedGuests(order, plan.job, services)
   await auditOrder('ordered', order, services, { changePlan: plan, guests, approvals: job.approvedBy, job: job.id })
-  await services.observeChange?.(order, plan)
 
   // Show the card before queueing the job. If we crash in between, the message is redelivered and the job is queued
   // then. The other way around, the card could be missing permanently.

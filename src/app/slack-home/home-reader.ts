@@ -28,7 +28,7 @@ import { listCopies } from '../../orders/approvals.ts'
 import { knownClusters } from '../../orders/choose-cluster.ts'
 import type { Click, DispatchServices } from '../../orders/events.ts'
 import { checkDecider } from '../../orders/flow/deciders.ts'
-import { withLead } from '../../orders/lead.ts'
+import { finishReply } from '../../orders/middleware.ts'
 import { shortTitle } from '../../orders/order-card.ts'
 import { planOrder } from '../../orders/planning.ts'
 import { readLocale, readOrder } from '../../orders/read-order.ts'
@@ -122,9 +122,9 @@ export class HomeReader {
     const order = await unlessRefused(readOrder(typedCommand, locale, services))
     if (!order) return undefined
 
-    // Add urgent notices (`withLead`) after the cache, so that a power cut shows up immediately.
+    // Add urgent notices (`finishReply`) after the cache, so that a power cut shows up immediately.
     const status = await this.#readCachedStatus(order, locale)
-    return { ...status, message: await withLead(status.message, order, services) }
+    return { ...status, message: await finishReply(status.message, order, services) }
   }
 
   /**

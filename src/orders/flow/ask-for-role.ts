@@ -25,7 +25,7 @@ import type { Conversation } from '../alerts.ts'
 import { chooseCluster, takesCommands } from '../choose-cluster.ts'
 import type { CardClicks, Click, DispatchServices, TypedLine } from '../events.ts'
 import { canMention } from '../notify.ts'
-import { readLine, readOrder } from '../read-order.ts'
+import { findImpliedIncident, readLine, readOrder } from '../read-order.ts'
 import { formatFormLine } from '../request.ts'
 import { toRoleScope } from '../rights.ts'
 import { executeLine, executeOrder } from './execute.ts'
@@ -125,7 +125,7 @@ async function buildRoleRequest(
   attempt: Attempt,
   services: DispatchServices,
 ): Promise<Wish | undefined> {
-  const { alerts, catalogue, clusterNames } = services
+  const { catalogue, clusterNames } = services
   const line = await findRefusedLine(attempt, services)
   if (line === undefined || !canShowWhole(line) || !isComplete(line, catalogue)) return undefined
 
@@ -137,8 +137,7 @@ async function buildRoleRequest(
 
   // The request may be posted elsewhere, so spell out the incident and cluster that the thread and channel implied.
   const words = [line]
-  const isAboutThread = command.takesIncidentOfThread && Object.keys(given.values).length === 0
-  const incident = isAboutThread ? await alerts?.incidentOfThread(attempt) : undefined
+  const incident = await findImpliedIncident(command, given.values, attempt, services)
   if (incident !== undefined) words.push(`incident:${incident}`)
   if (cluster !== undefined && given.cluster === undefined && clusterNames.length > 1) words.push(`cluster:${cluster}`)
 

@@ -25,7 +25,7 @@ import { findAnswerAudience, isPrivateResult } from '../audience.ts'
 import { carryOutPlan, withClaim } from '../carry-out.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { showForm } from '../form.ts'
-import { withLead } from '../lead.ts'
+import { finishReply } from '../middleware.ts'
 import { hasTriedPrecaution } from '../missed-precautions.ts'
 import { explainedCard, isInDirectMessage, showOnCard, toRequesterOnly } from '../order-card.ts'
 import { bindToSeenGuests, readPlannedGuests, requireSeenGuests } from '../order-guests.ts'
@@ -126,7 +126,7 @@ export async function followPlan(planned: Planned, services: DispatchServices, b
   if (plan.kind === 'answer') {
     const { isPrivate: _isPrivate, ...answer } = plan.answer
     const withNextStep = await services.nextSteps.addToResult({ state: 'info', ...answer }, order, services)
-    const message = await withLead(await withPageButton(withNextStep, order, services), order, services)
+    const message = await finishReply(await withPageButton(withNextStep, order, services), order, services)
     const audience = await findAnswerAudience(order, services)
     await showOnCard({ ...addressed, audience }, message, chooseStage(message, before), services)
   } else if (order.explain) {
