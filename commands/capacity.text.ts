@@ -1,6 +1,6 @@
-/** The texts and examples of `capacity`. */
+/** The texts, phrases and examples of `capacity`. */
 
-import type { Example } from '../src/core/command.ts'
+import type { Example, Phrases } from '../src/core/command.ts'
 import { defineTexts } from '../src/core/language.ts'
 
 export const text = defineTexts({
@@ -40,6 +40,35 @@ export const text = defineTexts({
     },
   },
 })
+
+/** The arguments to extract from a question such as "is there room for 3 VMs of 8G", where the size means memory. */
+const sizeAndCount = 'memory:{size} count:{number}'
+
+export const phrases: Phrases = {
+  en: [
+    '(how full is the cluster|cluster capacity|headroom|are we overcommitted|capacity planning)',
+    'how much (room|capacity|memory) is left in the cluster',
+    ['(do we have room for|can we fit|is there capacity for) (a vm|another vm|more vms)', sizeAndCount],
+    ['(will|would) (a|another) vm fit', sizeAndCount],
+    ['enough (memory|room|resources|cores) for (a vm|another vm|more vms)', sizeAndCount],
+    ['how many (|more) vms (fit|can we fit)', 'memory:{size}'],
+    ['enough (memory|room|resources) for {size}', 'memory:{size}'],
+    '(do we have|is there) enough (memory|capacity)',
+    'how much (memory|cpu) is left',
+    ['is there room for {size} more', 'memory:{size}'],
+    'do we need (|to buy) another node',
+  ],
+  es: [
+    '(qué tan lleno está el clúster|capacidad del clúster)',
+    ['(cabe|entra|hay espacio para|hay lugar para) (una|otra) vm', sizeAndCount],
+    'cuánta (memoria|cpu) queda',
+    'alcanza (la memoria|el clúster) si se cae un nodo',
+    ['puedo meter (una|otra) vm', sizeAndCount],
+    ['caben más vms', sizeAndCount],
+    ['alcanza (la memoria|el espacio|) para (una vm|otra vm|más vms)', sizeAndCount],
+    ['cuántas vms (|más) caben', 'memory:{size}'],
+  ],
+}
 
 export const examples: Example[] = [
   { input: 'capacity', answers: true },

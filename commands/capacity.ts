@@ -19,7 +19,7 @@ import { answer, defineCommand } from '../src/core/command.ts'
 import { UserError, type UserErrorFactory } from '../src/core/errors.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../src/core/values/args.ts'
-import { examples, text } from './capacity.text.ts'
+import { examples, phrases, text } from './capacity.text.ts'
 
 const Args = z.object({
   // A number without a unit is in MiB.
@@ -33,9 +33,6 @@ const minMemoryBytes = 16 * MiB
 /** The most memory that we accept for one VM. Anything larger is probably a typo, such as `16384G` for `16384M`. */
 const maxMemoryBytes = 8192 * GiB
 
-/** The arguments to extract from a question such as "is there room for 3 VMs of 8G", where the size means memory. */
-const sizeAndCount = 'memory:{size} count:{number}'
-
 type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
@@ -47,31 +44,7 @@ export default defineCommand({
   args: Args,
   positionals: ['memory'],
   text,
-  phrases: {
-    en: [
-      '(how full is the cluster|cluster capacity|headroom|are we overcommitted|capacity planning)',
-      'how much (room|capacity|memory) is left in the cluster',
-      ['(do we have room for|can we fit|is there capacity for) (a vm|another vm|more vms)', sizeAndCount],
-      ['(will|would) (a|another) vm fit', sizeAndCount],
-      ['enough (memory|room|resources|cores) for (a vm|another vm|more vms)', sizeAndCount],
-      ['how many (|more) vms (fit|can we fit)', 'memory:{size}'],
-      ['enough (memory|room|resources) for {size}', 'memory:{size}'],
-      '(do we have|is there) enough (memory|capacity)',
-      'how much (memory|cpu) is left',
-      ['is there room for {size} more', 'memory:{size}'],
-      'do we need (|to buy) another node',
-    ],
-    es: [
-      '(qué tan lleno está el clúster|capacidad del clúster)',
-      ['(cabe|entra|hay espacio para|hay lugar para) (una|otra) vm', sizeAndCount],
-      'cuánta (memoria|cpu) queda',
-      'alcanza (la memoria|el clúster) si se cae un nodo',
-      ['puedo meter (una|otra) vm', sizeAndCount],
-      ['caben más vms', sizeAndCount],
-      ['alcanza (la memoria|el espacio|) para (una vm|otra vm|más vms)', sizeAndCount],
-      ['cuántas vms (|más) caben', 'memory:{size}'],
-    ],
-  },
+  phrases,
   examples,
   async plan({ args, proxmox, cluster, strings, services, caller, signal, userError }) {
     const asksAboutNewGuests = Object.values(args).some((value) => value !== undefined)

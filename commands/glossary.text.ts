@@ -1,7 +1,8 @@
-/** The texts and examples of `glossary`. */
+/** The texts, phrases and examples of `glossary`. */
 
-import type { Example } from '../src/core/command.ts'
-import { defineTexts } from '../src/core/language.ts'
+import type { Example, Phrase, Phrases } from '../src/core/command.ts'
+import { defineTexts, type Language } from '../src/core/language.ts'
+import { terms } from '../src/features/course/glossary.ts'
 
 export const text = defineTexts({
   en: {
@@ -23,6 +24,28 @@ export const text = defineTexts({
     },
   },
 })
+
+/**
+ * Builds the free-text phrases that ask about each term and its synonyms, such as "what is fencing". We list them all
+ * because a wildcard would also match "what is web1", which is a question about a guest.
+ */
+function questionsAbout(language: Language, question: string): Phrase[] {
+  // Each term has a `name`, synonyms (`also`) and a flag for names that are a state (`isState`).
+  return terms.flatMap(({ [language]: { name, also = [], isState } }) => {
+    const questions = [isState ? `what does ${name} mean` : `${question} ${name}`]
+    questions.push(...also.map((word) => `${question} ${word}`))
+    return questions.map((text): Phrase => [text, `term:${name.replaceAll(' ', '_')}`])
+  })
+}
+
+export const phrases: Phrases = {
+  en: [
+    ...questionsAbout('en', 'what is'),
+    ['what are snapshots', 'term:snapshot'],
+    ['what are backups', 'term:backup'],
+  ],
+  es: questionsAbout('es', 'qué es'),
+}
 
 export const examples: Example[] = [
   { input: 'glossary', answers: true },

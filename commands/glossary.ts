@@ -3,24 +3,10 @@
  * answers plain questions such as "what is fencing".
  */
 import { z } from 'zod'
-import { answer, defineCommand, type Phrase } from '../src/core/command.ts'
-import type { Language } from '../src/core/language.ts'
+import { answer, defineCommand } from '../src/core/command.ts'
 import { arg } from '../src/core/values/args.ts'
 import { closestTerms, findTerm, terms } from '../src/features/course/glossary.ts'
-import { examples, text } from './glossary.text.ts'
-
-/**
- * Builds the free-text phrases that ask about each term and its synonyms, such as "what is fencing". We list them all
- * because a wildcard would also match "what is web1", which is a question about a guest.
- */
-function questionsAbout(language: Language, question: string): Phrase[] {
-  // Each term has a `name`, synonyms (`also`) and a flag for names that are a state (`isState`).
-  return terms.flatMap(({ [language]: { name, also = [], isState } }) => {
-    const questions = [isState ? `what does ${name} mean` : `${question} ${name}`]
-    questions.push(...also.map((word) => `${question} ${word}`))
-    return questions.map((text): Phrase => [text, `term:${name.replaceAll(' ', '_')}`])
-  })
-}
+import { examples, phrases, text } from './glossary.text.ts'
 
 export default defineCommand({
   aliases: { es: ['glosario'] },
@@ -30,14 +16,7 @@ export default defineCommand({
   args: z.object({ term: arg.text().optional() }),
   positionals: ['term'],
   text,
-  phrases: {
-    en: [
-      ...questionsAbout('en', 'what is'),
-      ['what are snapshots', 'term:snapshot'],
-      ['what are backups', 'term:backup'],
-    ],
-    es: questionsAbout('es', 'qué es'),
-  },
+  phrases,
   examples,
   plan({ args, caller, translate, userError }) {
     const { language } = caller

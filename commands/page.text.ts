@@ -1,6 +1,6 @@
-/** The texts and examples of `page`. */
+/** The texts, phrases and examples of `page`. */
 
-import type { Example } from '../src/core/command.ts'
+import type { Example, Phrases } from '../src/core/command.ts'
 import { defineTexts } from '../src/core/language.ts'
 import { pageErrors } from '../src/features/incidents/oncall/pages/page-errors.ts'
 
@@ -56,6 +56,42 @@ export const text = defineTexts({
     errors: pageErrors.es,
   },
 })
+
+/**
+ * Builds the free-text phrases for a handover, such as "hand over to ana", paired with the arguments they produce. The
+ * parser treats "admin" and "operator" as roles and never as names, so each needs its own phrase.
+ */
+const listHandoverPhrases = (beginning: string): [string, string][] => [
+  [`${beginning} {colleague} (|{text})`, 'person:{colleague} text:{text} handover:true'],
+  [`${beginning} admin (|{text})`, 'person:admin text:{text} handover:true'],
+  [`${beginning} operator (|{text})`, 'person:operator text:{text} handover:true'],
+]
+
+export const phrases: Phrases = {
+  en: [
+    ['(notify|call|wake up|escalate to) {person}', 'person:{person}'],
+    ['wake {colleague} up (|{text})', 'person:{colleague} text:{text}'],
+    ['(ping|alert|I need|send an alert to) {colleague}', 'person:{colleague}'],
+    ['(ping|alert) {colleague} {text}', 'person:{colleague} text:{text}'],
+    ['get {person} out of bed', 'person:{person}'],
+    ['(notify|alert) {colleague} that {text}', 'person:{colleague} text:{text}'],
+    ['(notify|wake up|escalate to) the on call', 'person:oncall'],
+    '(notify|wake up) (somebody|someone|a colleague)',
+    ...listHandoverPhrases('(hand|pass) (|the incident) (|over|off) to'),
+    ...listHandoverPhrases('(give|assign|transfer|reassign|delegate) the incident to'),
+    ...listHandoverPhrases('(handover|handoff) to'),
+    ['(hand over|hand off|reassign|delegate) the incident', 'handover:true'],
+  ],
+  es: [
+    ['(avísale a|avisa a|despierta a|llama a|notifica a|escalar a) {person}', 'person:{person}'],
+    ['(avísale a|avisa a) {person} que {text}', 'person:{person} text:{text}'],
+    ['(avisa a|despierta a|notifica a) la guardia', 'person:oncall'],
+    '(avisa a|despierta a) (alguien|un colega)',
+    ...listHandoverPhrases('(pásale|pásaselo|entrégale|déjale) a'),
+    ...listHandoverPhrases('(pásale|traspasa|entrégale|delega|asigna|transfiere) el incidente a'),
+    ['(traspasa|delega) el incidente', 'handover:true'],
+  ],
+}
 
 export const examples: Example[] = [
   { input: 'page ana the storage is full and I need help', answers: true },

@@ -40,7 +40,7 @@ import { isReachable, type PageRequest, pageLimit } from '../src/features/incide
 import { findResponder } from '../src/features/incidents/oncall/responders.ts'
 import { nameClusterInTitle } from '../src/orders/name-cluster.ts'
 import { formatFormLine } from '../src/orders/request.ts'
-import { examples, text } from './page.text.ts'
+import { examples, phrases, text } from './page.text.ts'
 
 const args = z.object({
   person: arg.text({ longest: 100 }).optional(),
@@ -56,16 +56,6 @@ const maxHandoverChoices = 10
 
 type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
-/**
- * Builds the free-text phrases for a handover, such as "hand over to ana", paired with the arguments they produce. The
- * parser treats "admin" and "operator" as roles and never as names, so each needs its own phrase.
- */
-const listHandoverPhrases = (beginning: string): [string, string][] => [
-  [`${beginning} {colleague} (|{text})`, 'person:{colleague} text:{text} handover:true'],
-  [`${beginning} admin (|{text})`, 'person:admin text:{text} handover:true'],
-  [`${beginning} operator (|{text})`, 'person:operator text:{text} handover:true'],
-]
-
 export default defineCommand({
   aliases: { es: ['avisar'] },
   role: 'operator',
@@ -74,31 +64,7 @@ export default defineCommand({
   args,
   positionals: ['person', 'text'],
   text,
-  phrases: {
-    en: [
-      ['(notify|call|wake up|escalate to) {person}', 'person:{person}'],
-      ['wake {colleague} up (|{text})', 'person:{colleague} text:{text}'],
-      ['(ping|alert|I need|send an alert to) {colleague}', 'person:{colleague}'],
-      ['(ping|alert) {colleague} {text}', 'person:{colleague} text:{text}'],
-      ['get {person} out of bed', 'person:{person}'],
-      ['(notify|alert) {colleague} that {text}', 'person:{colleague} text:{text}'],
-      ['(notify|wake up|escalate to) the on call', 'person:oncall'],
-      '(notify|wake up) (somebody|someone|a colleague)',
-      ...listHandoverPhrases('(hand|pass) (|the incident) (|over|off) to'),
-      ...listHandoverPhrases('(give|assign|transfer|reassign|delegate) the incident to'),
-      ...listHandoverPhrases('(handover|handoff) to'),
-      ['(hand over|hand off|reassign|delegate) the incident', 'handover:true'],
-    ],
-    es: [
-      ['(avísale a|avisa a|despierta a|llama a|notifica a|escalar a) {person}', 'person:{person}'],
-      ['(avísale a|avisa a) {person} que {text}', 'person:{person} text:{text}'],
-      ['(avisa a|despierta a|notifica a) la guardia', 'person:oncall'],
-      '(avisa a|despierta a) (alguien|un colega)',
-      ...listHandoverPhrases('(pásale|pásaselo|entrégale|déjale) a'),
-      ...listHandoverPhrases('(pásale|traspasa|entrégale|delega|asigna|transfiere) el incidente a'),
-      ['(traspasa|delega) el incidente', 'handover:true'],
-    ],
-  },
+  phrases,
   examples,
   async plan(context) {
     const { args, translate, services, userError } = context

@@ -1,7 +1,8 @@
-/** The texts and examples of `top`. */
+/** The texts, phrases and examples of `top`. */
 
-import type { Example } from '../src/core/command.ts'
+import type { Example, Phrase, Phrases } from '../src/core/command.ts'
 import { defineTexts } from '../src/core/language.ts'
+import type { Period } from '../src/features/usage/history-card.ts'
 
 export const text = defineTexts({
   en: {
@@ -30,6 +31,59 @@ export const text = defineTexts({
     },
   },
 })
+
+/**
+ * Builds free-text phrases such as "weekly graph of {guest}". The period comes first, because after the guest's name,
+ * "week" would be parsed as the unit of a duration.
+ */
+const listPeriodPhrases = (subject: string, wordsByPeriod: Partial<Record<Period, string>>): Phrase[] =>
+  Object.entries(wordsByPeriod).map(([period, words]) => [`${words} ${subject}`, `period:${period}`])
+
+export const phrases: Phrases = {
+  en: [
+    '(|why is) {guest} slow',
+    'what is slowing down {guest}',
+    '{guest} iowait',
+    ['(|why is) {node} slow', 'guest:{node}'],
+    ['why is {node} (busy|overloaded)', 'guest:{node}'],
+    [
+      '(who is using|which vm is using|who is eating|what is eating|which vm is eating) (cpu|memory|disk io|network) on {node}',
+      'guest:{node}',
+    ],
+    ['{node} (iowait|overloaded)', 'guest:{node}'],
+    '(|why is) (everything|the cluster|the vms|the disk|the network) slow',
+    '(slow|iowait|noisy neighbor|noisy neighbour)',
+    '(who is using|which vm is using|who is eating|what is eating|which vm is eating) (cpu|all the cpu|memory|all the memory|disk io|the network|bandwidth)',
+    '(who|what|something) is hogging (the disks|bandwidth)',
+    'what is using all the bandwidth',
+    '(vm|container) top',
+    ['(iotop|iftop|iostat|vmstat) {node}', 'guest:{node}'],
+    'which vm uses the most (cpu|memory)',
+    'busiest vm',
+    'hour graph of {guest}',
+    ['(graph|chart|plot) of {guest}', 'period:day'],
+    ['graph of {node} (|last week)', 'guest:{node} period:day'],
+    ...listPeriodPhrases('(graph|chart|plot|cpu|memory|load) of {guest}', {
+      week: '(week|last week|past week|weekly)',
+      month: '(month|last month|past month|monthly)',
+      year: '(year|last year|past year|yearly)',
+    }),
+  ],
+  es: [
+    '(|por qué) {guest} anda lentísima',
+    ['por qué está lento {node}', 'guest:{node}'],
+    'todo está lento',
+    '(quién|qué máquina) (consume|se come) (más|toda) (cpu|memoria)',
+    'máquinas más pesadas',
+    'cuello de botella',
+    ['(gráfica|gráfico) de {guest}', 'period:day'],
+    ...listPeriodPhrases('(gráfica|gráfico|cpu|memoria|consumo) de {guest}', {
+      week: '(semana|última semana|semana pasada|semanal)',
+      month: '(mes|último mes|mensual)',
+      year: '(año|último año|anual)',
+    }),
+  ],
+}
 
 export const examples: Example[] = [
   { input: 'top', answers: true },

@@ -10,7 +10,7 @@
 import { z } from 'zod'
 import { guestTitle } from '../src/cluster/guests/guest.ts'
 import { readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
-import { type Answer, answer, defineCommand, type Phrase } from '../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
 import { findGuest, findNode, readResources } from '../src/core/guests/find.ts'
 import { interpolate } from '../src/core/language.ts'
@@ -34,17 +34,10 @@ import { describeCluster, describeNode } from '../src/features/usage/overview-ca
 import { readGuestPast, readUsage } from '../src/features/usage/read-usage.ts'
 import { usageTexts } from '../src/features/usage/texts.ts'
 import type { Guest, UsageSample } from '../src/proxmox/port.ts'
-import { examples, text } from './top.text.ts'
+import { examples, phrases, text } from './top.text.ts'
 
 /** How long to wait for a chart to be drawn. On a busy machine, we reply without the chart after this time. */
 const chartTimeoutMs = 5000
-
-/**
- * Builds free-text phrases such as "weekly graph of {guest}". The period comes first, because after the guest's name,
- * "week" would be parsed as the unit of a duration.
- */
-const listPeriodPhrases = (subject: string, wordsByPeriod: Partial<Record<Period, string>>): Phrase[] =>
-  Object.entries(wordsByPeriod).map(([period, words]) => [`${words} ${subject}`, `period:${period}`])
 
 export default defineCommand({
   aliases: { es: ['consumo'] },
@@ -55,51 +48,7 @@ export default defineCommand({
   args: z.object({ guest: arg.guest().optional(), period: arg.choice(periods).optional() }),
   positionals: ['guest'],
   text,
-  phrases: {
-    en: [
-      '(|why is) {guest} slow',
-      'what is slowing down {guest}',
-      '{guest} iowait',
-      ['(|why is) {node} slow', 'guest:{node}'],
-      ['why is {node} (busy|overloaded)', 'guest:{node}'],
-      [
-        '(who is using|which vm is using|who is eating|what is eating|which vm is eating) (cpu|memory|disk io|network) on {node}',
-        'guest:{node}',
-      ],
-      ['{node} (iowait|overloaded)', 'guest:{node}'],
-      '(|why is) (everything|the cluster|the vms|the disk|the network) slow',
-      '(slow|iowait|noisy neighbor|noisy neighbour)',
-      '(who is using|which vm is using|who is eating|what is eating|which vm is eating) (cpu|all the cpu|memory|all the memory|disk io|the network|bandwidth)',
-      '(who|what|something) is hogging (the disks|bandwidth)',
-      'what is using all the bandwidth',
-      '(vm|container) top',
-      ['(iotop|iftop|iostat|vmstat) {node}', 'guest:{node}'],
-      'which vm uses the most (cpu|memory)',
-      'busiest vm',
-      'hour graph of {guest}',
-      ['(graph|chart|plot) of {guest}', 'period:day'],
-      ['graph of {node} (|last week)', 'guest:{node} period:day'],
-      ...listPeriodPhrases('(graph|chart|plot|cpu|memory|load) of {guest}', {
-        week: '(week|last week|past week|weekly)',
-        month: '(month|last month|past month|monthly)',
-        year: '(year|last year|past year|yearly)',
-      }),
-    ],
-    es: [
-      '(|por qué) {guest} anda lentísima',
-      ['por qué está lento {node}', 'guest:{node}'],
-      'todo está lento',
-      '(quién|qué máquina) (consume|se come) (más|toda) (cpu|memoria)',
-      'máquinas más pesadas',
-      'cuello de botella',
-      ['(gráfica|gráfico) de {guest}', 'period:day'],
-      ...listPeriodPhrases('(gráfica|gráfico|cpu|memoria|consumo) de {guest}', {
-        week: '(semana|última semana|semana pasada|semanal)',
-        month: '(mes|último mes|mensual)',
-        year: '(año|último año|anual)',
-      }),
-    ],
-  },
+  phrases,
   examples,
   async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     // Request the tasks in parallel with the guest list, which needs them too, so that both share one request.

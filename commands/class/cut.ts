@@ -3,31 +3,12 @@
  * clusters. `class restore` undoes it.
  */
 
-import { defineTexts } from '../../src/core/language.ts'
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
+import { text } from './cut.text.ts'
 
 export default defineSwitchCommand({
   verb: 'cut',
   opposite: 'restore',
   spanishVerb: 'cortar',
-  text: defineTexts({
-    en: {
-      summary: 'Cut the power or the network of a node in every practice cluster',
-      act: 'Cut a practice node',
-      'plan-power': 'Cut the power of {node} for {count} students',
-      'plan-network': 'Cut the network of {node} for {count} students',
-      power: 'Power of {node} cut for the class',
-      network: 'Network of {node} cut for the class',
-      button: 'Restore',
-    },
-    es: {
-      summary: 'Cortar la energía o la red de un nodo en todos los clústeres de práctica',
-      act: 'Cortar nodo de práctica',
-      'plan-power': 'Cortar la energía de {node} a {count} estudiantes',
-      'plan-network': 'Cortar la red de {node} a {count} estudiantes',
-      power: 'Energía de {node} cortada para la clase',
-      network: 'Red de {node} cortada para la clase',
-      button: 'Restaurar',
-    },
-  }),
+  text,
 })

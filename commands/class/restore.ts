@@ -2,31 +2,12 @@
  * The `class restore` command, which lets a teacher restore the power or network of the same node in the students'
  * simulated clusters. It undoes `class cut`.
  */
-import { defineTexts } from '../../src/core/language.ts'
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
+import { text } from './restore.text.ts'
 
 export default defineSwitchCommand({
   verb: 'restore',
   opposite: 'cut',
   spanishVerb: 'restaurar',
-  text: defineTexts({
-    en: {
-      summary: 'Restore the power or the network of a node in every practice cluster',
-      act: 'Restore a practice node',
-      'plan-power': 'Restore the power of {node} for {count} students',
-      'plan-network': 'Restore the network of {node} for {count} students',
-      power: 'Power of {node} restored for the class',
-      network: 'Network of {node} restored for the class',
-      button: 'Cut again',
-    },
-    es: {
-      summary: 'Restaurar la energía o la red de un nodo en todos los clústeres de práctica',
-      act: 'Reponer nodo de práctica',
-      'plan-power': 'Restaurar la energía de {node} a {count} estudiantes',
-      'plan-network': 'Restaurar la red de {node} a {count} estudiantes',
-      power: 'Energía de {node} restaurada para la clase',
-      network: 'Red de {node} restaurada para la clase',
-      button: 'Cortar otra vez',
-    },
-  }),
+  text,
 })

@@ -121,14 +121,6 @@ export const phrases: Phrases = {
     en: '{node}, part, ready, both, become, pending, back, go, next, out, start',
     es: 'parte, forme, entre, dentro, sea, sean, formen',
   },
-  // Corosync accepts one new member at a time, so turn a request such as "join all nodes" into one command per host.
-  settle(values, { inventory }) {
-    const unjoined = inventory.listed?.host ?? []
-    const meansAll = values.host === 'all' || (values.host === undefined && unjoined.length === 1)
-    const [host, ...others] = meansAll ? unjoined : [...new Set(values.host?.split(','))]
-    if (host === undefined) return { values: {} }
-    return { values: { ...values, host }, next: others.map((other) => ({ host: other })) }
-  },
 }
 
 export const examples: Example[] = [

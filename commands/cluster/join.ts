@@ -81,6 +81,14 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  // Corosync accepts one new member at a time, so turn a request such as "join all nodes" into one command per host.
+  toExactArguments(values, { inventory }) {
+    const unjoined = inventory.listed?.host ?? []
+    const meansAll = values.host === 'all' || (values.host === undefined && unjoined.length === 1)
+    const [host, ...others] = meansAll ? unjoined : [...new Set(values.host?.split(','))]
+    if (host === undefined) return { values: {} }
+    return { values: { ...values, host }, next: others.map((other) => ({ host: other })) }
+  },
   async plan(context) {
     const { args, proxmox, services, signal } = context
     const host = spellNodeName(services.hosts, args.host)

@@ -1,6 +1,6 @@
-/** The texts and examples of `drill run`. */
+/** The texts, phrases and examples of `drill run`. */
 
-import type { Example } from '../../src/core/command.ts'
+import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { drillArgumentTexts } from '../../src/features/drills/arguments.ts'
 
@@ -60,6 +60,34 @@ export const text = defineTexts({
     },
   },
 })
+
+export const phrases: Phrases = {
+  en: [
+    '(|run a|start a|make a) drill {node}',
+    '(run a|start a|make a|I need a) drill',
+    '(|run a) test (failover|ha|shutdown|ha failover|node shutdown) {node}',
+    '(shut down|kill|stop) {node} to (test|see if ha works)',
+    'test {node} (|down|crash|failing)',
+    '(shut down|kill|stop) {node} (as a drill|to make sure ha works|to check failover)',
+    'pretend {node} died',
+    'test failover',
+    ['(drill|test losing|test failover of) the node of {guest}', 'of:{guest}'],
+    ['(test the failover of|run a drill on|make a drill on) {guest}', 'of:{guest}'],
+    'test a node (down|crash)',
+    '(fail over|crash test) {node}',
+  ],
+  es: [
+    '(hacer un simulacro en|probar la alta disponibilidad con) {node}',
+    'simular la caída de {node}',
+    'bajar {node} para probar la alta disponibilidad',
+    'apagar {node} para ver si (|la) (ha|alta disponibilidad) funciona',
+    'apagar {node} para ver si funciona (|la) (ha|alta disponibilidad)',
+  ],
+  fillers: {
+    en: '{guest}, see, check, verify, use, working, survive, move, off, back, comes, over, recover, restart, vms, quarterly, practice, exercise, real, loss, power, target, go, launch, dr, another, month, kicks, happens',
+    es: 'comprobar, bajar, tirar, levanta, pasa, pérdida',
+  },
+}
 
 export const examples: Example[] = [
   { input: 'drill run pve1 kind:shutdown accept:web1', plans: 'drill' },

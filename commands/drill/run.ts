@@ -25,7 +25,7 @@ import { describeChecks, drillFields, findCheckError, summarizePlan } from '../.
 import { listDrillTargets, selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
-import { examples, text } from './run.text.ts'
+import { examples, phrases, text } from './run.text.ts'
 
 export default defineCommand({
   aliases: { es: ['ejecutar'] },
@@ -43,35 +43,9 @@ export default defineCommand({
   // Make the form require `storage` for `kind:storage`, and hide that field for the other kinds.
   dependentArguments: requiredArguments,
   text,
-  phrases: {
-    en: [
-      '(|run a|start a|make a) drill {node}',
-      '(run a|start a|make a|I need a) drill',
-      '(|run a) test (failover|ha|shutdown|ha failover|node shutdown) {node}',
-      '(shut down|kill|stop) {node} to (test|see if ha works)',
-      'test {node} (|down|crash|failing)',
-      '(shut down|kill|stop) {node} (as a drill|to make sure ha works|to check failover)',
-      'pretend {node} died',
-      'test failover',
-      ['(drill|test losing|test failover of) the node of {guest}', 'of:{guest}'],
-      ['(test the failover of|run a drill on|make a drill on) {guest}', 'of:{guest}'],
-      'test a node (down|crash)',
-      '(fail over|crash test) {node}',
-    ],
-    es: [
-      '(hacer un simulacro en|probar la alta disponibilidad con) {node}',
-      'simular la caída de {node}',
-      'bajar {node} para probar la alta disponibilidad',
-      'apagar {node} para ver si (|la) (ha|alta disponibilidad) funciona',
-      'apagar {node} para ver si funciona (|la) (ha|alta disponibilidad)',
-    ],
-    fillers: {
-      en: '{guest}, see, check, verify, use, working, survive, move, off, back, comes, over, recover, restart, vms, quarterly, practice, exercise, real, loss, power, target, go, launch, dr, another, month, kicks, happens',
-      es: 'comprobar, bajar, tirar, levanta, pasa, pérdida',
-    },
-    settle: completeSentence,
-  },
+  phrases,
   examples,
+  toExactArguments: completeSentence,
   async plan(context) {
     const { args, translate, strings, caller } = context
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)

@@ -1,6 +1,5 @@
 /** The texts, phrases and examples of `ha add`. */
 import { failbackErrors } from '../../src/cluster/ha/own-failback.ts'
-import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
 import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
@@ -83,7 +82,6 @@ export const phrases: Phrases = {
     en: 'manage, managed, management, resource, back, belong, go, goes, use, part, both, keep, up, automatically, another, node',
     es: 'bajo, dentro, quede, va, suyo, sola',
   },
-  settle: settleJoiningGroup,
 }
 
 export const examples: Example[] = [

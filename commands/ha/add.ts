@@ -20,6 +20,7 @@ import { type HaChange, type ResourceSettings, withoutUnchanged } from '../../sr
 import { checkNewGuest, nameWarnings, warnOfTooFewNodes } from '../../src/cluster/ha/check-new-guest.ts'
 import { moveWarnings, planChanges, refuseConflicts, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
 import { describeDrainEffects, listDrainHolds, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
+import { chooseCommandToJoin } from '../../src/cluster/ha/exact-arguments.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
 import { type Join, planJoins } from '../../src/cluster/ha/group-joins.ts'
@@ -63,6 +64,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  toExactArguments: chooseCommandToJoin,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, caller, signal, userError } = context
     const typedGuests = listTypedGuests(args)

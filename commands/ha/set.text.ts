@@ -1,6 +1,5 @@
 /** The texts, phrases and examples of `ha set`. */
 import { failbackErrors } from '../../src/cluster/ha/own-failback.ts'
-import { settleLeavingGroup } from '../../src/cluster/ha/settle-request.ts'
 import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
@@ -57,7 +56,6 @@ export const phrases: Phrases = {
   ],
   es: [['que {guest} prefiera {node}', 'prefer:{node}']],
   fillers: { en: 'keep, ha', es: 'siga, mantenla' },
-  settle: settleLeavingGroup,
 }
 
 export const examples: Example[] = [

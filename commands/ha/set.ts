@@ -25,6 +25,7 @@ import {
 } from '../../src/cluster/ha/changes.ts'
 import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
+import { chooseCommandToLeave } from '../../src/cluster/ha/exact-arguments.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { withHaStartGuard } from '../../src/cluster/ha/guard-starts.ts'
@@ -62,6 +63,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  toExactArguments: chooseCommandToLeave,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, signal } = context
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])

@@ -33,7 +33,7 @@ import { type HaVerdict, secondsSinceManagerUpdate, silentAfterSeconds } from '.
 import { hasLeftCluster, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { readFromNodes } from '../../src/core/guests/find.ts'
-import { defineTexts, interpolate, type Language, type Translate } from '../../src/core/language.ts'
+import { interpolate, type Language, type Translate } from '../../src/core/language.ts'
 import type { Field, State, Table, Tone } from '../../src/core/message.ts'
 import { observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -42,7 +42,7 @@ import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { warnOfLeftIgnored } from '../../src/features/power/left-ignored.ts'
 import type { Guest, HaEntry } from '../../src/proxmox/port.ts'
-import { examples, phrases } from './status.text.ts'
+import { examples, phrases, text } from './status.text.ts'
 
 /** The tones (status colors) of the guest states that need no attention. */
 const harmlessTones: readonly (Tone | undefined)[] = ['good', 'off', 'busy']
@@ -81,92 +81,12 @@ interface HaStatus {
   lateNodes: ReadonlySet<string>
 }
 
-const commandText = defineTexts({
-  en: {
-    summary: 'The state of HA: quorum, manager, fencing, nodes, guests',
-    act: 'Show the state of HA',
-    args: {},
-    strings: {
-      title: 'HA of {cluster}: {verdict}',
-      unused: 'not in use',
-      counted: '{running} of {count} guests running',
-      countedUnknown: '{running} of {count} guests running, {unknownCount} unknown',
-      countedListed: '{running} of {count} guests listed as running',
-      noQuorum: 'no quorum',
-      managerSilent: 'the manager does not respond',
-      inError: '{count} guests in state "error"',
-      nodesOffline: '{nodes} offline',
-      disarmed: 'disarmed',
-      empty: 'HA manages no guests yet. To begin: ha group create NAME nodes:{nodes}, then: ha add GUEST group:NAME',
-      quorum: 'Quorum',
-      has: 'quorate, according to {node}',
-      lost: 'NO QUORUM on {node}, which answered: what it shows is outdated',
-      manager: 'HA manager',
-      noManager: 'none yet; it starts within a minute after the first guest is added',
-      offline: 'was on {node}, which is offline',
-      unknown: 'on {node}, state unknown',
-      lrmIdle: 'idle',
-      lrmWaiting: 'its HA service waits for its lock',
-      lrmLostLock: 'its HA service has lost its lock',
-      lrmDead: 'its HA service does not work',
-      late: 'unknown: {node} did not answer in time',
-      unreachable: 'unknown: {node} does not answer',
-      offInMove: 'stopped; HA is trying to move it. See: why {guest}',
-      differs: '{status}; HA still lists it as started',
-      active: 'active on {node}',
-      idle: 'idle on {node}',
-      silent: 'on {node}, NO RESPONSE for {seconds} s; another node takes over after 2 minutes',
-      fencing: 'Fencing',
-      guest: 'Guest',
-    },
-  },
-  es: {
-    summary: 'El estado de HA: quórum, gestor, fencing, nodos, guests',
-    act: 'Ver el estado de HA',
-    args: {},
-    strings: {
-      title: 'HA de {cluster}: {verdict}',
-      unused: 'sin usar',
-      counted: '{running} de {count} guests en ejecución',
-      countedUnknown: '{running} de {count} guests en ejecución, {unknownCount} en estado desconocido',
-      countedListed: '{running} de {count} guests en ejecución según Proxmox',
-      noQuorum: 'sin quórum',
-      managerSilent: 'el gestor no responde',
-      inError: '{count} guests en estado «error»',
-      nodesOffline: '{nodes} fuera de línea',
-      disarmed: 'desarmado',
-      empty:
-        'HA todavía no administra guests. Para empezar: ha group create NAME nodes:{nodes}, luego: ha add GUEST group:NAME',
-      quorum: 'Quórum',
-      has: 'con quórum, según {node}',
-      lost: 'SIN QUÓRUM en {node}, que respondió: lo que muestra está desactualizado',
-      manager: 'Gestor de HA',
-      noManager: 'todavía ninguno; empieza en menos de un minuto desde que se agrega el primer guest',
-      offline: 'estaba en {node}, que está fuera de línea',
-      unknown: 'en {node}, estado desconocido',
-      lrmIdle: 'inactivo',
-      lrmWaiting: 'su servicio de HA espera su bloqueo',
-      lrmLostLock: 'su servicio de HA perdió su bloqueo',
-      lrmDead: 'su servicio de HA no funciona',
-      late: 'desconocido: {node} no respondió a tiempo',
-      unreachable: 'desconocido: {node} no responde',
-      offInMove: 'sin ejecutar; HA intenta moverlo. Mira: why {guest}',
-      differs: '{status}; en HA todavía figura como started',
-      active: 'activo en {node}',
-      idle: 'inactivo en {node}',
-      silent: 'en {node}, SIN RESPUESTA desde hace {seconds} s; a los 2 minutos otro nodo toma su lugar',
-      fencing: 'Fencing',
-      guest: 'Guest',
-    },
-  },
-})
-
 /** The HA states that don't say whether a guest is running. A disarmed HA lists all as `freeze` or `ignore`. */
 const statesHidingPower = ['queued', 'migrate', 'freeze', 'ignore', 'ignored', 'error']
 
 interface Texts {
   strings: Strings
-  translate: Translate<typeof commandText.en.strings>
+  translate: Translate<typeof text.en.strings>
 }
 
 export default defineCommand({
@@ -175,7 +95,7 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
-  text: commandText,
+  text,
   phrases,
   examples,
   async plan({ proxmox, cluster, translate, strings, services, caller, signal }) {

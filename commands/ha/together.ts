@@ -5,35 +5,13 @@
  * workers/ha/ha-config.ts saves the rule.
  */
 import { haRuleCommand } from '../../src/cluster/ha/ha-rule-command.ts'
-import { defineTexts } from '../../src/core/language.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
+import { examples, phrases, text } from './together.text.ts'
 
 export default haRuleCommand(haConfig, {
   kind: 'together',
   aliases: { es: ['juntar'] },
-  text: defineTexts({
-    en: {
-      summary: 'Keep guests together on one node',
-      act: 'Keep [guests] together',
-      title: 'Keep {sids} together on one node',
-      running: 'Saving affinity rule {rule}',
-      effect: 'HA migrates them to one node now, live where possible. From then on they always migrate together.',
-    },
-    es: {
-      summary: 'Mantener guests juntos en un nodo',
-      act: 'Mantener [guests] juntos',
-      title: 'Mantener {sids} juntos en un nodo',
-      running: 'Guardando la regla de afinidad {rule}',
-      effect: 'HA los migra ahora a un mismo nodo, en caliente si es posible. Desde entonces siempre migran juntos.',
-    },
-  }),
-  phrases: {
-    en: ['keep {guest} (together|on the same node)'],
-    es: ['mantener {guest} juntas'],
-  },
-  examples: [
-    { input: 'ha together ha1 ha2', plans: 'ha-config' },
-    { input: 'ha together ha1', refuses: 'ha-needs-two' },
-    { input: 'ha together ha1 web1', refuses: 'ha-not-managed' },
-  ],
+  text,
+  phrases,
+  examples,
 })

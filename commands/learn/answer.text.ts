@@ -25,6 +25,6 @@ export const text = defineTexts({
 })
 
 // Answering changes the student's progress, so `isChange` makes a free-text request wait for a click.
-export const phrases: Phrases = { en: ['the answer of the lesson'], es: ['respuesta de la lección'], isChange: true }
+export const phrases: Phrases = { en: ['the answer of the lesson'], es: ['respuesta de la lección'] }
 
 export const examples: Example[] = [{ input: 'learn answer b', refuses: 'course-off' }]

@@ -16,6 +16,7 @@ export default defineCommand({
   aliases: { es: ['responder', 'respuesta'] },
   role: 'anyone',
   risk: 'reads',
+  alsoNeeds: ['click-after-sentence'],
   cluster: false,
   args: z.object({
     letter: arg.choice(answerLetters),

@@ -19,7 +19,6 @@ export const text = defineTexts({
 export const phrases: Phrases = {
   en: ['(|start the) challenge', 'challenge {number}'],
   es: ['(|empezar el) reto', 'reto {number}'],
-  isChange: true,
 }
 
 export const examples: Example[] = [

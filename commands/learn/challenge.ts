@@ -15,6 +15,7 @@ export default defineCommand({
   role: 'anyone',
   // Replacing the student's own simulated cluster doesn't count as a change, since no real cluster is touched.
   risk: 'reads',
+  alsoNeeds: ['click-after-sentence'],
   cluster: false,
   args: z.object({ lesson: arg.integer({ min: 1, max: maxLessons }).optional() }),
   positionals: ['lesson'],

@@ -41,7 +41,6 @@ export const text = defineTexts({
 export const phrases: Phrases = {
   en: ['cut {node} in the lesson'],
   es: ['cortar {node} en la lección'],
-  isChange: true,
 }
 
 export const examples: Example[] = [

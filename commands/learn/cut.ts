@@ -18,6 +18,7 @@ export default defineCommand({
   // Needs no role or confirmation, because the fault is only simulated.
   role: 'anyone',
   risk: 'reads',
+  alsoNeeds: ['click-after-sentence'],
   cluster: false,
   args: z.object({ node: arg.node(), what: arg.choice(['power', 'network', 'disk']).prefault('power') }),
   positionals: ['node', 'what'],

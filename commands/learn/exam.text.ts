@@ -43,7 +43,6 @@ export const text = defineTexts({
 export const phrases: Phrases = {
   en: ['(take|start) the exam', ['hand in the exam', 'what:finish']],
   es: ['(dar|empezar) el examen', ['entregar el examen', 'what:finish']],
-  isChange: true,
 }
 
 export const examples: Example[] = [

@@ -17,6 +17,7 @@ export default defineCommand({
   aliases: { es: ['examen'] },
   role: 'anyone',
   risk: 'reads',
+  alsoNeeds: ['click-after-sentence'],
   cluster: false,
   args: z.object({ what: arg.choice(['finish', 'result', 'practice']).optional() }),
   positionals: ['what'],

@@ -50,7 +50,6 @@ export const text = defineTexts({
 export const phrases: Phrases = {
   en: ['report a fault in the exam'],
   es: ['reportar una falla del examen'],
-  isChange: true,
 }
 
 export const examples: Example[] = [{ input: 'learn report frozen web1', refuses: 'course-off' }]

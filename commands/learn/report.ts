@@ -29,6 +29,7 @@ export default defineCommand({
   aliases: { es: ['reportar', 'informar'] },
   role: 'anyone',
   risk: 'reads',
+  alsoNeeds: ['click-after-sentence'],
   cluster: false,
   args: z.object({ cause: arg.choice([...causes, 'none']), name: arg.text({ longest: 63 }) }),
   positionals: ['cause', 'name'],

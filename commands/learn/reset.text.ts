@@ -19,7 +19,6 @@ export const text = defineTexts({
 export const phrases: Phrases = {
   en: ['(reset|restart) the lesson'],
   es: ['reiniciar la lección'],
-  isChange: true,
 }
 
 export const examples: Example[] = [{ input: 'learn reset', refuses: 'course-off' }]

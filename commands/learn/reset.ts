@@ -12,6 +12,7 @@ export default defineCommand({
   role: 'anyone',
   // The reset only affects the student's own simulated cluster, so it doesn't count as a change.
   risk: 'reads',
+  alsoNeeds: ['click-after-sentence'],
   cluster: false,
   args: z.object({}),
   text,

@@ -33,7 +33,6 @@ export const text = defineTexts({
 export const phrases: Phrases = {
   en: ['reconnect {node} in the lesson'],
   es: ['reconectar {node} en la lección'],
-  isChange: true,
 }
 
 export const examples: Example[] = [{ input: 'learn restore pve3', refuses: 'course-off' }]

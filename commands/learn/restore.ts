@@ -17,6 +17,7 @@ export default defineCommand({
   aliases: { es: ['reconectar', 'enchufar'] },
   role: 'anyone',
   risk: 'reads',
+  alsoNeeds: ['click-after-sentence'],
   cluster: false,
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],

@@ -28,7 +28,6 @@ export const text = defineTexts({
 export const phrases: Phrases = {
   en: ['(lesson|simulation) speed'],
   es: ['velocidad de la lección'],
-  isChange: true,
 }
 
 export const examples: Example[] = [{ input: 'learn speed 10', refuses: 'course-off' }]

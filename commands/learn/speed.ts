@@ -10,6 +10,7 @@ export default defineCommand({
   aliases: { en: ['clock'], es: ['velocidad', 'reloj'] },
   role: 'anyone',
   risk: 'reads',
+  alsoNeeds: ['click-after-sentence'],
   cluster: false,
   args: z.object({ speed: arg.integer({ min: 1, max: 50 }).optional() }),
   positionals: ['speed'],

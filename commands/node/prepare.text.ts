@@ -1,6 +1,6 @@
-/** The texts and phrases of `node prepare`. */
+/** The texts, phrases and examples of `node prepare`. */
 import { installEn, installEs } from '../../src/cluster/nodes/install/texts.ts'
-import type { Phrases } from '../../src/core/command.ts'
+import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
 export const text = defineTexts({
@@ -108,3 +108,14 @@ export const phrases: Phrases = {
   en: ['install proxmox on a (new|) (node|server)', 'unattended install'],
   es: ['instalar proxmox en un servidor nuevo'],
 }
+
+export const examples: Example[] = [
+  { input: 'node prepare pve4', answers: true },
+  { input: 'node prepare pve4 open:30m mailto:admin@lab.test', answers: true },
+  { input: 'node prepare pve4 open:30m', refuses: 'install-missing' },
+  { input: 'node prepare pve4 open:30m mailto:admin@lab.test cidr:10.0.0.4/24', refuses: 'install-missing' },
+  { input: 'node prepare pve4 open:30m mailto:nobody', refuses: 'install-setting' },
+  { input: 'node prepare pve4 open:off', answers: true },
+  { input: 'node prepare raid1 open:30m', refuses: 'partial-wwn' },
+  { input: 'node prepare nobody open:30m', refuses: 'not-installable' },
+]

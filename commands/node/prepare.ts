@@ -16,12 +16,12 @@ import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import type { UserErrorFactory } from '../../src/core/errors.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { phrases, text } from './prepare.text.ts'
+import { examples, phrases, text } from './prepare.text.ts'
 
 const minutesByDuration = { '15m': 15, '30m': 30, '1h': 60, '2h': 120 } as const
 
 /** An example value for each setting, which we suggest if the setting is missing or invalid. */
-const examples = {
+const exampleSettings = {
   fqdn: 'pve4.example.com',
   keyboard: 'es',
   country: 'ec',
@@ -31,10 +31,10 @@ const examples = {
   gateway: '10.0.0.1',
   dns: '10.0.0.1',
 }
-type SettingKey = keyof typeof examples
+type SettingKey = keyof typeof exampleSettings
 type Settings = Partial<Record<SettingKey, string | undefined>>
 
-const settingKeys = Object.keys(examples) as SettingKey[]
+const settingKeys = Object.keys(exampleSettings) as SettingKey[]
 
 /** The settings for a static IP address. Either all are required, or none is set and the host uses DHCP. */
 const addressKeys: readonly SettingKey[] = ['cidr', 'gateway', 'dns']
@@ -65,16 +65,7 @@ export default defineCommand({
   positionals: ['host'],
   text,
   phrases,
-  examples: [
-    { input: 'node prepare pve4', answers: true },
-    { input: 'node prepare pve4 open:30m mailto:admin@lab.test', answers: true },
-    { input: 'node prepare pve4 open:30m', refuses: 'install-missing' },
-    { input: 'node prepare pve4 open:30m mailto:admin@lab.test cidr:10.0.0.4/24', refuses: 'install-missing' },
-    { input: 'node prepare pve4 open:30m mailto:nobody', refuses: 'install-setting' },
-    { input: 'node prepare pve4 open:off', answers: true },
-    { input: 'node prepare raid1 open:30m', refuses: 'partial-wwn' },
-    { input: 'node prepare nobody open:30m', refuses: 'not-installable' },
-  ],
+  examples,
   plan({ args, translate, services, caller, channel, userError }) {
     const { installs } = services
     if (installs.url === undefined) throw userError('no-install-listener')
@@ -164,7 +155,7 @@ function mergeSettings(typed: Settings & { host: string }, configured: Settings,
 
     if (!schemas[key].safeParse(value).success) {
       const line = suggestLine(typed.host, [key])
-      throw userError('install-setting', { given: value, arg: key, example: examples[key], line })
+      throw userError('install-setting', { given: value, arg: key, example: exampleSettings[key], line })
     }
     settings[key] = value
   }
@@ -183,4 +174,4 @@ function findMissingKeys(settings: Settings): SettingKey[] {
  * user already typed.
  */
 const suggestLine = (host: string, keysToFill: readonly SettingKey[]): string =>
-  [`node prepare ${host}`, ...keysToFill.map((key) => `${key}:${examples[key]}`)].join(' ')
+  [`node prepare ${host}`, ...keysToFill.map((key) => `${key}:${exampleSettings[key]}`)].join(' ')

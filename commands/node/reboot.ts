@@ -7,16 +7,11 @@
  */
 import { nodePowerCommand } from '../../src/cluster/nodes/node-power-command.ts'
 import nodePower from '../../workers/nodes/node-power.ts'
+import { examples, phrases, text } from './reboot.text.ts'
 
 export default nodePowerCommand(nodePower, 'reboot', {
   aliases: { es: ['reiniciar'] },
-  summary: {
-    en: 'Reboot a node; shows first what happens to its guests',
-    es: 'Reiniciar un nodo; muestra antes qué pasará con sus guests',
-  },
-  act: { en: 'Reboot [a node]', es: 'Reiniciar [un nodo]' },
-  phrases: {
-    en: ['reboot {node}', 'reboot a node'],
-    es: ['reiniciar {node}'],
-  },
+  text,
+  phrases,
+  examples,
 })

@@ -4,16 +4,11 @@
  */
 import { nodePowerCommand } from '../../src/cluster/nodes/node-power-command.ts'
 import nodePower from '../../workers/nodes/node-power.ts'
+import { examples, phrases, text } from './shutdown.text.ts'
 
 export default nodePowerCommand(nodePower, 'shutdown', {
   aliases: { es: ['apagar'] },
-  summary: {
-    en: 'Shut down a node; shows first what happens to its guests',
-    es: 'Apagar un nodo; muestra antes qué pasará con sus guests',
-  },
-  act: { en: 'Shut down [a node]', es: 'Apagar [un nodo]' },
-  phrases: {
-    en: ['(shut down|stop) {node}', '{node} off', '(shut down|stop) a node'],
-    es: ['apagar {node}'],
-  },
+  text,
+  phrases,
+  examples,
 })

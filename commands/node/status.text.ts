@@ -1,5 +1,45 @@
 /** The texts, phrases and examples of `node status`. */
 import type { Example, Phrases } from '../../src/core/command.ts'
+import { defineTexts } from '../../src/core/language.ts'
+
+export const text = defineTexts({
+  en: {
+    summary: 'Show a node: state, load, version, storages and guests',
+    act: 'Show [the nodes]',
+    args: { node: 'The node. Default: a list of all' },
+    strings: {
+      title: 'Node {node}: {state}',
+      withGuests: '{title}, {running} of {count} guests running',
+      silent:
+        'The cluster cannot reach it, so the state of its guests is unknown. Check its power, its network and its console.',
+      booting: 'booting',
+      quorum: 'Quorum',
+      version: 'Version',
+      maintenance: 'It is in the maintenance mode of HA.',
+      unprotected: 'HA cannot look after {count} guests on it now. See: ha status',
+      wake: 'Power on {node}',
+      recover: 'If it stays down',
+    },
+  },
+  es: {
+    summary: 'Mostrar un nodo: estado, carga, versión, almacenamientos y guests',
+    act: 'Ver [los nodos]',
+    args: { node: 'El nodo. Por defecto: una lista de todos' },
+    strings: {
+      title: 'Nodo {node}: {state}',
+      withGuests: '{title}, {running} de {count} guests en ejecución',
+      silent:
+        'El clúster no llega a él, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
+      booting: 'arrancando',
+      quorum: 'Quórum',
+      version: 'Versión',
+      maintenance: 'Está en el modo de mantenimiento de HA.',
+      unprotected: 'Ahora HA no puede atender a {count} guests de este nodo. Mira: ha status',
+      wake: 'Encender {node}',
+      recover: 'Si no vuelve',
+    },
+  },
+})
 
 export const phrases: Phrases = {
   en: [

@@ -26,7 +26,7 @@ import { type HaVerdict, judgeHa } from '../../src/core/evidence/ha-protection.t
 import { hasLeftCluster, hasStatistics, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
-import { createTranslate, defineTexts, interpolate, type Translate } from '../../src/core/language.ts'
+import { createTranslate, interpolate, type Translate } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
 import { mapObserved, type Observed, observe, unobserved } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -36,46 +36,7 @@ import { formatDuration } from '../../src/core/time.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Guest, HaEntry, Node, StorageOnNode } from '../../src/proxmox/port.ts'
 import list from './list.ts'
-import { examples, phrases } from './status.text.ts'
-
-const commandText = defineTexts({
-  en: {
-    summary: 'Show a node: state, load, version, storages and guests',
-    act: 'Show [the nodes]',
-    args: { node: 'The node. Default: a list of all' },
-    strings: {
-      title: 'Node {node}: {state}',
-      withGuests: '{title}, {running} of {count} guests running',
-      silent:
-        'The cluster cannot reach it, so the state of its guests is unknown. Check its power, its network and its console.',
-      booting: 'booting',
-      quorum: 'Quorum',
-      version: 'Version',
-      maintenance: 'It is in the maintenance mode of HA.',
-      unprotected: 'HA cannot look after {count} guests on it now. See: ha status',
-      wake: 'Power on {node}',
-      recover: 'If it stays down',
-    },
-  },
-  es: {
-    summary: 'Mostrar un nodo: estado, carga, versión, almacenamientos y guests',
-    act: 'Ver [los nodos]',
-    args: { node: 'El nodo. Por defecto: una lista de todos' },
-    strings: {
-      title: 'Nodo {node}: {state}',
-      withGuests: '{title}, {running} de {count} guests en ejecución',
-      silent:
-        'El clúster no llega a él, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
-      booting: 'arrancando',
-      quorum: 'Quórum',
-      version: 'Versión',
-      maintenance: 'Está en el modo de mantenimiento de HA.',
-      unprotected: 'Ahora HA no puede atender a {count} guests de este nodo. Mira: ha status',
-      wake: 'Encender {node}',
-      recover: 'Si no vuelve',
-    },
-  },
-})
+import { examples, phrases, text } from './status.text.ts'
 
 export default defineCommand({
   aliases: { en: ['show'], es: ['estado', 'ver'] },
@@ -84,7 +45,7 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
-  text: commandText,
+  text,
   phrases,
   examples,
   async plan(context) {
@@ -224,7 +185,7 @@ function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly N
  */
 function adviseOnUnreachableNode(
   { node, needsPerson, isCutOff }: { node: string; needsPerson: boolean; isCutOff: boolean },
-  translate: Translate<typeof commandText.en.strings>,
+  translate: Translate<typeof text.en.strings>,
   strings: Strings,
 ) {
   const { cutOff, reconnect } = strings.ha.outlook

@@ -3,7 +3,6 @@ import { detourTexts } from '../../src/cluster/guests/create/clone-refusals.ts'
 import { templateErrors } from '../../src/cluster/guests/create/from-template.ts'
 import { imageErrors } from '../../src/cluster/guests/create/provision.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
-import { suggestPreset } from '../../src/cluster/storage/iso.ts'
 import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
@@ -170,11 +169,6 @@ export const phrases: Phrases = {
   fillers: {
     en: 'give, put, use, off, out, base, os, lts, desktop, running, go, name, attach, mount, test, lab, specs, workstation, pc',
     es: 'usar, úsala, úsalo, tenga, quede, sea, equipo, práctica',
-  },
-  // Free text such as "create a vm from Win11.iso" doesn't mention a preset, so guess one from the ISO's file name.
-  settle(values) {
-    const preset = values.preset ?? suggestPreset(values.iso ?? '')
-    return { values: preset === undefined ? values : { ...values, preset } }
   },
 }
 

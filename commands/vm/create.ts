@@ -30,7 +30,7 @@ import {
   warnOfWindowsImage,
 } from '../../src/cluster/guests/create/presets.ts'
 import { findImage, planFromImage } from '../../src/cluster/guests/create/provision.ts'
-import { findDrivers, type Iso } from '../../src/cluster/storage/iso.ts'
+import { findDrivers, type Iso, suggestPreset } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
 import { defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -90,6 +90,11 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  // Free text such as "create a vm from Win11.iso" doesn't mention a preset, so guess one from the ISO's file name.
+  toExactArguments(values) {
+    const preset = values.preset ?? suggestPreset(values.iso ?? '')
+    return { values: preset === undefined ? values : { ...values, preset } }
+  },
   // In a pasted block of commands, don't create a duplicate if the requested VM already exists.
   describeExisting: (context, typed) => describeExistingGuest(context, typed, 'qemu'),
   async plan(context) {

@@ -2,7 +2,6 @@
 import { settingErrors } from '../../src/cluster/guests/settings.ts'
 import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
-import { parseSize, writeSize } from '../../src/core/values/size.ts'
 
 export const text = defineTexts({
   en: {
@@ -115,19 +114,6 @@ export const phrases: Phrases = {
     '(cambiar|poner) el orden de (arranque|inicio) (|de {guest})',
     ['que {guest} arranque primero', 'startup:1'],
   ],
-  // Convert a relative request such as "2 more cores" to a total, which is what the arguments expect.
-  settle(said, { guests: [guest] }) {
-    const values = { ...said }
-    for (const name of ['cores', 'memory']) {
-      const [, sign, amount = ''] = /^([+-])(.*)/.exec(said[name] ?? '') ?? []
-      if (sign === undefined) continue
-
-      if (!guest) delete values[name]
-      else if (name === 'cores') values.cores = String(guest.cpus + Number(said.cores))
-      else values.memory = writeSize(guest.maxMemory + Number(`${sign}${parseSize(amount, 'M') ?? 0}`))
-    }
-    return { values }
-  },
 }
 
 export const examples: Example[] = [

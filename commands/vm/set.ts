@@ -24,6 +24,7 @@ import { readFailoverRisk } from '../../src/cluster/ha/failover/config-risk.ts'
 import { type CommonPlanContext, defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
+import { parseSize, writeSize } from '../../src/core/values/size.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
 import { examples, phrases, text } from './set.text.ts'
 
@@ -51,6 +52,19 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  // Convert a relative request such as "2 more cores" to a total, which is what the arguments expect.
+  toExactArguments(said, { guests: [guest] }) {
+    const values = { ...said }
+    for (const name of ['cores', 'memory']) {
+      const [, sign, amount = ''] = /^([+-])(.*)/.exec(said[name] ?? '') ?? []
+      if (sign === undefined) continue
+
+      if (!guest) delete values[name]
+      else if (name === 'cores') values.cores = String(guest.cpus + Number(said.cores))
+      else values.memory = writeSize(guest.maxMemory + Number(`${sign}${parseSize(amount, 'M') ?? 0}`))
+    }
+    return { values }
+  },
   checkValues: ({ args }) => checkSettingFormats(args),
   async plan(context) {
     const { args, translate, strings } = context

@@ -1,6 +1,6 @@
-/** The texts and examples of `vm snapshot`. */
+/** The texts, phrases and examples of `vm snapshot`. */
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
-import type { Example } from '../../src/core/command.ts'
+import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
 export const text = defineTexts({
@@ -47,6 +47,11 @@ export const text = defineTexts({
     },
   },
 })
+
+export const phrases: Phrases = {
+  en: ['(|take a|create a|new|save a|grab a) snapshot of {guest}'],
+  es: ['(sacar|tomar) una instantánea de {guest}'],
+}
 
 export const examples: Example[] = [
   { input: 'vm snapshot web1 before-upgrade memory:true keep:7d', plans: 'snapshot-create' },

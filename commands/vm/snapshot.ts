@@ -30,7 +30,7 @@ import { toWallClock } from '../../src/core/values/wall-clock.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import snapshotCreate from '../../workers/guests/snapshot-create.ts'
-import { examples, text } from './snapshot.text.ts'
+import { examples, phrases, text } from './snapshot.text.ts'
 
 type Context = PlanContext<unknown, typeof text.en>
 
@@ -53,12 +53,9 @@ export default defineCommand({
   positionals: ['guest', 'name'],
   mainArguments: ['description', 'memory', 'keep'],
   text,
-  phrases: {
-    en: ['(|take a|create a|new|save a|grab a) snapshot of {guest}'],
-    es: ['(sacar|tomar) una instantánea de {guest}'],
-    defaults: ({ atMs, tz }) => ({ name: suggestName(atMs, tz) }),
-  },
+  phrases,
   examples,
+  toExactArguments: (values) => ({ values, defaults: ({ atMs, tz }) => ({ name: suggestName(atMs, tz) }) }),
   async plan(context) {
     const { args, translate, strings } = context
     const { name: snapshot, keep: lifetime, description } = args

@@ -5,6 +5,7 @@
 import { powerCommand } from '../../src/cluster/guests/power-command.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
+import { examples, phrases, text } from './stop.text.ts'
 
 export default powerCommand(guestPower, {
   action: 'stop',
@@ -13,33 +14,7 @@ export default powerCommand(guestPower, {
   risk: 'endangers',
   // Don't wait for a shutdown or reboot, because stopping is how a user ends one that hangs.
   overtakes: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'],
-  text: {
-    en: {
-      summary: 'Stop a VM or container at once, like a power cut',
-      act: 'Stop [a guest]',
-      title: 'Stop {guest}',
-      running: 'Stopping {guest}',
-      warning: 'Unsaved data is lost. To shut it down instead: `vm shutdown {vmid}`',
-      underHa: 'HA stops {name} within 20 seconds. It stays stopped until `vm start {vmid}`.',
-      click: 'Click the arrow next to "Shutdown" at the top right, then "Stop", and confirm',
-    },
-    es: {
-      summary: 'Detener una VM o un contenedor al instante, como un corte de energía',
-      act: 'Detener [un guest]',
-      title: 'Detener {guest}',
-      running: 'Deteniendo {guest}',
-      warning: 'Se pierden los datos sin guardar. Para un apagado ordenado: `vm shutdown {vmid}`',
-      underHa: 'HA detiene {name} en menos de 20 segundos. Para iniciar otra vez: `vm start {vmid}`',
-      click: 'Clic en la flecha junto a «Shutdown», arriba a la derecha, luego en «Stop», y confirma',
-    },
-  },
-  phrases: {
-    en: ['(stop|kill|qm stop|force stop|force shutdown|force off) {guest}', 'kill a vm'],
-    es: ['(matar|apagar a la fuerza) {guest}'],
-  },
-  examples: [
-    { input: 'vm stop web1', plans: 'guest-power' },
-    { input: 'vm stop tag:lab parallel:1', plans: 'guest-bulk' },
-    { input: 'vm stop db1', refuses: 'not-running' },
-  ],
+  text,
+  phrases,
+  examples,
 })

@@ -83,7 +83,6 @@ export const phrases: Phrases = {
     ['(weekly restore tests|test the backups weekly|test the backups every week)', 'when:every_sunday_03:00'],
   ],
   es: ['programar pruebas de restauración', ['probar los respaldos cada semana', 'when:cada_domingo_03:00']],
-  defaults: () => ({ guests: 'all' }),
 }
 
 export const examples: Example[] = [

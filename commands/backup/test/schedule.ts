@@ -57,6 +57,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  toExactArguments: (values) => ({ values, defaults: () => ({ guests: 'all' }) }),
   async plan({ args, proxmox, cluster, caller, translate, userError, signal }) {
     const { guests, pool, tag, tz = caller.tz } = args
     // Add the default time if the schedule is only valid with it, so that `every sunday` becomes `every sunday 03:00`.

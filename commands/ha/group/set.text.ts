@@ -1,5 +1,4 @@
 /** The texts, phrases and examples of `ha group set`. */
-import { settleNodes } from '../../../src/cluster/ha/settle-request.ts'
 import type { Example, Phrases } from '../../../src/core/command.ts'
 import { defineTexts } from '../../../src/core/language.ts'
 
@@ -43,9 +42,6 @@ export const phrases: Phrases = {
     en: 'use, run, nodes, span, cover, contain, part, update, out, able',
     es: 'tenga, quede, quedar, parte, sea',
   },
-  // Expand free text such as "add pve3 to web" into the group's complete new node list. Otherwise the group would
-  // lose its other nodes.
-  settle: settleNodes,
 }
 
 export const examples: Example[] = [

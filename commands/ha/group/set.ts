@@ -9,6 +9,7 @@
  */
 import { z } from 'zod'
 import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
+import { toCompleteNodeList } from '../../../src/cluster/ha/exact-arguments.ts'
 import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
 import { parseGroupNodes, planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
@@ -40,6 +41,9 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  // Expand free text such as "add pve3 to web" into the group's complete new node list. Otherwise the group would
+  // lose its other nodes.
+  toExactArguments: toCompleteNodeList,
   checkValues({ args }) {
     if (args.nodes !== undefined) parseGroupNodes(args.nodes)
   },

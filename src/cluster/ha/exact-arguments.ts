@@ -1,17 +1,17 @@
 /**
- * Turns free-text requests about HA groups into exact commands. Each `Settle` function receives the values that were
+ * Turns free-text requests about HA groups into exact commands. Each function receives the values that were
  * extracted from a sentence, and returns the final arguments, plus a `path` if another command should handle them.
  *
  * For example, users say "add pve3 to prod", but `ha group set` takes the complete list of nodes. They also say "put db
  * in prod" whether or not HA already manages db, although those two cases need different commands.
  */
 
-import type { Settle } from '../../core/command.ts'
+import type { ToExactArguments } from '../../core/command.ts'
 import type { NamedGroup } from '../../core/conversation.ts'
 import { formatRankedNodes, parseNodes } from './affinity.ts'
 
 /** Expands `first:pve2` (prefer pve2) or `nodes:+pve3,-pve1` (add pve3, remove pve1) to the complete node list. */
-export const settleNodes: Settle = (values, { inventory }) => {
+export const toCompleteNodeList: ToExactArguments = (values, { inventory }) => {
   const group = inventory.groups?.find(({ name }) => name === values.name)
   // A list with priorities, such as `pve2:1`, also names nodes to prefer.
   const preferred = values.nodes?.includes(':') ? values.nodes : values.first && `${values.first}:1`
@@ -49,7 +49,7 @@ function applyDifference({ nodes }: NamedGroup, changes: readonly string[]): str
  * Picks the command for "put db in prod". `ha add` is only needed if a guest isn't under HA yet. Otherwise we just
  * change the group, with `ha set` for one guest and `ha group set` for several.
  */
-export const settleJoiningGroup: Settle = (values, { guests }) => {
+export const chooseCommandToJoin: ToExactArguments = (values, { guests }) => {
   const { group } = values
   if (group === undefined || guests.length === 0) return { values }
 
@@ -65,7 +65,7 @@ export const settleJoiningGroup: Settle = (values, { guests }) => {
 /**
  * Handles "take db out of office". If db isn't in that group, lists the groups instead of removing it from another one.
  */
-export const settleLeavingGroup: Settle = (values, { inventory, guests: [guest] }) => {
+export const chooseCommandToLeave: ToExactArguments = (values, { inventory, guests: [guest] }) => {
   const group = inventory.groups?.find(({ name }) => name === values.from)
   const isElsewhere = guest && group && !group.sids.some((sid) => sid.endsWith(`:${guest.vmid}`))
   return isElsewhere ? { path: 'ha groups', values: {} } : { values }
