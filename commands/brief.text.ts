@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Post the health report in this channel every day',
     act: 'Daily health report',
+    aliases: [],
     args: { at: 'In your time zone: 08:00, mon..fri 08:00, or off' },
     strings: {
       title: 'Brief for {cluster} in this channel: {when} ({tz})',
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Publicar cada día el informe de salud en este canal',
     act: 'Informe diario de salud',
+    aliases: ['resumen'],
     args: { at: 'En tu zona horaria: 08:00, de lunes a viernes 08:00, o bien off' },
     strings: {
       title: 'Resumen de {cluster} en este canal: {when} ({tz})',

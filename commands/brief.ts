@@ -15,7 +15,6 @@ import type { Brief } from '../src/features/health/health-store.ts'
 import { examples, phrases, text } from './brief.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['resumen'] },
   role: 'operator',
   risk: 'changes',
   args: z.object({ at: arg.text({ longest: 128 }).optional() }),

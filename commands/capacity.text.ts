@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'How full the cluster is, and whether another VM fits',
     act: 'Check the capacity',
+    aliases: [],
     args: {
       memory: 'Memory of the new VM. Default: 2G',
       cores: 'Its CPU cores. Default: 1',
@@ -27,6 +28,7 @@ export const text = defineTexts({
   es: {
     summary: 'Qué tan lleno está el clúster, y si cabe otra VM',
     act: 'Revisar la capacidad',
+    aliases: ['capacidad'],
     args: {
       memory: 'Memoria de la VM nueva. Por defecto: 2G',
       cores: 'Sus núcleos de CPU. Por defecto: 1',

@@ -36,7 +36,6 @@ const maxMemoryBytes = 8192 * GiB
 type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
-  aliases: { es: ['capacidad'] },
   role: 'viewer',
   risk: 'reads',
   pools: 'shown',

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Check the installation: configuration, Redis, chat, Proxmox endpoints and permissions',
     act: 'Check the installation',
+    aliases: [],
     args: { show: 'all: one line per command; summary: commands without problems in one line' },
     strings: {
       pass: 'All checks passed',
@@ -25,6 +26,7 @@ export const text = defineTexts({
   es: {
     summary: 'Revisar la instalación: configuración, Redis, chat, endpoints de Proxmox y permisos',
     act: 'Revisar la instalación',
+    aliases: ['diagnóstico'],
     args: { show: 'all: una línea por comando; summary: los comandos sin problemas en una línea' },
     strings: {
       pass: 'Todas las comprobaciones pasaron',

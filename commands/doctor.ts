@@ -22,12 +22,10 @@ const maxNextSteps = 8
 const maxNamedCommands = 6
 
 export default defineCommand({
-  aliases: { es: ['diagnóstico'] },
   role: 'admin',
   risk: 'reads',
-  cluster: false,
   // It reports on the whole installation, so a role that is limited to some clusters, channels or pools can't use it.
-  everything: true,
+  scope: 'installation',
   args: z.object({ show: arg.choice(['summary', 'all']).default('summary') }),
   text,
   phrases,

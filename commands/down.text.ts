@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Which nodes and guests are down',
     act: 'Show what is down',
+    aliases: [],
     args: {},
     strings: {
       allUp: 'No failure is known: {nodeCount} nodes online, {runningCount} of {guestCount} guests running',
@@ -47,6 +48,7 @@ export const text = defineTexts({
   es: {
     summary: 'Qué nodos y guests están caídos',
     act: 'Ver qué está caído',
+    aliases: ['caídos'],
     args: {},
     strings: {
       allUp: 'Sin fallas conocidas: {nodeCount} nodos en línea, {runningCount} de {guestCount} guests en ejecución',

@@ -45,7 +45,6 @@ interface ReplyContext extends RenderContext {
 }
 
 export default defineCommand({
-  aliases: { es: ['caídos'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

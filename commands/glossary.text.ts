@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Explain a term, such as quorum or fencing',
     act: 'Explain [a term]',
+    aliases: [],
     args: { term: 'Term. Default: all' },
     strings: { title: 'Glossary', term: 'Term', meaning: 'Meaning', more: 'Try: `/pve {command}`' },
     errors: {
@@ -17,6 +18,7 @@ export const text = defineTexts({
   es: {
     summary: 'Explicar un término, como quórum o fencing',
     act: 'Explicar [un término]',
+    aliases: ['glosario'],
     args: { term: 'Término. Por defecto: todos' },
     strings: { title: 'Glosario', term: 'Término', meaning: 'Significado', more: 'Prueba: `/pve {command}`' },
     errors: {

@@ -9,10 +9,9 @@ import { closestTerms, findTerm, terms } from '../src/features/course/glossary.t
 import { examples, phrases, text } from './glossary.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['glosario'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ term: arg.text().optional() }),
   positionals: ['term'],
   text,

@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'What needs attention and how to fix it: backups, storage, disks, HA, updates',
     act: 'Check the health',
+    aliases: [],
     args: { check: 'Show only this check' },
   },
   es: {
     summary: 'Qué necesita atención y cómo corregirlo: respaldos, espacio, discos, HA, actualizaciones',
     act: 'Revisar la salud',
+    aliases: ['salud'],
     args: { check: 'Mostrar solo esta comprobación' },
   },
 })

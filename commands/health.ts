@@ -21,7 +21,6 @@ import { withProofCoverage } from '../src/features/restore-tests/coverage.ts'
 import { examples, phrases, text } from './health.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['salud'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [

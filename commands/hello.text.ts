@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Say hello; shows what to try first',
     act: 'Say hello',
+    aliases: [],
     args: { to: 'What you said: hello or thanks' },
     strings: {
       hello: 'Hi{name}. I run Proxmox from chat.',
@@ -20,6 +21,7 @@ export const text = defineTexts({
   es: {
     summary: 'Saludar; muestra por dónde empezar',
     act: 'Saludar',
+    aliases: ['hola'],
     args: { to: 'Lo que dijiste: hola o gracias' },
     strings: {
       hello: 'Hola{name}. Administro Proxmox desde el chat.',

@@ -15,10 +15,9 @@ import { withInvitation } from '../src/features/course/invitation.ts'
 import { examples, phrases, text } from './hello.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['hola'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ to: arg.choice(['hello', 'thanks']).default('hello') }),
   positionals: ['to'],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show the commands, or how to use one of them',
     act: 'Help',
+    aliases: [],
     args: { command: 'Command or group, such as vm create or vm. Add all for everything' },
     strings: {
       title: 'Commands',
@@ -75,6 +76,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar los comandos, o cómo usar uno de ellos',
     act: 'Ayuda',
+    aliases: ['ayuda'],
     args: { command: 'Comando o grupo, por ejemplo vm create o vm. Agrega todos para ver todo' },
     strings: {
       title: 'Comandos',

@@ -58,10 +58,9 @@ const loneHostSteps: FirstStep[] = [
 ]
 
 export default defineCommand({
-  aliases: { es: ['ayuda'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ command: arg.command().optional() }),
   positionals: ['command'],
   text,

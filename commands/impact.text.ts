@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'What would happen if this node or storage failed',
     act: 'If [a node] fails',
+    aliases: [],
     args: {
       what: 'A node or a storage. Default: each node, the worst first',
       kind: 'How the node fails',
@@ -27,6 +28,7 @@ export const text = defineTexts({
   es: {
     summary: 'Qué pasaría si fallara este nodo o almacenamiento',
     act: 'Si falla [un nodo]',
+    aliases: ['impacto'],
     args: {
       what: 'Un nodo o un almacenamiento. Por defecto: cada nodo, el peor primero',
       kind: 'Cómo falla el nodo',

@@ -32,7 +32,6 @@ import { examples, phrases, text } from './impact.text.ts'
 type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['impacto'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show or change the language of your answers',
     act: 'Choose a language',
+    aliases: [],
     args: { language: 'en or es. Default: show the current language' },
     strings: {
       english: 'I answer you in English',
@@ -18,6 +19,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar o cambiar el idioma de tus respuestas',
     act: 'Elegir el idioma',
+    aliases: ['idioma'],
     args: { language: 'en o es. Por defecto: mostrar el idioma actual' },
     strings: {
       english: 'I answer you in English',

@@ -6,11 +6,10 @@ import { arg } from '../src/core/values/args.ts'
 import { examples, phrases, text } from './language.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['idioma'] },
   role: 'anyone',
   // It only changes the user's own preference, so it is treated like a read-only command.
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ language: arg.choice(languages).optional() }),
   positionals: ['language'],
   text,

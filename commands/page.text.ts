@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Wake a colleague by direct message and push notification, also in quiet hours',
     act: 'Page [a colleague]',
+    aliases: [],
     args: {
       person: 'A name, a mention, or oncall for the person on call',
       text: 'Why you need them, in at most 300 characters',
@@ -33,6 +34,7 @@ export const text = defineTexts({
   es: {
     summary: 'Despertar a un colega con un mensaje directo y una notificación push, aun en horas de silencio',
     act: 'Avisar a [un colega]',
+    aliases: ['avisar'],
     args: {
       person: 'Un nombre, una mención, o guardia para quien está de guardia',
       text: 'Para qué lo necesitas, en 300 caracteres como máximo',

@@ -57,10 +57,9 @@ const maxHandoverChoices = 10
 type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['avisar'] },
   role: 'operator',
   risk: 'changes',
-  cluster: false,
+  scope: 'no-cluster',
   args,
   positionals: ['person', 'text'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Tell what happened: incidents, who changed what, and failed backups',
     act: 'Show what happened',
+    aliases: [],
     args: {
       guest: 'Only this VM, container or node',
       since: 'Such as 8h, 2d, yesterday, 22:00, mon or 2026-12-24. Default: 24h. At most 30 days',
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Contar qué pasó: incidentes, quién cambió qué y respaldos fallidos',
     act: 'Ver qué pasó',
+    aliases: ['recuento'],
     args: {
       guest: 'Solo esta VM, este contenedor o este nodo',
       since: 'Como 8h, 2d, ayer, 22:00, lunes o 2026-12-24. Por defecto: 24h. Máximo 30 días',

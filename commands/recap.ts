@@ -24,7 +24,6 @@ const dayMs = 86_400_000
 const userError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
-  aliases: { es: ['recuento'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.guests, readPermissions.nodes],

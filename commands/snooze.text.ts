@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Hide findings of the health report for a time',
     act: 'Hide findings',
+    aliases: [],
     args: {
       check: 'The check that made the findings',
       about: 'Guests, nodes or storages, with commas. Default: all',
@@ -28,6 +29,7 @@ export const text = defineTexts({
   es: {
     summary: 'Ocultar por un tiempo hallazgos del informe de salud',
     act: 'Ocultar hallazgos',
+    aliases: ['posponer'],
     args: {
       check: 'La comprobación de los hallazgos',
       about: 'Guests, nodos o almacenamientos, con comas. Por defecto: todos',

@@ -26,7 +26,6 @@ const isAbout = (finding: Finding, names: readonly string[]): boolean =>
   )
 
 export default defineCommand({
-  aliases: { es: ['posponer'] },
   role: 'operator',
   risk: 'changes',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

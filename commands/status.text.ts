@@ -8,12 +8,14 @@ export const text = defineTexts({
   en: {
     summary: 'The cluster on one card: quorum, nodes, high availability, storage, tasks, jobs',
     act: 'Show the status',
+    aliases: [],
     args: {},
     strings: statusTexts.en,
   },
   es: {
     summary: 'El clúster en una tarjeta: quórum, nodos, alta disponibilidad, almacenamiento, tareas, trabajos',
     act: 'Ver el estado',
+    aliases: ['estado'],
     args: {},
     strings: statusTexts.es,
   },

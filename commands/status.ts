@@ -50,7 +50,6 @@ import { examples, phrases, text } from './status.text.ts'
 const maxProblemsInTitle = 2
 
 export default defineCommand({
-  aliases: { es: ['estado'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

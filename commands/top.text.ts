@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Who uses CPU, memory, disk and network now, and why a guest or node is slow',
     act: 'Show the load',
+    aliases: [],
     args: {
       guest: 'VM, container or node. Default: the whole cluster',
       period: 'Show a graph of the guest over this period',
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quién usa CPU, memoria, disco y red ahora, y por qué un guest o un nodo está lento',
     act: 'Ver la carga',
+    aliases: ['consumo'],
     args: {
       guest: 'VM, contenedor o nodo. Por defecto: todo el clúster',
       period: 'Mostrar un gráfico del guest en este período',

@@ -40,7 +40,6 @@ import { examples, phrases, text } from './top.text.ts'
 const chartTimeoutMs = 5000
 
 export default defineCommand({
-  aliases: { es: ['consumo'] },
   role: 'viewer',
   risk: 'reads',
   pools: 'shown',

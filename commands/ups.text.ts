@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Whether the UPS is on mains power or on battery, and how long the battery lasts',
     act: 'Show the UPS',
+    aliases: [],
     args: {},
     strings: {
       none: 'Quorum knows no UPS for this cluster',
@@ -32,6 +33,7 @@ export const text = defineTexts({
   es: {
     summary: 'Si el UPS funciona con la red eléctrica o con batería, y cuánto dura la batería',
     act: 'Ver el UPS',
+    aliases: ['sai'],
     args: {},
     strings: {
       none: 'Quorum no conoce ningún UPS para este clúster',

@@ -25,7 +25,6 @@ import type { UpsRule, UpsStatus } from '../src/features/power/power.ts'
 import { examples, phrases, text } from './ups.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['sai'] },
   role: 'viewer',
   risk: 'reads',
   args: z.object({}),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show your identity and role in this channel',
     act: 'Show my role',
+    aliases: [],
     args: {},
     strings: {
       title: 'You are {identity}',
@@ -29,6 +30,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar tu identidad y tu rol en este canal',
     act: 'Ver mi rol',
+    aliases: ['quiénsoy'],
     args: {},
     strings: {
       title: 'Eres {identity}',

@@ -10,10 +10,9 @@ import { knownClusters } from '../src/orders/choose-cluster.ts'
 import { examples, phrases, text } from './whoami.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['quiénsoy'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({}),
   text,
   phrases,

@@ -7,12 +7,14 @@ export const text = defineTexts({
   en: {
     summary: 'What is the matter with a guest or node, what happens next, and what to do',
     act: 'Diagnose [a problem]',
+    aliases: [],
     args: { guest: 'VM, container or node' },
     errors: { 'guest-deleted': { says: '{given} was deleted: {job}.', hint: 'vm list' } },
   },
   es: {
     summary: 'Qué le pasa a un guest o a un nodo, qué pasará y qué hacer',
     act: 'Diagnosticar [un problema]',
+    aliases: ['porqué'],
     args: { guest: 'VM, contenedor o nodo' },
     errors: { 'guest-deleted': 'Se eliminó {given}: {job}.' },
   },

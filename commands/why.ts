@@ -35,7 +35,6 @@ import type { Guest, Resources } from '../src/proxmox/port.ts'
 import { examples, phrases, text } from './why.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['porqué'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

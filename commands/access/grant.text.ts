@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Give a user, group or token a role on a path',
     act: 'Grant access',
+    aliases: [],
     args: {
       ...accessArgs.en,
       role: 'A role of Proxmox',
@@ -37,6 +38,7 @@ export const text = defineTexts({
   es: {
     summary: 'Dar a un usuario, grupo o token un rol en una ruta',
     act: 'Dar acceso',
+    aliases: ['otorgar'],
     args: {
       ...accessArgs.es,
       role: 'Un rol de Proxmox',

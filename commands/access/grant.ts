@@ -42,18 +42,18 @@ const dialogs = { user: 'User Permission', group: 'Group Permission', token: 'AP
 const userError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
-  aliases: { es: ['otorgar'] },
   role: 'admin',
   risk: 'endangers',
+  alsoNeeds: ['access-approval'],
   // Wait for earlier commands that change this user's permissions, a realm or a guest.
   subjects: { changes: ['access:{who}'], uses: ['realm:*', 'guest:*'] },
-  approval: 'access',
   permissions: [
     readPermissions.guests,
     readPermissions.nodes,
     readPermissions.storages,
     { path: '/access', privileges: ['Sys.Audit'] },
   ],
+  workers: [accessChange],
   args: z.object({
     who: arg.text(),
     path: arg.text(),

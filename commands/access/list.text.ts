@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List who has which role on which path',
     act: 'List permissions',
+    aliases: [],
     args: { who: 'User, group or token', path: 'Only this path' },
     strings: {
       title: 'Permissions: {count}',
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar quién tiene qué rol en qué ruta',
     act: 'Ver los permisos',
+    aliases: ['listar'],
     args: { who: 'Usuario, grupo o token', path: 'Solo esta ruta' },
     strings: {
       title: 'Permisos: {count}',

@@ -22,7 +22,6 @@ import { examples, phrases, text } from './list.text.ts'
 const maxRowCount = 40
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'admin',
   risk: 'reads',
   permissions: [{ path: '/access', privileges: ['Sys.Audit'] }],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove a role of a user, group or token on a path',
     act: 'Revoke access',
+    aliases: [],
     args: { ...accessArgs.en, role: 'One role. Default: all that they have there' },
     strings: {
       title: 'Remove {roles} of {who} on {path}',
@@ -26,6 +27,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar un rol de un usuario, grupo o token en una ruta',
     act: 'Revocar acceso',
+    aliases: ['revocar'],
     args: { ...accessArgs.es, role: 'Un rol. Por defecto: todos los que tiene ahí' },
     strings: {
       title: 'Quitar {roles} de {who} en {path}',

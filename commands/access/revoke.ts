@@ -30,13 +30,13 @@ import { examples, phrases, text } from './revoke.text.ts'
 const userError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
-  aliases: { es: ['revocar'] },
   role: 'admin',
   risk: 'endangers',
+  alsoNeeds: ['access-approval'],
   // Wait for earlier commands that change this user's permissions, a realm or a guest.
   subjects: { changes: ['access:{who}'], uses: ['realm:*', 'guest:*'] },
-  approval: 'access',
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
+  workers: [accessChange],
   args: z.object({
     who: arg.text(),
     path: arg.text(),

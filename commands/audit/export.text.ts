@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Export the newest entries of the audit trail as Markdown or JSON',
     act: 'Export the audit trail',
+    aliases: [],
     args: {
       format: 'markdown (a table) or json (one entry per line, with its signature)',
       who: 'A person, or an identity such as slack:U1',
@@ -18,6 +19,7 @@ export const text = defineTexts({
   es: {
     summary: 'Exportar las entradas más recientes de la auditoría en Markdown o JSON',
     act: 'Exportar la auditoría',
+    aliases: ['exportar'],
     args: {
       format: 'markdown (una tabla) o json (una entrada por línea, con su firma)',
       who: 'Una persona, o una identidad como slack:U1',

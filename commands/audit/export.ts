@@ -12,10 +12,9 @@ import { toJson } from '../../src/engine/audit/entry-text.ts'
 import { examples, phrases, text } from './export.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['exportar'] },
   role: 'admin',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({
     format: arg.choice(['markdown', 'json']).prefault('markdown'),
     who: arg.text().optional(),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the newest entries of the audit trail',
     act: 'Show the audit trail',
+    aliases: [],
     args: { who: 'A person, or an identity such as slack:U1', job: 'Job id', most: 'Number of entries' },
     strings: {
       title: 'Audit trail: {count} entries',
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar las entradas más recientes de la auditoría',
     act: 'Ver la auditoría',
+    aliases: ['listar'],
     args: {
       who: 'Una persona, o una identidad como slack:U1',
       job: 'Id del trabajo',

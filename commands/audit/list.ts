@@ -14,10 +14,9 @@ import { describeEntry } from '../../src/engine/audit/entry-text.ts'
 import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'admin',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({
     who: arg.text().optional(),
     job: arg.job().optional(),

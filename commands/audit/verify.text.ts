@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Check that nobody has modified the audit trail',
     act: 'Verify the audit trail',
+    aliases: [],
     args: { head: 'A head hash that was posted earlier. Default: those stored on this machine' },
   },
   es: {
     summary: 'Revisar que nadie haya modificado la auditoría',
     act: 'Verificar la auditoría',
+    aliases: ['verificar'],
     args: { head: 'Un hash publicado antes. Por defecto: los guardados en esta máquina' },
   },
 })

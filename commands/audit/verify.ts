@@ -13,12 +13,10 @@ import { arg } from '../../src/core/values/args.ts'
 import { examples, text } from './verify.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['verificar'] },
   role: 'admin',
   risk: 'reads',
-  cluster: false,
   // The trail covers the whole installation, so a role that is limited to some clusters or channels can't verify it.
-  everything: true,
+  scope: 'installation',
   args: z.object({ head: arg.text().optional() }),
   positionals: ['head'],
   text,

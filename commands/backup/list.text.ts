@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the backups of a guest, or the newest of each',
     act: 'List backups',
+    aliases: [],
     args: { guest: 'Name or VMID; for a deleted guest its VMID' },
     strings: {
       ofGuest: '{count} backups of {guest}, the newest from {time}',
@@ -26,6 +27,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los respaldos de un guest, o el más reciente de cada uno',
     act: 'Ver los respaldos',
+    aliases: ['listar'],
     args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
     strings: {
       ofGuest: '{count} respaldos de {guest}, el más reciente del {time}',

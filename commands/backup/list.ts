@@ -38,7 +38,6 @@ const maxNamedBackups = 10
 type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],

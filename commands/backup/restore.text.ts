@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Restore a backup as a new guest, or over the original',
     act: 'Restore a backup',
+    aliases: [],
     args: {
       guest: 'Name or VMID; for a deleted guest its VMID',
       backup: 'As in the list of backups. Default: the newest',
@@ -38,6 +39,7 @@ export const text = defineTexts({
   es: {
     summary: 'Restaurar un respaldo como un guest nuevo, o sobre el original',
     act: 'Restaurar un respaldo',
+    aliases: ['restaurar'],
     args: {
       guest: 'Nombre o VMID; de un guest eliminado, su VMID',
       backup: 'Como en la lista de respaldos. Por defecto: el más reciente',

@@ -58,13 +58,13 @@ const Args = z.object({
 type Context = PlanContext<z.output<typeof Args>, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['restaurar'] },
   role: 'operator',
   risk: 'changes',
-  subjects: newGuest,
   // For the help text: `overwrite:true` needs an approval. `planOverwrite` enforces that by raising the risk.
-  somePlansNeed: ['approval'],
+  alsoNeeds: ['approval-for-some-plans'],
+  subjects: newGuest,
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [backupRestore, backupOverwrite],
   args: Args,
   positionals: ['guest', 'backup'],
   text,

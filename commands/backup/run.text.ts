@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Back up a VM or container now',
     act: 'Back up [a guest]',
+    aliases: [],
     args: {
       ...guestsEn.selectionArgs,
       storage: 'Default: a Proxmox Backup Server, else a shared storage',
@@ -25,6 +26,7 @@ export const text = defineTexts({
   es: {
     summary: 'Respaldar ahora una VM o un contenedor',
     act: 'Respaldar [un guest]',
+    aliases: ['crear', 'ejecutar'],
     args: {
       ...guestsEs.selectionArgs,
       storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',

@@ -32,10 +32,8 @@ import { examples, phrases, text } from './run.text.ts'
 
 export default defineCommand({
   ...bulkCommandDefaults,
-  // Override the default, which would also offer this command as `ct run`.
-  also: [],
-  aliases: { es: ['crear', 'ejecutar'] },
   subjects: { uses: ['storage:{storage}'] },
+  workers: [backupRun, guestBulk],
   args: z.object({
     ...selectionArgs,
     storage: arg.storage('backup').optional(),

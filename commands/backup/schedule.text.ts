@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the backup jobs, or schedule one',
     act: 'Schedule backups',
+    aliases: [],
     args: {
       guests: 'Names or VMIDs with commas, or all',
       at: 'In the time zone of the nodes: 02:30, sat 22:00, mon..fri 21:00',
@@ -43,6 +44,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los trabajos de respaldo, o programar uno',
     act: 'Programar respaldos',
+    aliases: ['programar'],
     args: {
       guests: 'Nombres o VMID con comas, o todos',
       at: 'En la zona horaria de los nodos: 02:30, sat 22:00, mon..fri 21:00',

@@ -26,7 +26,7 @@ import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
-import { arg } from '../../src/core/values/args.ts'
+import { arg, onlyReadsWithout } from '../../src/core/values/args.ts'
 import { normalizeCalendarEvent } from '../../src/core/values/times.ts'
 import type { Guest, Resources } from '../../src/proxmox/port.ts'
 import backupSchedule from '../../workers/backups/backup-schedule.ts'
@@ -35,17 +35,16 @@ import { examples, phrases, text } from './schedule.text.ts'
 type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['programar'] },
   role: 'operator',
   risk: 'changes',
+  alsoNeeds: ['approval-for-some-plans'],
   subjects: { changes: ['backup-jobs'], uses: ['storage:{storage}'] },
-  // Without `at`, the command only lists the jobs, so it doesn't wait for other work.
-  readsWithout: 'at',
-  somePlansNeed: ['approval'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [backupSchedule],
   args: z.object({
     guests: arg.tags().optional(),
-    at: arg.text({ longest: 128 }).optional(),
+    // Without `at`, the command only lists the jobs, so it doesn't wait for other work.
+    at: onlyReadsWithout(arg.text({ longest: 128 }).optional()),
     pool: arg.pool().optional(),
     storage: arg.storage('backup').optional(),
     keep: arg.integer({ min: 1, max: 1000 }).optional(),

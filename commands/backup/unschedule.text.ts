@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove a backup job and keep its backups',
     act: 'Remove a backup job',
+    aliases: [],
     args: { id: 'Id of the backup job' },
     strings: {
       title: 'Remove backup job {id} ({schedule}, {storage})',
@@ -18,6 +19,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar un trabajo de respaldo y conservar sus respaldos',
     act: 'Desprogramar respaldos',
+    aliases: ['desprogramar'],
     args: { id: 'Id del trabajo de respaldo' },
     strings: {
       title: 'Quitar el trabajo de respaldo {id} ({schedule}, {storage})',

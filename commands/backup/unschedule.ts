@@ -9,13 +9,11 @@ import backupUnschedule from '../../workers/backups/backup-unschedule.ts'
 import { examples, phrases, text } from './unschedule.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['desprogramar'] },
   role: 'operator',
   risk: 'endangers',
-  // In a pasted block of commands, a job that is already gone counts as removed.
-  absentErrors: ['unknown-backup-job'],
   subjects: { changes: ['backup-jobs'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
+  workers: [backupUnschedule],
   args: z.object({ id: arg.word() }),
   positionals: ['id'],
   text,
@@ -25,7 +23,8 @@ export default defineCommand({
     const { args, proxmox, translate, signal, userError } = context
     const [jobs, resources] = await Promise.all([proxmox.backupJobs({ signal }), proxmox.resources({ signal })])
     const job = jobs.find(({ id }) => id === args.id)
-    if (!job) throw userError('unknown-backup-job', { given: args.id })
+    // In a pasted block of commands, a job that is already gone counts as removed.
+    if (!job) throw userError('unknown-backup-job', { given: args.id }).withMetGoal()
     const { id, schedule, storage } = job
     return planJob(backupUnschedule.job({ id }), {
       title: translate('title', { id, schedule, storage }),

@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Test a backup: restore it without network, boot it, delete the copy',
     act: 'Test a backup',
+    aliases: [],
     args: {
       guest: 'Name or VMID; for a deleted guest its VMID',
       backup: 'As in the list of backups. Default: the newest',
@@ -29,6 +30,7 @@ export const text = defineTexts({
   es: {
     summary: 'Probar un respaldo: restaurarlo sin red, arrancarlo y eliminar la copia',
     act: 'Probar un respaldo',
+    aliases: ['verificar'],
     args: {
       guest: 'Nombre o VMID; de un guest eliminado, su VMID',
       backup: 'Como en la lista de respaldos. Por defecto: el más reciente',

@@ -37,10 +37,10 @@ const Args = z.object({
 })
 
 export default defineCommand({
-  aliases: { es: ['verificar'] },
   role: 'operator',
   risk: 'changes',
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [backupVerify],
   args: Args,
   positionals: ['guest', 'backup'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Apply a blueprint: make all changes that are missing on this cluster',
     act: 'Apply a blueprint',
+    aliases: [],
     args: { file: 'Name of the blueprint, such as azuay', until: 'Last section to apply' },
     strings: {
       title: 'Apply blueprint {file}: {count} steps',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Aplicar un plano: hacer todos los cambios que faltan en este clúster',
     act: 'Aplicar un plano',
+    aliases: ['aplicar'],
     args: { file: 'Nombre del plano, por ejemplo azuay', until: 'Última sección que se aplica' },
     strings: {
       title: 'Aplicar el plano {file}: {count} pasos',

@@ -29,15 +29,13 @@ import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
 import { examples, phrases, text } from './apply.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['aplicar'] },
   role: 'operator',
   risk: 'endangers',
+  alsoNeeds: ['approval-for-some-plans', 'admin-for-some-plans'],
   subjects: { changes: [everything] },
-  somePlansNeed: ['approval', 'admin'],
-  // The blueprint file may only exist on the bot's machine, so the worker doesn't plan the job again before it starts.
-  isPlannedOnce: true,
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
-  args: z.object({ file: arg.text(), until: arg.choice(sections).optional() }),
+  workers: [blueprintApply],
+  args: z.object({ file: arg.text({ names: 'localFile' }), until: arg.choice(sections).optional() }),
   positionals: ['file'],
   text,
   phrases,

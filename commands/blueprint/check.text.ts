@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Check a blueprint for errors, and whether this cluster can run it',
     act: 'Check a blueprint',
+    aliases: [],
     args: { file: 'Name of the blueprint, such as azuay' },
     strings: {
       faulty: 'Blueprint {file}: {count} errors',
@@ -18,6 +19,7 @@ export const text = defineTexts({
   es: {
     summary: 'Revisar si un plano tiene errores y si este clúster puede aplicarlo',
     act: 'Revisar un plano',
+    aliases: ['revisar'],
     args: { file: 'Nombre del plano, por ejemplo azuay' },
     strings: {
       faulty: 'Plano {file}: {count} errores',

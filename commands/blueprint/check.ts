@@ -13,7 +13,6 @@ import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { examples, text } from './check.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['revisar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

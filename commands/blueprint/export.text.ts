@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Export this cluster as a blueprint',
     act: 'Export a blueprint',
+    aliases: [],
     args: {},
     strings: {
       title: 'Cluster {name} as a blueprint',
@@ -30,6 +31,7 @@ export const text = defineTexts({
   es: {
     summary: 'Exportar este clúster como plano',
     act: 'Exportar un plano',
+    aliases: ['exportar'],
     args: {},
     strings: {
       title: 'El clúster {name} como plano',

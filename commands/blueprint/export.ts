@@ -13,7 +13,6 @@ import { exportBlueprint, omittedKinds } from '../../src/features/blueprints/exp
 import { examples, phrases, text } from './export.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['exportar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Run the drills of a blueprint to prove that the cluster works as described',
     act: "Run a blueprint's drills",
+    aliases: [],
     args: { file: 'Name of the blueprint, such as azuay' },
     strings: {
       title: 'Validate blueprint {file} (drills: {count})',
@@ -35,6 +36,7 @@ export const text = defineTexts({
   es: {
     summary: 'Ejecutar los simulacros de un plano para probar que el clúster funciona como se describe',
     act: 'Validar un plano',
+    aliases: ['validar'],
     args: { file: 'Nombre del plano, por ejemplo azuay' },
     strings: {
       title: 'Validar el plano {file} (simulacros: {count})',

@@ -27,17 +27,13 @@ import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
 import { examples, text } from './validate.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['validar'] },
   role: 'operator',
   risk: 'endangers',
+  alsoNeeds: ['drill-approval'],
   subjects: { changes: ['guests-on:*'], uses: [everything] },
-  // The blueprint file may only exist on the bot's machine, so the worker doesn't plan the job again before it starts.
-  isPlannedOnce: true,
-  approval: 'drill',
-  // A command's workers are usually inferred from its examples, but none of the examples below produces a job.
   workers: [blueprintValidate],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
-  args: z.object({ file: arg.text() }),
+  args: z.object({ file: arg.text({ names: 'localFile' }) }),
   positionals: ['file'],
   text,
   examples,

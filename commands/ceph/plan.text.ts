@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Check whether Ceph suits these nodes: disks, space, failures, network, memory',
     act: 'Plan Ceph',
+    aliases: [],
     args: cephSetupEn.args,
     strings: {
       node: 'Node',
@@ -27,6 +28,7 @@ export const text = defineTexts({
   es: {
     summary: 'Revisar si Ceph conviene en estos nodos: discos, espacio, fallas, red, memoria',
     act: 'Planear Ceph',
+    aliases: ['planificar'],
     args: cephSetupEs.args,
     strings: {
       node: 'Nodo',

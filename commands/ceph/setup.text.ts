@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Set up Ceph with a pool and its storage, or add new disks to it',
     act: 'Set up Ceph',
+    aliases: [],
     args: {
       name: 'Name of the pool and its storage. Default: the existing one, or ceph',
       ...cephSetupEn.args,
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Instalar Ceph con un pool y su almacenamiento, o agregarle discos nuevos',
     act: 'Configurar Ceph',
+    aliases: ['instalar', 'configurar'],
     args: {
       name: 'Nombre del pool y de su almacenamiento. Por defecto: el que existe, o ceph',
       ...cephSetupEs.args,

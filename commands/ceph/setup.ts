@@ -35,11 +35,10 @@ import cephSetup from '../../workers/ceph/ceph-setup.ts'
 import { examples, phrases, text } from './setup.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['instalar', 'configurar'] },
   role: 'admin',
   risk: 'endangers',
+  alsoNeeds: ['approval-for-some-plans'],
   subjects: { changes: ['ceph', 'storage:{name}'], uses: ['member:*'] },
-  somePlansNeed: ['approval'],
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [cephSetup],
   args: z.object({

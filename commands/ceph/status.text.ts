@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'The health of Ceph with causes and next steps, its redundancy, recovery and usage',
     act: "Show Ceph's health",
+    aliases: [],
     args: {},
     strings: {
       title: 'Ceph on {cluster}: {health}',
@@ -33,6 +34,7 @@ export const text = defineTexts({
   es: {
     summary: 'La salud de Ceph con causas y siguientes pasos, su redundancia, recuperación y uso',
     act: 'Ver la salud de Ceph',
+    aliases: ['estado'],
     args: {},
     strings: {
       title: 'Ceph en {cluster}: {health}',

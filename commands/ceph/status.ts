@@ -38,7 +38,6 @@ import type { CephOsd } from '../../src/proxmox/replies/ceph.ts'
 import { examples, phrases, text } from './status.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['estado'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.storages],

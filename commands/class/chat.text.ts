@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show the latest lines and cards of the course of one student',
     act: "Show a student's chat",
+    aliases: [],
     args: { student: 'Name or account of the student' },
     strings: {
       title: 'Chat of {name}',
@@ -19,6 +20,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar las últimas líneas y tarjetas del curso de un estudiante',
     act: 'Ver chat de estudiante',
+    aliases: ['conversación'],
     args: { student: 'Nombre o cuenta del estudiante' },
     strings: {
       title: 'Chat de {name}',

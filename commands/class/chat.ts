@@ -8,11 +8,10 @@ import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { examples, text } from './chat.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['conversación'] },
   // Teachers aren't a role, so `requireTeacher` checks the caller instead.
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ student: arg.text({ longest: 100 }) }),
   positionals: ['student'],
   text,

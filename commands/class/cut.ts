@@ -4,11 +4,11 @@
  */
 
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
-import { text } from './cut.text.ts'
+import { examples, text } from './cut.text.ts'
 
 export default defineSwitchCommand({
   verb: 'cut',
   opposite: 'restore',
-  spanishVerb: 'cortar',
   text,
+  examples,
 })

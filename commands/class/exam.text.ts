@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Open or close the exam that counts, or give a student another try',
     act: 'Manage the exam',
+    aliases: [],
     args: { action: 'open, close or retake. Default: show the state', student: 'For a retake: name or account' },
     strings: {
       title: 'The exam of the class',
@@ -40,6 +41,7 @@ export const text = defineTexts({
   es: {
     summary: 'Abrir o cerrar el examen que cuenta, o dar otro intento a un estudiante',
     act: 'Administrar el examen',
+    aliases: ['examen'],
     args: { action: 'open, close o retake. Por defecto: ver el estado', student: 'Para repetir: nombre o cuenta' },
     strings: {
       title: 'El examen de la clase',

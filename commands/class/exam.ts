@@ -22,11 +22,10 @@ import { examples, text } from './exam.text.ts'
 const noExplanation = { shell: [], clicks: [] }
 
 export default defineCommand({
-  aliases: { es: ['examen'] },
   // Teachers aren't a role, so `requireTeacher` checks the caller instead.
   role: 'anyone',
   risk: 'changes',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({
     action: arg.choice(['open', 'close', 'retake']).optional(),
     student: arg.text({ longest: 100 }).optional(),

@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Export the results of the class as CSV, or its grades for a spreadsheet, Moodle or Canvas',
     act: 'Export the results',
+    aliases: [],
     args: {
       what: 'results: CSV for programs. grades: the gradebook as .xlsx. moodle, canvas: grades to import there',
       tz: 'Time zone of the gradebook. Default: yours',
@@ -40,6 +41,7 @@ export const text = defineTexts({
   es: {
     summary: 'Exportar los resultados de la clase en CSV, o sus notas para una hoja de cálculo, Moodle o Canvas',
     act: 'Exportar los resultados',
+    aliases: ['exportar'],
     args: {
       what: 'results (resultados): CSV para programas. grades (notas): en .xlsx. moodle, canvas: para importar',
       tz: 'Zona horaria de las notas. Por defecto: la tuya',

@@ -25,10 +25,9 @@ const importers = {
 }
 
 export default defineCommand({
-  aliases: { es: ['exportar'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({
     what: arg.choice(['results', 'grades', 'moodle', 'canvas']).prefault('results'),
     tz: arg.text({ longest: 64 }).optional(),

@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show the grades of the class, or how those of one student came about',
     act: 'Show the grades',
+    aliases: [],
     args: { student: 'Name or account of the student. Default: all' },
     strings: {
       title: 'Grades of the class',
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar las notas de la clase, o de dónde salen las de un estudiante',
     act: 'Ver las notas',
+    aliases: ['notas', 'calificaciones'],
     args: { student: 'Nombre o cuenta del estudiante. Por defecto: todos' },
     strings: {
       title: 'Notas de la clase',

@@ -20,10 +20,9 @@ import { describePassMark } from '../../src/features/course/verdict.ts'
 import { examples, text } from './grades.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['notas', 'calificaciones'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ student: arg.text({ longest: 100 }).optional() }),
   positionals: ['student'],
   text,

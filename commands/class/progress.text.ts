@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show the lesson at which each student is',
     act: 'Show class progress',
+    aliases: [],
     args: {},
     strings: {
       title: 'Class: {count} of {size} places taken',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar en qué lección está cada estudiante',
     act: 'Ver avance de la clase',
+    aliases: ['progreso'],
     args: {},
     strings: {
       title: 'Clase: {count} de {size} cupos ocupados',

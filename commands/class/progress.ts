@@ -8,10 +8,9 @@ import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { examples, text } from './progress.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['progreso'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({}),
   text,
   examples,

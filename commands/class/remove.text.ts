@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove a student from the class, which frees a place',
     act: 'Remove [a student]',
+    aliases: [],
     args: { student: 'Name or account of the student' },
     strings: {
       will: 'Remove {name} from the class',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar a un estudiante de la clase, lo que libera un cupo',
     act: 'Quitar a [un estudiante]',
+    aliases: ['quitar'],
     args: { student: 'Nombre o cuenta del estudiante' },
     strings: {
       will: 'Quitar a {name} de la clase',

@@ -11,10 +11,9 @@ import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { examples, text } from './remove.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['quitar'] },
   role: 'anyone',
   risk: 'endangers',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ student: arg.text({ longest: 100 }) }),
   positionals: ['student'],
   text,

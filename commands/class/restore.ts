@@ -3,11 +3,11 @@
  * simulated clusters. It undoes `class cut`.
  */
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
-import { text } from './restore.text.ts'
+import { examples, text } from './restore.text.ts'
 
 export default defineSwitchCommand({
   verb: 'restore',
   opposite: 'cut',
-  spanishVerb: 'restaurar',
   text,
+  examples,
 })

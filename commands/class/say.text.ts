@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Send a message to every student',
     act: 'Message the class',
+    aliases: [],
     args: { text: 'The message, up to 500 characters' },
     strings: {
       will: 'Send a message to every student',
@@ -19,6 +20,7 @@ export const text = defineTexts({
   es: {
     summary: 'Enviar un mensaje a todos los estudiantes',
     act: 'Escribir a la clase',
+    aliases: ['decir', 'avisar'],
     args: { text: 'El mensaje, de hasta 500 caracteres' },
     strings: {
       will: 'Enviar un mensaje a todos los estudiantes',

@@ -6,10 +6,9 @@ import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { examples, text } from './say.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['decir', 'avisar'] },
   role: 'anyone',
   risk: 'changes',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ text: arg.text({ longest: 500 }) }),
   positionals: ['text'],
   text,

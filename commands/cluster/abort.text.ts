@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Abort the countdown to the shutdown in a power cut',
     act: 'Abort the shutdown',
+    aliases: [],
     args: {},
     strings: { title: 'Abort the shutdown of {cluster}', click: 'Press Abort on the card of the power failure' },
     errors: { 'no-countdown': { says: 'No countdown to a shutdown is running.', hint: 'ups' } },
@@ -14,6 +15,7 @@ export const text = defineTexts({
   es: {
     summary: 'Abortar la cuenta regresiva del apagado en un corte de energía',
     act: 'Cancelar el apagado',
+    aliases: ['abortar'],
     args: {},
     strings: { title: 'Abortar el apagado de {cluster}', click: 'Pulsa Abortar en la tarjeta del corte de energía' },
     errors: { 'no-countdown': 'No hay ninguna cuenta regresiva para un apagado.' },

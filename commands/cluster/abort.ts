@@ -11,7 +11,6 @@ import { abortShortcut } from '../../src/features/power/answers/countdown-words.
 import { examples, phrases, text } from './abort.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['abortar'] },
   role: 'operator',
   risk: 'changes',
   args: z.object({}),

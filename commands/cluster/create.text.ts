@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Create a cluster on a host that is in none',
     act: 'Create a cluster',
+    aliases: [],
     args: {
       name: 'Up to 15 letters, digits and hyphens; it cannot be changed later',
       first: 'First node. Default: the host that Quorum is connected to',
@@ -38,6 +39,7 @@ export const text = defineTexts({
   es: {
     summary: 'Crear un clúster en un equipo que no está en ninguno',
     act: 'Crear un clúster',
+    aliases: ['crear'],
     args: {
       name: 'Hasta 15 letras, cifras y guiones; después no se puede cambiar',
       first: 'Primer nodo. Por defecto: el equipo al que está conectado Quorum',

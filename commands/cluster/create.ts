@@ -27,7 +27,6 @@ import { examples, phrases, text } from './create.text.ts'
 const maxNameLength = 15
 
 export default defineCommand({
-  aliases: { es: ['crear'] },
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: [members, 'member:*'] },

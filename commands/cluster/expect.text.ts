@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Restore quorum when most nodes stay dead: lower the expected votes',
     act: 'Restore quorum',
+    aliases: [],
     args: {},
     strings: {
       title: 'Lower the expected votes from {expected} to {present}',
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Recuperar el quórum si la mayoría de los nodos no vuelve: bajar los votos esperados',
     act: 'Recuperar el quórum',
+    aliases: ['votos'],
     args: {},
     strings: {
       title: 'Bajar los votos esperados de {expected} a {present}',

@@ -23,11 +23,8 @@ import clusterExpect from '../../workers/cluster/cluster-expect.ts'
 import { examples, phrases, text } from './expect.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['votos'] },
   role: 'admin',
   risk: 'endangers',
-  // A user has to run the shell command, so this can't be scheduled with `at:`.
-  needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterExpect],
   args: z.object({}),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Join a host to the cluster',
     act: 'Join [a host]',
+    aliases: [],
     args: {
       host: 'Its address, such as 10.0.0.4, or the name of a host that `cluster info` lists',
       ...forEachLink(
@@ -56,6 +57,7 @@ export const text = defineTexts({
   es: {
     summary: 'Unir un equipo al clúster',
     act: 'Unir [un equipo]',
+    aliases: ['unir'],
     args: {
       host: 'Su dirección, como 10.0.0.4, o el nombre de un equipo que muestra `cluster info`',
       ...forEachLink(

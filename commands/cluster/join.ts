@@ -63,18 +63,13 @@ type LinkAddresses = readonly (string | undefined)[]
 type Context = PlanContext<z.output<typeof argsSchema>, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['unir'] },
   role: 'admin',
   risk: 'endangers',
+  // This is only shown in the help. The approval itself is enforced by `approval` in `planJoinByAddress`.
+  alsoNeeds: ['approval-for-some-plans'],
   // Make other joins, and commands that depend on the member list or on this host, wait until this join has finished.
   subjects: { changes: [members, 'member:{host}', 'guests-on:{host}'] },
-  // This is only shown in the help. The approval itself is enforced by `approval` in `planJoinByAddress`.
-  somePlansNeed: ['approval'],
-  // The job may prompt the user for a password, so it can't be scheduled with `at:`.
-  needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes],
-  // A command's required privileges are normally derived from the workers that its examples use. None of the examples
-  // below plans a job, so we list the workers explicitly.
   workers: [clusterJoin, clusterJoinAddress],
   args: argsSchema,
   positionals: ['host'],

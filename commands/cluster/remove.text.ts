@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove a node from the cluster that will never come back',
     act: 'Remove a node',
+    aliases: [],
     args: {
       node: 'A node that is offline and has no guests',
       unplugged: 'yes: its power and network cables are unplugged',
@@ -35,6 +36,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar del clúster un nodo que nunca volverá',
     act: 'Quitar un nodo',
+    aliases: ['quitar'],
     args: {
       node: 'Un nodo que está fuera de línea y no tiene guests',
       unplugged: 'yes: sus cables de corriente y de red están desconectados',

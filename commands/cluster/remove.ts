@@ -22,7 +22,6 @@ import { examples, phrases, text } from './remove.text.ts'
 const joinIds = (items: readonly { id: string }[]): string => items.map(({ id }) => id).join(', ')
 
 export default defineCommand({
-  aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'destroys',
   subjects: { changes: [members, 'member:{node}', 'node:{node}', 'guests-on:{node}'], uses: ['ha'] },

@@ -9,6 +9,7 @@ export const text = defineTexts({
   en: {
     summary: 'Shut down all guests and nodes in order, and remember what ran',
     act: 'Shut down the cluster',
+    aliases: [],
     args: {},
     strings: planStrings.en,
     errors: shutdownTexts.en.errors,
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Apagar en orden todos los guests y nodos, y recordar qué estaba en ejecución',
     act: 'Apagar el clúster',
+    aliases: ['apagar'],
     args: {},
     strings: planStrings.es,
     errors: shutdownTexts.es.errors,

@@ -47,13 +47,13 @@ const upsTimeoutMs = 2000
 const maxExplainedResources = 10
 
 export default defineCommand({
-  aliases: { es: ['apagar'] },
   role: 'admin',
   risk: 'destroys',
   subjects: { changes: ['power'] },
   // A shutdown may be urgent, so it doesn't wait for these commands to finish.
-  overtakes: ['cluster start', 'cluster shutdown', 'blueprint apply', 'drill run'],
+  waitsFor: { allBut: ['cluster start', 'cluster shutdown', 'blueprint apply', 'drill run'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
+  workers: [clusterShutdown],
   args: z.object({}),
   text,
   phrases,

@@ -6,6 +6,7 @@ export const text = defineTexts({
   en: {
     summary: 'Power the cluster on and put it back as it was before cluster shutdown',
     act: 'Start the cluster',
+    aliases: [],
     args: {},
     strings: {
       title: 'Start cluster {cluster}',
@@ -39,6 +40,7 @@ export const text = defineTexts({
   es: {
     summary: 'Encender el clúster y dejarlo como estaba antes de su apagado',
     act: 'Encender el clúster',
+    aliases: ['encender', 'iniciar'],
     args: {},
     strings: {
       title: 'Encender el clúster {cluster}',

@@ -39,11 +39,10 @@ const maxExplainedGuests = 10
 type Context = PlanContext<object, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['encender', 'iniciar'] },
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['power', 'guests-on:*'] },
-  waitsOnlyFor: ['cluster shutdown'],
+  waitsFor: { only: ['cluster shutdown'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterStart],
   args: z.object({}),

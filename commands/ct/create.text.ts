@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Create a container',
     act: 'Create a container',
+    aliases: [],
     args: {
       name: 'Name',
       template: 'Template, such as debian-13; the newest that matches',
@@ -34,6 +35,7 @@ export const text = defineTexts({
   es: {
     summary: 'Crear un contenedor',
     act: 'Crear un contenedor',
+    aliases: ['crear'],
     args: {
       name: 'Nombre',
       template: 'Plantilla, como debian-13; la más reciente que coincida',

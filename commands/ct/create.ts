@@ -23,15 +23,15 @@ import guestProvision from '../../workers/guests/guest-provision.ts'
 import { examples, phrases, text } from './create.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
-  subjects: newGuest,
   // For the help text: a privileged container needs the admin role, which `plan` enforces.
-  somePlansNeed: ['admin'],
+  alsoNeeds: ['admin-for-some-plans'],
+  subjects: newGuest,
   // A user whose role is limited to pools must put the container in one of them with `pool:`.
   pools: ['pool'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [guestProvision],
   args: z.object({
     name: arg.name(),
     template: arg.template().prefault('debian'),

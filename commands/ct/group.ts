@@ -1,4 +1,4 @@
-/** Defines the name and help text of the `ct` command group, which holds the commands for containers. */
+/** Defines the `ct` command group, which holds the commands for containers. Most of them are `vm` commands. */
 import { defineGroup } from '../../src/core/command.ts'
 
 export default defineGroup({
@@ -7,4 +7,36 @@ export default defineGroup({
     en: { summary: 'Containers' },
     es: { summary: 'Contenedores' },
   },
+  borrows: [
+    'vm clone',
+    'vm console',
+    'vm delete',
+    'vm delsnapshot',
+    'vm device remove',
+    'vm disk add',
+    'vm disk attach',
+    'vm disk delete',
+    'vm disk detach',
+    'vm disk move',
+    'vm disk resize',
+    'vm keep',
+    'vm list',
+    'vm migrate',
+    'vm nic add',
+    'vm nic remove',
+    'vm nic set',
+    'vm reboot',
+    'vm replicate',
+    'vm rollback',
+    'vm screen',
+    'vm set',
+    'vm show',
+    'vm shutdown',
+    'vm snapshot',
+    'vm snapshots',
+    'vm start',
+    'vm stop',
+    'vm template',
+    'vm unlock',
+  ],
 })

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'End the running drill early, and restore its node',
     act: 'Abort the drill',
+    aliases: [],
     args: {},
     strings: {
       title: 'Abort drill {id}',
@@ -20,6 +21,7 @@ export const text = defineTexts({
   es: {
     summary: 'Terminar antes el simulacro en ejecución y restaurar su nodo',
     act: 'Cancelar el simulacro',
+    aliases: ['abortar'],
     args: {},
     strings: {
       title: 'Abortar el simulacro {id}',

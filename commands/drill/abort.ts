@@ -10,7 +10,6 @@ import { findRunningDrill } from '../../src/features/drills/find.ts'
 import { examples, phrases, text } from './abort.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['abortar'] },
   role: 'operator',
   risk: 'changes',
   args: z.object({}),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Tell a drill that its node is handled, so that it stops waiting',
     act: 'Continue the drill',
+    aliases: [],
     args: {},
     strings: {
       title: 'Drill {id}: stop waiting',
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Avisar a un simulacro que alguien se encargó de su nodo, para que deje de esperar',
     act: 'Continuar el simulacro',
+    aliases: ['listo'],
     args: {},
     strings: {
       title: 'Simulacro {id}: dejar de esperar',

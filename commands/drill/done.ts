@@ -12,7 +12,6 @@ import { findRunningDrill } from '../../src/features/drills/find.ts'
 import { examples, phrases, text } from './done.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['listo'] },
   role: 'operator',
   risk: 'changes',
   args: z.object({}),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Past drills, their trend, and when each HA group was last tested',
     act: 'List past drills',
+    aliases: [],
     args: {},
     strings: {
       title: '{count} drills',
@@ -19,6 +20,7 @@ export const text = defineTexts({
   es: {
     summary: 'Simulacros anteriores, su tendencia, y cuándo se probó por última vez cada grupo de HA',
     act: 'Ver simulacros pasados',
+    aliases: ['historial'],
     args: {},
     strings: {
       title: '{count} simulacros',

@@ -21,7 +21,6 @@ const maxRows = 20
 const resultTones = { passed: 'good', failed: 'bad', stopped: 'warning' } as const
 
 export default defineCommand({
-  aliases: { es: ['historial'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],

@@ -4,10 +4,16 @@ import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
 export const text = defineTexts({
-  en: { summary: 'HA groups and rules that no drill has tested for long', act: 'List overdue drills', args: {} },
+  en: {
+    summary: 'HA groups and rules that no drill has tested for long',
+    act: 'List overdue drills',
+    aliases: [],
+    args: {},
+  },
   es: {
     summary: 'Grupos y reglas de HA que ningún simulacro probó hace tiempo',
     act: 'Ver simulacros atrasados',
+    aliases: ['vencidos'],
     args: {},
   },
 })

@@ -9,7 +9,6 @@ import { overdueCard, readObstacles, readProvenGroups } from '../../src/features
 import { examples, phrases, text } from './overdue.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['vencidos'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],

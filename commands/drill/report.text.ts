@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'The report of a drill: predicted and actual downtime of each guest, and the timeline',
     act: "Show a drill's report",
+    aliases: [],
     args: { drill: 'Id of the drill. Default: the newest' },
     errors: {
       'no-report': { says: 'There are no drill reports in {cluster} yet.', hint: 'drill overdue' },
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'El informe de un simulacro: caída prevista y real de cada guest, y la cronología',
     act: 'Ver informe de simulacro',
+    aliases: ['informe'],
     args: { drill: 'Id del simulacro. Por defecto: el último' },
     errors: {
       'no-report': 'En {cluster} todavía no hay informes de simulacros.',

@@ -11,7 +11,6 @@ import { chooseById } from '../../src/orders/job.ts'
 import { examples, phrases, text } from './report.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['informe'] },
   role: 'viewer',
   risk: 'reads',
   args: z.object({ drill: arg.job().optional() }),

@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Break a node on purpose, measure how its guests recover, and put everything back',
     act: 'Run a drill',
+    aliases: [],
     args: drillArgumentTexts.en,
     strings: {
       'title-shutdown': 'Shut down {node} as a drill?',
@@ -36,6 +37,7 @@ export const text = defineTexts({
   es: {
     summary: 'Hacer fallar un nodo a propósito, medir cómo se recuperan sus guests y dejar todo como estaba',
     act: 'Hacer un simulacro',
+    aliases: ['ejecutar'],
     args: drillArgumentTexts.es,
     strings: {
       'title-shutdown': '¿Apagar {node} como simulacro?',

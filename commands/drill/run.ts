@@ -28,15 +28,15 @@ import drillWorker from '../../workers/drills/drill.ts'
 import { examples, phrases, text } from './run.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['ejecutar'] },
   role: 'operator',
   risk: 'endangers',
+  // The job only starts once it has the number of approvals that quorum.yaml requires for drills (one by default).
+  alsoNeeds: ['drill-approval'],
   // HA may restart guests on any node, so wait for earlier work anywhere in the cluster. The job itself only blocks
   // later work that would interfere with the drill (see `drilled` in the plan).
   subjects: { changes: wholeNode.changes, uses: [everything] },
-  // The job only starts once it has the number of approvals that quorum.yaml requires for drills (one by default).
-  approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [drillWorker],
   args: z.object(drillArguments),
   positionals: ['node'],
   mainArguments: ['kind', 'accept'],

@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Run a drill regularly; without a node, list the schedules',
     act: 'Schedule drills',
+    aliases: [],
     args: {
       ...drillArgumentTexts.en,
       when: 'When: every month first tuesday 10:00, every monday 03:00, or cron',
@@ -44,6 +45,7 @@ export const text = defineTexts({
   es: {
     summary: 'Ejecutar un simulacro con regularidad; sin nodo, mostrar los programas',
     act: 'Programar simulacros',
+    aliases: ['programar'],
     args: {
       ...drillArgumentTexts.es,
       when: 'Cuándo: cada mes primer martes 10:00, cada lunes 03:00, o cron',

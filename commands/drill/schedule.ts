@@ -12,7 +12,7 @@ import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import type { UserErrorFactory } from '../../src/core/errors.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration, isTimeZone } from '../../src/core/time.ts'
-import { arg } from '../../src/core/values/args.ts'
+import { arg, onlyReadsWithout } from '../../src/core/values/args.ts'
 import { drillArguments, planTypedDrill, requiredArguments } from '../../src/features/drills/arguments.ts'
 import type { CheckCode } from '../../src/features/drills/check.ts'
 import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
@@ -49,18 +49,17 @@ const transientChecks: readonly CheckCode[] = [
 ]
 
 export default defineCommand({
-  aliases: { es: ['programar'] },
   role: 'operator',
   risk: 'endangers',
+  alsoNeeds: ['drill-approval'],
   subjects: { changes: ['drill-schedules'], uses: ['guest:*', 'ha'] },
-  // Without `when`, the command only lists the schedules, so it doesn't wait for other work.
-  readsWithout: 'when',
-  approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [drillSchedule],
   args: z.object({
     ...drillArguments,
     node: arg.node().optional(),
-    when: arg.text().optional(),
+    // Without `when`, the command only lists the schedules, so it doesn't wait for other work.
+    when: onlyReadsWithout(arg.text().optional()),
     notice: arg.choice(['1m', '10m', '1h', '4h', '1d']).prefault('1h'),
     window: arg.choice(['none', '30m', '1h', '2h', '4h']).prefault('1h'),
     tz: arg.text().optional(),

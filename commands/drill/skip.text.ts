@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Cancel the next drill of a schedule',
     act: 'Skip the next drill',
+    aliases: [],
     args: { schedule: 'Id of the schedule. Default: the only one' },
     strings: {
       title: 'Cancel the next drill on {node}',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cancelar el próximo simulacro de un programa',
     act: 'Omitir próximo simulacro',
+    aliases: ['omitir'],
     args: { schedule: 'Id del programa. Por defecto: el único' },
     strings: {
       title: 'Cancelar el próximo simulacro en {node}',

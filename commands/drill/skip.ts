@@ -13,7 +13,6 @@ import { nextOpenRun, nextRunAfter } from '../../src/features/schedules/schedule
 import { examples, phrases, text } from './skip.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['omitir'] },
   role: 'operator',
   risk: 'changes',
   args: z.object({ schedule: arg.text().optional() }),

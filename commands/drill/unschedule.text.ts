@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'End a drill schedule',
     act: 'End a drill schedule',
+    aliases: [],
     args: { schedule: 'Id of the schedule' },
     strings: {
       title: 'End drill schedule {id} ({node}, {when})',
@@ -17,6 +18,7 @@ export const text = defineTexts({
   es: {
     summary: 'Terminar un programa de simulacros',
     act: 'Desprogramar simulacros',
+    aliases: ['desprogramar'],
     args: { schedule: 'Id del programa' },
     strings: {
       title: 'Terminar el programa de simulacros {id} ({node}, {when})',

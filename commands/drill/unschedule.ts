@@ -8,7 +8,6 @@ import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { examples, text } from './unschedule.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['desprogramar'] },
   role: 'operator',
   risk: 'changes',
   args: z.object({ schedule: arg.text() }),

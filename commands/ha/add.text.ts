@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Add a VM or container to HA',
     act: 'Add [a guest] to HA',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       guests: 'Up to 10 further guests: db1,mail',
@@ -33,6 +34,7 @@ export const text = defineTexts({
   es: {
     summary: 'Agregar una VM o un contenedor a HA',
     act: 'Agregar [un guest] a HA',
+    aliases: ['agregar'],
     args: {
       guest: 'Nombre o VMID',
       guests: 'Hasta 10 guests más: db1,mail',

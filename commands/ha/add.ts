@@ -42,11 +42,11 @@ type Context = PlanContext<unknown, typeof text.en>
 type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
-  aliases: { es: ['agregar'] },
   role: 'operator',
   risk: 'changes',
   subjects: { uses: ['ha', anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [haConfig],
   args: z.object({
     guest: arg.guest(),
     prefer: arg.text().optional(),

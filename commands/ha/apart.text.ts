@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Keep guests on different nodes',
     act: 'Keep [guests] apart',
+    aliases: [],
     title: 'Keep {sids} on different nodes',
     running: 'Saving affinity rule {rule}',
     effect: 'HA migrates those that share a node, live where possible. With too few nodes online, one stays stopped.',
@@ -14,6 +15,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mantener guests en nodos distintos',
     act: 'Separar [guests]',
+    aliases: ['separar'],
     title: 'Mantener {sids} en nodos distintos',
     running: 'Guardando la regla de afinidad {rule}',
     effect:

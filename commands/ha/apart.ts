@@ -10,7 +10,6 @@ import { examples, phrases, text } from './apart.text.ts'
 
 export default haRuleCommand(haConfig, {
   kind: 'apart',
-  aliases: { es: ['separar'] },
   text,
   phrases,
   examples,

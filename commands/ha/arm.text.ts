@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Arm HA again after ha disarm',
     act: 'Arm HA',
+    aliases: [],
     args: {},
     strings: {
       title: 'Arm HA',
@@ -26,6 +27,7 @@ export const text = defineTexts({
   es: {
     summary: 'Volver a armar HA después de ha disarm',
     act: 'Armar HA',
+    aliases: ['activar'],
     args: {},
     strings: {
       title: 'Armar HA',

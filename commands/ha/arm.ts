@@ -22,7 +22,6 @@ import haArm from '../../workers/ha/ha-arm.ts'
 import { examples, phrases, text } from './arm.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['activar'] },
   role: 'admin',
   risk: 'changes',
   subjects: { changes: ['ha'] },

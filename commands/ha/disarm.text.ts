@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Disarm HA until ha arm, so that work on the network does not reset nodes',
     act: 'Disarm HA',
+    aliases: [],
     args: { mode: 'freeze: HA guests cannot be started or stopped; ignore: manage them by hand' },
     strings: {
       title: 'Disarm HA ({mode})',
@@ -27,6 +28,7 @@ export const text = defineTexts({
   es: {
     summary: 'Desarmar HA hasta ha arm, para que un trabajo en la red no reinicie nodos',
     act: 'Desarmar HA',
+    aliases: ['desactivar'],
     args: { mode: 'freeze: los guests con HA no se inician ni detienen; ignore: se administran a mano' },
     strings: {
       title: 'Desarmar HA ({mode})',

@@ -17,11 +17,11 @@ import haArm from '../../workers/ha/ha-arm.ts'
 import { examples, phrases, text } from './disarm.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['desactivar'] },
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
+  workers: [haArm],
   args: z.object({ mode: arg.choice(['freeze', 'ignore']).prefault('freeze') }),
   positionals: ['mode'],
   text,

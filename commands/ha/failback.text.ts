@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Move guests back to where they ran before an incident',
     act: 'Move guests back',
+    aliases: [],
     args: {
       incident: 'Default: the latest one whose guests are still on other nodes',
       node: 'Only the guests that ran on this node',
@@ -50,6 +51,7 @@ export const text = defineTexts({
   es: {
     summary: 'Regresar los guests a donde estaban antes de un incidente',
     act: 'Devolver los guests',
+    aliases: ['regresar'],
     args: {
       incident: 'Por defecto: el último cuyos guests siguen en otros nodos',
       node: 'Solo los guests que estaban en este nodo',

@@ -30,7 +30,6 @@ import { examples, phrases, text } from './failback.text.ts'
 type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['regresar'] },
   role: 'operator',
   risk: 'endangers',
   subjects: { changes: ['guest:*'], uses: ['node:*', 'ha'] },

@@ -1,6 +1,12 @@
-/** The phrases and examples of `ha groups`. */
+/** The texts, phrases and examples of `ha groups`. */
 
 import type { Example, Phrases } from '../../src/core/command.ts'
+import { text as listText } from './group/list.text.ts'
+
+export const text = {
+  en: { ...listText.en, aliases: [] },
+  es: { ...listText.es, aliases: ['grupos'] },
+}
 
 export const phrases: Phrases = {
   en: [

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Migrate a guest managed by HA to another node, live if it is a running VM',
     act: 'Migrate [an HA guest]',
+    aliases: [],
     title: 'Migrate {guest} to {node}',
     running: 'Migrating {guest} to {node}',
     ct: 'Containers do not migrate live: it is stopped, then started on {node}.',
@@ -14,6 +15,7 @@ export const text = defineTexts({
   es: {
     summary: 'Migrar un guest con HA a otro nodo, en caliente si es una VM en ejecución',
     act: 'Migrar [un guest con HA]',
+    aliases: ['migrar'],
     title: 'Migrar {guest} a {node}',
     running: 'Migrando {guest} a {node}',
     ct: 'Los contenedores no migran en caliente: se detiene y luego se inicia en {node}.',

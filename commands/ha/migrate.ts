@@ -11,7 +11,6 @@ import { examples, phrases, text } from './migrate.text.ts'
 
 export default haMoveCommand(haMove, {
   how: 'migrate',
-  aliases: { es: ['migrar'] },
   text,
   phrases,
   examples,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show or set what HA does with guests when their node is shut down or rebooted',
     act: 'HA shutdown policy',
+    aliases: [],
     args: { to: 'The policy to set: conditional, freeze, failover, migrate' },
     strings: {
       shows: 'Shutdown policy of {cluster}: {policy}',
@@ -20,6 +21,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar o fijar qué hace HA con los guests al apagar o reiniciar su nodo',
     act: 'Política de apagado',
+    aliases: ['política'],
     args: { to: 'La política que se fija: conditional, freeze, failover, migrate' },
     strings: {
       shows: 'Política de apagado de {cluster}: {policy}',

@@ -17,21 +17,22 @@ import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
-import { arg } from '../../src/core/values/args.ts'
+import { arg, onlyReadsWithout } from '../../src/core/values/args.ts'
 import haPolicy from '../../workers/ha/ha-policy.ts'
 import { examples, phrases, text } from './policy.text.ts'
 
 const policies = ['conditional', 'freeze', 'failover', 'migrate'] as const
 
 export default defineCommand({
-  aliases: { es: ['política'] },
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['ha'] },
-  // Without `to`, the command only shows the policy, so it doesn't wait for other work.
-  readsWithout: 'to',
   permissions: [readPermissions.cluster, readPermissions.nodes],
-  args: z.object({ to: arg.choice(policies).optional() }),
+  workers: [haPolicy],
+  args: z.object({
+    // Without `to`, the command only shows the policy, so it doesn't wait for other work.
+    to: onlyReadsWithout(arg.choice(policies).optional()),
+  }),
   positionals: ['to'],
   text,
   phrases,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Create or change a node affinity rule: the nodes that guests prefer, by priority',
     act: 'Set preferred nodes',
+    aliases: [],
     args: {
       name: 'Name of the rule, such as grupoHA',
       order: 'Nodes with their priority: pve1:3 pve2:2 pve3:1',
@@ -33,6 +34,7 @@ export const text = defineTexts({
   es: {
     summary: 'Crear o cambiar una regla de afinidad de nodos: los nodos preferidos, por prioridad',
     act: 'Elegir nodos preferidos',
+    aliases: ['preferir'],
     args: {
       name: 'Nombre de la regla, como grupoHA',
       order: 'Nodos con su prioridad: pve1:3 pve2:2 pve3:1',

@@ -42,11 +42,11 @@ import haConfig from '../../workers/ha/ha-config.ts'
 import { examples, text } from './prefer.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['preferir'] },
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [haConfig],
   args: z.object({
     name: arg.text(),
     order: arg.text(),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Stop a guest managed by HA and start it on another node',
     act: 'Relocate [an HA guest]',
+    aliases: [],
     title: 'Relocate {guest} to {node}',
     running: 'Relocating {guest} to {node}',
     vm: 'It is stopped, then started on {node}. To migrate it without downtime: ha migrate',
@@ -15,6 +16,7 @@ export const text = defineTexts({
   es: {
     summary: 'Detener un guest con HA e iniciarlo en otro nodo',
     act: 'Reubicar [un guest con HA]',
+    aliases: ['reubicar'],
     title: 'Reubicar {guest} en {node}',
     running: 'Reubicando {guest} en {node}',
     vm: 'Se detiene y luego se inicia en {node}. Para migrar sin caída: ha migrate',

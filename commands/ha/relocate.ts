@@ -8,7 +8,6 @@ import { examples, phrases, text } from './relocate.text.ts'
 
 export default haMoveCommand(haMove, {
   how: 'relocate',
-  aliases: { es: ['reubicar'] },
   text,
   phrases,
   examples,

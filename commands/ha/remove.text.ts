@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove a VM or container from HA',
     act: 'Remove [a guest] from HA',
+    aliases: [],
     args: { guest: 'Name or VMID', guests: 'Up to 10 further guests: db1,mail' },
     strings: {
       title: 'Remove {guest} from HA',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar una VM o un contenedor de HA',
     act: 'Quitar [un guest] de HA',
+    aliases: ['quitar'],
     args: { guest: 'Nombre o VMID', guests: 'Hasta 10 guests más: db1,mail' },
     strings: {
       title: 'Quitar {guest} de HA',

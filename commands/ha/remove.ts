@@ -27,13 +27,13 @@ import haConfig, { awaitGuests, type HaConfigPayload } from '../../workers/ha/ha
 import { examples, phrases, text } from './remove.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['quitar'] },
   role: 'operator',
   risk: 'changes',
   subjects: { uses: ['ha'] },
   // Don't wait for a running `node reboot`. If its node doesn't come back, users need to take its guests out of HA.
-  overtakes: ['node reboot'],
+  waitsFor: { allBut: ['node reboot'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+  workers: [haConfig],
   args: z.object({ guest: arg.guest(), guests: arg.text().optional() }),
   positionals: ['guest'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the affinity rules of HA',
     act: 'List HA rules',
+    aliases: [],
     args: {},
     strings: {
       title: 'HA rules of {cluster}: {count}',
@@ -20,6 +21,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar las reglas de afinidad de HA',
     act: 'Ver las reglas de HA',
+    aliases: ['reglas'],
     args: {},
     strings: {
       title: 'Reglas de HA de {cluster}: {count}',

@@ -18,7 +18,6 @@ import { tableOf } from '../../src/core/table.ts'
 import { examples, phrases, text } from './rules.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reglas'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Change the HA settings of a guest, or clear its HA state "error"',
     act: 'Change HA of [a guest]',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       state: 'started, stopped (recovered but not started), disabled, ignored',
@@ -27,6 +28,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cambiar los ajustes de HA de un guest, o quitar su estado «error» de HA',
     act: 'Cambiar HA de [un guest]',
+    aliases: ['ajustar'],
     args: {
       guest: 'Nombre o VMID',
       state: 'started, stopped (se recupera, pero no se inicia), disabled, ignored',

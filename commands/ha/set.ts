@@ -40,14 +40,14 @@ import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './set.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
-  // Wait for earlier work on HA or on any node's guests, since the guest may move to any node. `overtakes` makes an
+  // Wait for earlier work on HA or on any node's guests, since the guest may move to any node. `waitsFor` makes an
   // exception for `node reboot`, which this command doesn't wait for.
   subjects: { uses: ['ha', anyNode] },
-  overtakes: ['node reboot'],
+  waitsFor: { allBut: ['node reboot'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [haConfig],
   args: z.object({
     guest: arg.guest(),
     state: arg.choice(['started', 'stopped', 'disabled', 'ignored']).optional(),

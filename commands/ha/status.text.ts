@@ -6,6 +6,7 @@ export const text = defineTexts({
   en: {
     summary: 'The state of HA: quorum, manager, fencing, nodes, guests',
     act: 'Show the state of HA',
+    aliases: [],
     args: {},
     strings: {
       title: 'HA of {cluster}: {verdict}',
@@ -44,6 +45,7 @@ export const text = defineTexts({
   es: {
     summary: 'El estado de HA: quórum, gestor, fencing, nodos, guests',
     act: 'Ver el estado de HA',
+    aliases: ['estado'],
     args: {},
     strings: {
       title: 'HA de {cluster}: {verdict}',

@@ -90,7 +90,6 @@ interface Texts {
 }
 
 export default defineCommand({
-  aliases: { es: ['estado'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],

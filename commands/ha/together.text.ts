@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Keep guests together on one node',
     act: 'Keep [guests] together',
+    aliases: [],
     title: 'Keep {sids} together on one node',
     running: 'Saving affinity rule {rule}',
     effect: 'HA migrates them to one node now, live where possible. From then on they always migrate together.',
@@ -14,6 +15,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mantener guests juntos en un nodo',
     act: 'Mantener [guests] juntos',
+    aliases: ['juntar'],
     title: 'Mantener {sids} juntos en un nodo',
     running: 'Guardando la regla de afinidad {rule}',
     effect: 'HA los migra ahora a un mismo nodo, en caliente si es posible. Desde entonces siempre migran juntos.',

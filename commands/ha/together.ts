@@ -10,7 +10,6 @@ import { examples, phrases, text } from './together.text.ts'
 
 export default haRuleCommand(haConfig, {
   kind: 'together',
-  aliases: { es: ['juntar'] },
   text,
   phrases,
   examples,

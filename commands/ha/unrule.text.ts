@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Delete an affinity rule of HA',
     act: 'Delete an HA rule',
+    aliases: [],
     args: { rule: 'Name of the rule: see ha rules' },
     strings: {
       title: 'Delete affinity rule {rule}',
@@ -17,6 +18,7 @@ export const text = defineTexts({
   es: {
     summary: 'Eliminar una regla de afinidad de HA',
     act: 'Eliminar una regla de HA',
+    aliases: ['quitar-regla'],
     args: { rule: 'Nombre de la regla: mira ha rules' },
     strings: {
       title: 'Eliminar la regla de afinidad {rule}',

@@ -20,13 +20,11 @@ import haConfig from '../../workers/ha/ha-config.ts'
 import { examples, text } from './unrule.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['quitar-regla'] },
   role: 'operator',
   risk: 'changes',
-  // In a pasted block of commands, a rule that is already gone counts as deleted.
-  absentErrors: ['ha-no-rule', 'ha-no-group'],
   subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+  workers: [haConfig],
   args: z.object({ rule: arg.text() }),
   positionals: ['rule'],
   text,
@@ -42,11 +40,12 @@ export default defineCommand({
     const group = groups.find(({ name }) => name === rule)
     if (group) return planDeletingGroup(haConfig, facts, group)
 
-    // Before Proxmox VE 9 there are only groups.
-    if (!snapshot.rules) throw new UserError('ha-no-group', { group: rule })
+    // Before Proxmox VE 9 there are only groups. In a pasted block of commands, `withMetGoal` makes a group or rule
+    // that is already gone count as deleted.
+    if (!snapshot.rules) throw new UserError('ha-no-group', { group: rule }).withMetGoal()
 
     const affinityRule = snapshot.rules.find((candidate) => candidate.rule === rule)
-    if (!affinityRule) throw new UserError('ha-no-rule', { rule })
+    if (!affinityRule) throw new UserError('ha-no-rule', { rule }).withMetGoal()
     refuseWithoutQuorum(snapshot, cluster)
 
     const changes: HaChange[] = [{ what: 'rule', id: rule, was: ruleSettings(affinityRule), to: null }]

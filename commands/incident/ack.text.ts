@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Acknowledge an incident: alerts stop while you work on it',
     act: 'Acknowledge [an incident]',
+    aliases: [],
     args: {
       incident: 'Id. Default: the only open incident',
       for: 'How long before it alerts again',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Reconocer un incidente: las alertas se detienen mientras lo atiendes',
     act: 'Reconocer [un incidente]',
+    aliases: ['reconocer'],
     args: {
       incident: 'Id. Por defecto: el único incidente abierto',
       for: 'Después de cuánto tiempo se alerta otra vez',

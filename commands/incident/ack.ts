@@ -15,10 +15,9 @@ import { examples, phrases, text } from './ack.text.ts'
 const hoursByChoice = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
 
 export default defineCommand({
-  aliases: { es: ['reconocer'] },
   role: 'operator',
   risk: 'changes',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({
     incident: arg.incident().optional(),
     for: arg.choice(['15m', '1h', '4h', '8h', '24h']).prefault('1h'),

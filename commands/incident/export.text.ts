@@ -7,12 +7,14 @@ export const text = defineTexts({
   en: {
     summary: 'Export an incident with its timeline as Markdown or JSON',
     act: 'Export [an incident]',
+    aliases: [],
     args: { incident: 'Id. Default: the newest incident', format: 'markdown (a table) or json' },
     strings: { title: 'Export of incident {incident}' },
   },
   es: {
     summary: 'Exportar un incidente con su historia en Markdown o JSON',
     act: 'Exportar [un incidente]',
+    aliases: ['exportar'],
     args: { incident: 'Id. Por defecto: el incidente más reciente', format: 'markdown (una tabla) o json' },
     strings: { title: 'Exportación del incidente {incident}' },
   },

@@ -20,10 +20,9 @@ import type { Incident } from '../../src/features/incidents/incidents.ts'
 import { examples, phrases, text } from './export.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['exportar'] },
   role: 'viewer',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({
     incident: arg.incident().optional(),
     format: arg.choice(['markdown', 'json']).prefault('markdown'),

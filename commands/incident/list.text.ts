@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the open incidents',
     act: 'List incidents',
+    aliases: [],
     args: { all: 'Also the resolved ones', most: 'Number of incidents' },
     strings: {
       title: 'Incidents: {count}',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los incidentes abiertos',
     act: 'Ver los incidentes',
+    aliases: ['listar'],
     args: { all: 'También los resueltos', most: 'Número de incidentes' },
     strings: {
       title: 'Incidentes: {count}',

@@ -16,10 +16,9 @@ import { type Incident, isUnresolved } from '../../src/features/incidents/incide
 import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ all: arg.boolean().prefault('false'), most: arg.integer({ min: 1, max: 50 }).prefault('20') }),
   text,
   phrases,

@@ -7,12 +7,14 @@ export const text = defineTexts({
   en: {
     summary: 'Add a note to the timeline of an incident',
     act: 'Add a note',
+    aliases: [],
     args: { incident: 'Id. Default: the only open incident', text: 'The note' },
     strings: { title: 'Note: {title}', done: 'Note added to incident {id}' },
   },
   es: {
     summary: 'Agregar una nota a la historia de un incidente',
     act: 'Agregar una nota',
+    aliases: ['nota'],
     args: { incident: 'Id. Por defecto: el único incidente abierto', text: 'La nota' },
     strings: { title: 'Nota: {title}', done: 'Nota agregada al incidente {id}' },
   },

@@ -8,10 +8,9 @@ import { changeIncident, explainButton, findIncidentToChange } from '../../src/f
 import { examples, phrases, text } from './note.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['nota'] },
   role: 'operator',
   risk: 'changes',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ incident: arg.incident().optional(), text: arg.text() }),
   positionals: ['incident', 'text'],
   text,

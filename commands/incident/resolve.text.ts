@@ -7,12 +7,14 @@ export const text = defineTexts({
   en: {
     summary: 'Resolve an incident',
     act: 'Resolve [an incident]',
+    aliases: [],
     args: { incident: 'Id. Default: the only open incident', why: 'Why, for the timeline' },
     strings: { title: 'Resolve: {title}' },
   },
   es: {
     summary: 'Resolver un incidente',
     act: 'Resolver [un incidente]',
+    aliases: ['resolver'],
     args: { incident: 'Id. Por defecto: el único incidente abierto', why: 'Por qué, para la historia' },
     strings: { title: 'Resolver: {title}' },
   },

@@ -16,10 +16,9 @@ import { isOngoing } from '../../src/features/incidents/incidents.ts'
 import { examples, phrases, text } from './resolve.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['resolver'] },
   role: 'operator',
   risk: 'changes',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ incident: arg.incident().optional(), why: arg.text().optional() }),
   positionals: ['incident', 'why'],
   text,

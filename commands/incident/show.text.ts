@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Show an incident and its timeline',
     act: 'Show the incident',
+    aliases: [],
     args: { incident: 'Id. Default: the newest open incident' },
   },
   es: {
     summary: 'Mostrar un incidente y su historia',
     act: 'Ver el incidente',
+    aliases: ['ver', 'mostrar'],
     args: { incident: 'Id. Por defecto: el incidente abierto más reciente' },
   },
 })

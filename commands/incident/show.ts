@@ -14,10 +14,9 @@ import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 import { examples, phrases, text } from './show.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ incident: arg.incident().optional() }),
   positionals: ['incident'],
   text,

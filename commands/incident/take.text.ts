@@ -7,12 +7,14 @@ export const text = defineTexts({
   en: {
     summary: 'Take over an incident that a colleague has acknowledged',
     act: 'Take over [an incident]',
+    aliases: ['takeover'],
     args: { incident: 'Id. Default: the only open incident' },
     strings: { title: 'Take over: {title}' },
   },
   es: {
     summary: 'Asumir un incidente que otra persona reconoció',
     act: 'Asumir [un incidente]',
+    aliases: ['asumir', 'tomar'],
     args: { incident: 'Id. Por defecto: el único incidente abierto' },
     strings: { title: 'Asumir: {title}' },
   },

@@ -13,10 +13,9 @@ import { changeIncident, findIncidentToChange } from '../../src/features/inciden
 import { examples, phrases, text } from './take.text.ts'
 
 export default defineCommand({
-  aliases: { en: ['takeover'], es: ['asumir', 'tomar'] },
   role: 'operator',
   risk: 'changes',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ incident: arg.incident().optional() }),
   positionals: ['incident'],
   text,

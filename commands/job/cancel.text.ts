@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Cancel a job that is scheduled, queued or running',
     act: 'Cancel a job',
+    aliases: [],
     args: { job: 'Job id' },
     strings: {
       title: 'Cancel: {title}',
@@ -20,6 +21,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cancelar un trabajo programado, en cola o en ejecución',
     act: 'Cancelar un trabajo',
+    aliases: ['cancelar'],
     args: { job: 'Id del trabajo' },
     strings: {
       title: 'Cancelar: {title}',

@@ -15,12 +15,11 @@ import { findJob, requireJobOperator } from '../../src/orders/job.ts'
 import { examples, phrases, text } from './cancel.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['cancelar'] },
   role: 'operator',
   risk: 'changes',
   // A user whose role is limited to resource pools can use this too, but only on the jobs in those pools.
   pools: 'shown',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ job: arg.job() }),
   positionals: ['job'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the jobs, newest first',
     act: 'List jobs',
+    aliases: [],
     args: { live: 'Only jobs that are queued or running', scheduled: 'Only jobs that wait for their time' },
     strings: {
       title: '{count} jobs',
@@ -29,6 +30,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los trabajos, los más recientes primero',
     act: 'Ver los trabajos',
+    aliases: ['listar'],
     args: { live: 'Solo los trabajos en cola o en ejecución', scheduled: 'Solo los trabajos que esperan su hora' },
     strings: {
       title: '{count} trabajos',

@@ -18,11 +18,10 @@ const maxJobs = 20
 const maxScheduledAbove = 5
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
   pools: 'shown',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ live: arg.boolean().prefault('false'), scheduled: arg.boolean().prefault('false') }),
   text,
   phrases,

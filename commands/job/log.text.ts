@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Show the Proxmox task log of a job',
     act: "Show the job's log",
+    aliases: [],
     args: { job: 'Job id. Default: the newest job', lines: 'Number of lines' },
   },
   es: {
     summary: 'Mostrar el registro de las tareas de Proxmox de un trabajo',
     act: 'Ver registro del trabajo',
+    aliases: ['registro'],
     args: { job: 'Id del trabajo. Por defecto: el más reciente', lines: 'Número de líneas' },
   },
 })

@@ -9,11 +9,10 @@ import { checkLogAccess, findJob } from '../../src/orders/job.ts'
 import { examples, phrases, text } from './log.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['registro'] },
   role: 'viewer',
   risk: 'reads',
   pools: 'shown',
-  cluster: false,
+  scope: 'no-cluster',
   permissions: [readPermissions.nodes],
   args: z.object({ job: arg.job().optional(), lines: arg.integer({ min: 1, max: 1000 }).prefault('50') }),
   positionals: ['job'],

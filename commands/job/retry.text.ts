@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Retry a job that failed or was cancelled',
     act: 'Retry a job',
+    aliases: [],
     args: { job: 'Job id' },
     strings: {
       title: 'Retry: {title}',
@@ -23,6 +24,7 @@ export const text = defineTexts({
   es: {
     summary: 'Reintentar un trabajo que falló o se canceló',
     act: 'Reintentar un trabajo',
+    aliases: ['reintentar'],
     args: { job: 'Id del trabajo' },
     strings: {
       title: 'Reintentar: {title}',

@@ -11,11 +11,10 @@ import { findJob, requireJobOperator } from '../../src/orders/job.ts'
 import { examples, phrases, text } from './retry.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reintentar'] },
   role: 'operator',
   risk: 'changes',
   pools: 'shown',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ job: arg.job() }),
   positionals: ['job'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show the progress of a job, or why it failed',
     act: 'Show the job',
+    aliases: [],
     args: { job: 'Job id. Default: the newest job' },
     strings: {
       at: 'Requested',
@@ -25,6 +26,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar el avance de un trabajo, o por qué falló',
     act: 'Ver el trabajo',
+    aliases: ['ver', 'mostrar'],
     args: { job: 'Id del trabajo. Por defecto: el más reciente' },
     strings: {
       at: 'Solicitado',

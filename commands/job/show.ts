@@ -31,12 +31,11 @@ const messageStateByJobState: Record<JobView['state'], State> = {
 }
 
 export default defineCommand({
-  aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
   risk: 'reads',
   // A user whose role is limited to resource pools can use this too, but only sees the jobs in those pools.
   pools: 'shown',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ job: arg.job().optional() }),
   positionals: ['job'],
   text,

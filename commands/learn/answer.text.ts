@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Answer the question that ends a lesson',
     act: 'Answer [the question]',
+    aliases: [],
     args: {
       letter: 'Your answer',
       lesson: 'Number of the lesson. Default: the open one',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Responder la pregunta que cierra una lección',
     act: 'Responder [la pregunta]',
+    aliases: ['responder', 'respuesta'],
     args: {
       letter: 'Tu respuesta',
       lesson: 'Número de la lección. Por defecto: la abierta',

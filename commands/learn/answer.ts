@@ -13,11 +13,10 @@ import { requireLesson, requireStudent } from '../../src/features/course/progres
 import { examples, phrases, text } from './answer.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['responder', 'respuesta'] },
   role: 'anyone',
   risk: 'reads',
   alsoNeeds: ['click-after-sentence'],
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({
     letter: arg.choice(answerLetters),
     lesson: arg.integer({ min: 1, max: maxLessons }).optional(),

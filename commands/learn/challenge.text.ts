@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Open the graded challenge of a lesson that you have passed',
     act: 'Open the challenge',
+    aliases: [],
     args: { lesson: 'Number. The challenge replaces your simulated cluster. Default: the open lesson' },
   },
   es: {
     summary: 'Abrir el reto con nota de una lección que ya aprobaste',
     act: 'Abrir el reto',
+    aliases: ['reto', 'desafío'],
     args: { lesson: 'Número. El reto reemplaza tu clúster simulado. Por defecto: la lección abierta' },
   },
 })

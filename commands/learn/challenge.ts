@@ -11,12 +11,11 @@ import { requireLesson, requireStudent } from '../../src/features/course/progres
 import { examples, phrases, text } from './challenge.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reto', 'desafío'] },
   role: 'anyone',
   // Replacing the student's own simulated cluster doesn't count as a change, since no real cluster is touched.
   risk: 'reads',
   alsoNeeds: ['click-after-sentence'],
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ lesson: arg.integer({ min: 1, max: maxLessons }).optional() }),
   positionals: ['lesson'],
   text,

@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Check your task; says what is still missing',
     act: 'Check my task',
+    aliases: [],
     args: {},
   },
   es: {
     summary: 'Comprobar tu tarea; dice qué falta',
     act: 'Revisar mi tarea',
+    aliases: ['comprobar', 'revisar', 'verificar'],
     args: {},
   },
 })

@@ -8,10 +8,9 @@ import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'
 import { examples, phrases, text } from './check.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['comprobar', 'revisar', 'verificar'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({}),
   text,
   phrases,

@@ -6,6 +6,7 @@ export const text = defineTexts({
   en: {
     summary: 'Compare Proxmox VE, oVirt and OpenStack with your own weights, from 0 to 5',
     act: 'Compare platforms',
+    aliases: ['weigh', 'weights'],
     args: {
       scalability: 'Scalability',
       storage: 'Shared storage',
@@ -30,6 +31,7 @@ export const text = defineTexts({
   es: {
     summary: 'Comparar Proxmox VE, oVirt y OpenStack con tus propios pesos, de 0 a 5',
     act: 'Comparar plataformas',
+    aliases: ['comparar', 'pesos'],
     args: {
       scalability: 'Escalabilidad',
       storage: 'Almacenamiento compartido',

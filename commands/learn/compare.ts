@@ -19,10 +19,9 @@ const weight = arg.integer({ min: 0, max: 5 }).prefault('1')
 const maxStoredTries = 50
 
 export default defineCommand({
-  aliases: { en: ['weigh', 'weights'], es: ['comparar', 'pesos'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({
     scalability: weight,
     storage: weight,

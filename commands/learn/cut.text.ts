@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Cut the power or the network of a node in your simulated cluster, or pull a disk',
     act: 'Make [a node] fail',
+    aliases: [],
     args: { node: 'Node', what: 'What it loses' },
     strings: {
       'will-power': 'Cut the power of {node}',
@@ -23,6 +24,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cortar la energía o la red de un nodo de tu clúster simulado, o sacarle un disco',
     act: 'Hacer fallar [un nodo]',
+    aliases: ['cortar', 'desenchufar'],
     args: { node: 'Nodo', what: 'Qué pierde: power (energía), network (red) o disk (un disco)' },
     strings: {
       'will-power': 'Cortar la energía de {node}',

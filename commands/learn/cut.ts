@@ -14,12 +14,11 @@ import { requireStudent } from '../../src/features/course/progress.ts'
 import { examples, phrases, text } from './cut.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['cortar', 'desenchufar'] },
   // Needs no role or confirmation, because the fault is only simulated.
   role: 'anyone',
   risk: 'reads',
   alsoNeeds: ['click-after-sentence'],
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ node: arg.node(), what: arg.choice(['power', 'network', 'disk']).prefault('power') }),
   positionals: ['node', 'what'],
   text,

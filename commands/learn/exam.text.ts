@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Take the exam: find and repair three faults in a night on call',
     act: 'Exam',
+    aliases: [],
     args: { what: 'Hand in (finish), or see your grade (result) or last practice. Default: start, or show the exam' },
     errors: {
       'no-result': {
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Dar el examen: encontrar y reparar tres fallas en una noche de guardia',
     act: 'Examen',
+    aliases: ['examen'],
     args: { what: 'Entregar (finish), ver tu nota (result) o tu práctica (practice). Por defecto: empezar' },
     errors: {
       'no-result': {

@@ -14,11 +14,10 @@ import { requireStudent } from '../../src/features/course/progress.ts'
 import { examples, phrases, text } from './exam.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['examen'] },
   role: 'anyone',
   risk: 'reads',
   alsoNeeds: ['click-after-sentence'],
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ what: arg.choice(['finish', 'result', 'practice']).optional() }),
   positionals: ['what'],
   text,

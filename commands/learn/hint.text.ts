@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Get a hint for your task; each one reveals more',
     act: 'Get a hint',
+    aliases: [],
     args: {},
   },
   es: {
     summary: 'Pedir una pista para tu tarea; cada una revela más',
     act: 'Pedir una pista',
+    aliases: ['pista'],
     args: {},
   },
 })

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Go on to the next lesson',
     act: 'Next lesson',
+    aliases: [],
     args: {},
     strings: {
       complete: 'You have passed all {count} lessons',
@@ -27,6 +28,7 @@ export const text = defineTexts({
   es: {
     summary: 'Pasar a la siguiente lección',
     act: 'Siguiente lección',
+    aliases: ['siguiente', 'continuar', 'seguir'],
     args: {},
     strings: {
       complete: 'Aprobaste las {count} lecciones',

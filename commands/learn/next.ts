@@ -24,10 +24,9 @@ import { summarizeProgress } from '../../src/features/course/summary.ts'
 import { examples, phrases, text } from './next.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['siguiente', 'continuar', 'seguir'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({}),
   text,
   phrases,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the lessons, which of them you have passed, and your grades with their points',
     act: 'Show my progress',
+    aliases: [],
     args: {},
     strings: {
       title: '{passed} of {count} lessons passed',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar las lecciones, cuáles aprobaste y tus notas con sus puntos',
     act: 'Ver mi avance',
+    aliases: ['progreso', 'avance'],
     args: {},
     strings: {
       title: '{passed} de {count} lecciones aprobadas',

@@ -11,10 +11,9 @@ import { summarizeProgress } from '../../src/features/course/summary.ts'
 import { examples, phrases, text } from './progress.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['progreso', 'avance'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({}),
   text,
   phrases,

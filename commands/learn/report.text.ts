@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Report a fault that you have found in the exam',
     act: 'Report a fault',
+    aliases: [],
     args: { cause: 'What is wrong; none withdraws a report', name: 'The VM, node or storage that has the fault' },
     errors: {
       'no-exam': { says: 'Reports belong to an exam, and you have none open.', hint: 'learn exam', button: 'Exam' },
@@ -25,6 +26,7 @@ export const text = defineTexts({
   es: {
     summary: 'Reportar una falla que encontraste en el examen',
     act: 'Reportar una falla',
+    aliases: ['reportar', 'informar'],
     args: { cause: 'Qué está mal; none retira un reporte', name: 'La VM, el nodo o el almacenamiento con la falla' },
     errors: {
       'no-exam': {

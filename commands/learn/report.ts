@@ -26,11 +26,10 @@ import { requireStudent } from '../../src/features/course/progress.ts'
 import { examples, phrases, text } from './report.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reportar', 'informar'] },
   role: 'anyone',
   risk: 'reads',
   alsoNeeds: ['click-after-sentence'],
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ cause: arg.choice([...causes, 'none']), name: arg.text({ longest: 63 }) }),
   positionals: ['cause', 'name'],
   text,

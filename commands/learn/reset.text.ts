@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Put your simulated cluster back to the start of the lesson; your progress stays',
     act: 'Reset the lesson',
+    aliases: [],
     args: {},
   },
   es: {
     summary: 'Devolver tu clúster simulado al inicio de la lección; tu progreso se conserva',
     act: 'Reiniciar la lección',
+    aliases: ['reiniciar', 'restablecer'],
     args: {},
   },
 })

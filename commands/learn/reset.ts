@@ -8,12 +8,11 @@ import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'
 import { examples, phrases, text } from './reset.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reiniciar', 'restablecer'] },
   role: 'anyone',
   // The reset only affects the student's own simulated cluster, so it doesn't count as a change.
   risk: 'reads',
   alsoNeeds: ['click-after-sentence'],
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({}),
   text,
   phrases,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Give a node of your simulated cluster its power, network and disk back',
     act: 'Restore [the nodes]',
+    aliases: [],
     args: { node: 'Node. Default: all' },
     strings: {
       title: 'Reconnected: {nodes}',
@@ -19,6 +20,7 @@ export const text = defineTexts({
   es: {
     summary: 'Devolver la energía, la red y el disco a un nodo de tu clúster simulado',
     act: 'Restablecer [los nodos]',
+    aliases: ['reconectar', 'enchufar'],
     args: { node: 'Nodo. Por defecto: todos' },
     strings: {
       title: 'Reconectaste {nodes}',

@@ -14,11 +14,10 @@ import { isDisconnected } from '../../src/features/course/run-check.ts'
 import { examples, phrases, text } from './restore.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reconectar', 'enchufar'] },
   role: 'anyone',
   risk: 'reads',
   alsoNeeds: ['click-after-sentence'],
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
   text,

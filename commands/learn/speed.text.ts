@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show or change how fast time passes in your simulated cluster',
     act: 'Simulation speed',
+    aliases: ['clock'],
     args: { speed: 'Simulated seconds per real second. Default: show it' },
     strings: {
       title: 'The clock of your cluster runs at ×{speed}',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar o cambiar qué tan rápido pasa el tiempo en tu clúster simulado',
     act: 'Velocidad de simulación',
+    aliases: ['velocidad', 'reloj'],
     args: { speed: 'Segundos simulados por segundo real. Por defecto: mostrarla' },
     strings: {
       title: 'El reloj de tu clúster va a ×{speed}',

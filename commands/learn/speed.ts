@@ -7,11 +7,10 @@ import { requireStudent } from '../../src/features/course/progress.ts'
 import { examples, phrases, text } from './speed.text.ts'
 
 export default defineCommand({
-  aliases: { en: ['clock'], es: ['velocidad', 'reloj'] },
   role: 'anyone',
   risk: 'reads',
   alsoNeeds: ['click-after-sentence'],
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ speed: arg.integer({ min: 1, max: 50 }).optional() }),
   positionals: ['speed'],
   text,

@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Start the course, show your lesson again, or open another one',
     act: 'Open the lesson',
+    aliases: [],
     args: { lesson: 'Number. Another lesson replaces your simulated cluster. Default: the open one' },
   },
   es: {
     summary: 'Empezar el curso, volver a ver tu lección o abrir otra',
     act: 'Abrir la lección',
+    aliases: ['empezar', 'iniciar', 'comenzar'],
     args: { lesson: 'Número. Otra lección reemplaza tu clúster simulado. Por defecto: la abierta' },
   },
 })

@@ -12,10 +12,9 @@ import { requireLesson, requireStudent } from '../../src/features/course/progres
 import { examples, phrases, text } from './start.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['empezar', 'iniciar', 'comenzar'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({ lesson: arg.integer({ min: 1, max: maxLessons }).optional() }),
   positionals: ['lesson'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Check whether the nodes meet the requirements of Proxmox VE',
     act: 'Check [the nodes]',
+    aliases: [],
     args: { node: 'One node, with the health of its disks. Default: all nodes' },
     strings: {
       title: 'Nodes of {cluster}: {fail} failed, {warn} warnings, {unknown} unknown',
@@ -17,6 +18,7 @@ export const text = defineTexts({
   es: {
     summary: 'Revisar si los nodos cumplen los requisitos de Proxmox VE',
     act: 'Revisar [los nodos]',
+    aliases: ['revisar'],
     args: { node: 'Un nodo, con la salud de sus discos. Por defecto: todos los nodos' },
     strings: {
       title: 'Nodos de {cluster}: {fail} fallas, {warn} advertencias, {unknown} desconocidos',

@@ -35,7 +35,6 @@ import type { Node } from '../../src/proxmox/port.ts'
 import { examples, phrases, text } from './check.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['revisar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Migrate all guests off a node',
     act: 'Drain [a node]',
+    aliases: [],
     args: { node: 'The node', local: 'Also migrate guests with disks on local storage; their disks are copied' },
     strings: {
       title: 'Drain node {node}: {moves} guests migrate, {stays} stay',
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Migrar todos los guests de un nodo a otros',
     act: 'Vaciar [un nodo]',
+    aliases: ['vaciar'],
     args: {
       node: 'El nodo',
       local: 'Migrar también los guests con discos en almacenamiento local; sus discos se copian',

@@ -31,11 +31,11 @@ import nodeDrain from '../../workers/nodes/node-drain.ts'
 import { examples, phrases, text } from './drain.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['vaciar'] },
   role: 'operator',
   risk: 'endangers',
   subjects: wholeNode,
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
+  workers: [nodeDrain],
   args: z.object({ node: arg.node(), local: arg.boolean().prefault('false') }),
   positionals: ['node'],
   text,

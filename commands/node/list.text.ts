@@ -7,12 +7,14 @@ export const text = defineTexts({
   en: {
     summary: 'List the nodes with their load',
     act: 'List nodes',
+    aliases: [],
     args: {},
     strings: { title: 'Nodes of {cluster}: {online} of {count} online' },
   },
   es: {
     summary: 'Listar los nodos con su carga',
     act: 'Ver los nodos',
+    aliases: ['listar'],
     args: {},
     strings: { title: 'Nodos de {cluster}: {online} de {count} en línea' },
   },

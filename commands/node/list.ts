@@ -14,7 +14,6 @@ import { tableOf } from '../../src/core/table.ts'
 import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.nodes, readPermissions.guests],

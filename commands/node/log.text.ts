@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show the system log of a node',
     act: 'Show the log of [a node]',
+    aliases: [],
     args: {
       node: 'The node',
       since: 'How far back, such as 30min or 2d; at most 7d. Default: 1h',
@@ -42,6 +43,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar el registro del sistema de un nodo',
     act: 'Ver registro de [un nodo]',
+    aliases: ['registro'],
     args: {
       node: 'El nodo',
       since: 'Desde hace cuánto, como 30min o 2d; 7d como máximo. Por defecto: 1h',

@@ -27,7 +27,6 @@ const maxSeconds = 7 * 86_400
 const maxShownCharacters = 2000
 
 export default defineCommand({
-  aliases: { es: ['registro'] },
   role: 'operator',
   risk: 'reads',
   permissions: [readPermissions.nodes, { path: '/nodes/{node}', privileges: [logPrivilege] }],

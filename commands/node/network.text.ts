@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show or change the network interfaces of nodes: bridges, bonds and VLANs',
     act: 'Network of [the nodes]',
+    aliases: [],
     args: {
       nodes: 'Nodes, separated by commas. Default: all, only to show them',
       iface: 'Interface, such as vmbr1',
@@ -49,6 +50,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar o cambiar las interfaces de red de los nodos: bridges, bonds y VLAN',
     act: 'Red de [los nodos]',
+    aliases: ['red'],
     args: {
       nodes: 'Nodos, separados por comas. Por defecto: todos, solo para mostrarlos',
       iface: 'Interfaz, por ejemplo vmbr1',

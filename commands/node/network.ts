@@ -32,7 +32,7 @@ import { findNode } from '../../src/core/guests/find.ts'
 import type { Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
-import { arg } from '../../src/core/values/args.ts'
+import { arg, onlyReadsWithout } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import nodeNetwork from '../../workers/nodes/node-network.ts'
 import { examples, phrases, text } from './network.text.ts'
@@ -50,16 +50,15 @@ const bondModes = [
 type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['red'] },
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['node:{nodes}', 'guests-on:{nodes}', 'bridge:{iface?}'], uses: ['member:*'] },
-  // Without `iface` the command only lists interfaces, so it doesn't wait for other work.
-  readsWithout: 'iface',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
+  workers: [nodeNetwork],
   args: z.object({
     nodes: arg.text().optional(),
-    iface: arg.text().optional(),
+    // Without `iface` the command only lists interfaces, so it doesn't wait for other work.
+    iface: onlyReadsWithout(arg.text().optional()),
     type: arg.choice(['bridge', 'bond', 'vlan']).optional(),
     ports: arg.text().optional(),
     mode: arg.choice(bondModes).optional(),

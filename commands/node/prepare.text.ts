@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Let a host install Proxmox VE unattended',
     act: 'Prepare [a host]',
+    aliases: [],
     args: {
       host: 'Name under `hosts:` in quorum.yaml',
       open: 'How long the host may fetch its answer file; off: no longer',
@@ -56,6 +57,7 @@ export const text = defineTexts({
   es: {
     summary: 'Dejar que un equipo instale Proxmox VE sin atención',
     act: 'Preparar [un equipo]',
+    aliases: ['preparar'],
     args: {
       host: 'Nombre bajo `hosts:` en quorum.yaml',
       open: 'Cuánto tiempo puede descargar su archivo de respuestas; off: ya no puede',

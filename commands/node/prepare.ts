@@ -42,14 +42,12 @@ const addressKeys: readonly SettingKey[] = ['cidr', 'gateway', 'dns']
 type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
-  aliases: { es: ['preparar'] },
   role: 'admin',
   risk: 'changes',
   // Only opening the installation needs an approval. The plan enforces that, and this just tells the help text.
-  somePlansNeed: ['approval'],
-  cluster: false,
+  alsoNeeds: ['approval-for-some-plans'],
   // The host isn't in a cluster yet, so an admin whose role is limited to certain clusters can't use this.
-  everything: true,
+  scope: 'installation',
   args: z.object({
     host: arg.name(),
     open: arg.choice(['15m', '30m', '1h', '2h', 'off']).optional(),

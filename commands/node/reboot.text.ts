@@ -7,10 +7,12 @@ export const text = defineTexts({
   en: {
     summary: 'Reboot a node; shows first what happens to its guests',
     act: 'Reboot [a node]',
+    aliases: [],
   },
   es: {
     summary: 'Reiniciar un nodo; muestra antes qué pasará con sus guests',
     act: 'Reiniciar [un nodo]',
+    aliases: ['reiniciar'],
   },
 })
 

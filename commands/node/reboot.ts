@@ -10,7 +10,6 @@ import nodePower from '../../workers/nodes/node-power.ts'
 import { examples, phrases, text } from './reboot.text.ts'
 
 export default nodePowerCommand(nodePower, 'reboot', {
-  aliases: { es: ['reiniciar'] },
   text,
   phrases,
   examples,

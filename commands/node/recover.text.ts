@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show what to do when a node stays dead',
     act: 'If [a node] stays down',
+    aliases: [],
     args: { node: 'The node that has failed' },
     strings: {
       title: 'If node {node} stays down',
@@ -37,6 +38,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar qué hacer cuando un nodo no vuelve',
     act: 'Si [un nodo] sigue caído',
+    aliases: ['recuperar'],
     args: { node: 'El nodo que falló' },
     strings: {
       title: 'Si el nodo {node} no vuelve',

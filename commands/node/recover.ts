@@ -30,7 +30,6 @@ import { outlookGuestsOfNode } from '../../src/features/incidents/outlook-facts.
 import { examples, phrases, text } from './recover.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['recuperar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],

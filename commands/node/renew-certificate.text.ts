@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: "Renew the ACME (Let's Encrypt) certificate of a node",
     act: 'Renew a certificate',
+    aliases: [],
     args: { node: 'The node' },
     strings: {
       title: 'Renew the certificate of {node}',
@@ -23,6 +24,7 @@ export const text = defineTexts({
   es: {
     summary: "Renovar el certificado ACME (Let's Encrypt) de un nodo",
     act: 'Renovar un certificado',
+    aliases: ['renovar-certificado'],
     args: { node: 'El nodo' },
     strings: {
       title: 'Renovar el certificado de {node}',

@@ -14,11 +14,11 @@ import certificateRenew, { readProxyCertificateEnd } from '../../workers/nodes/c
 import { examples, phrases, text } from './renew-certificate.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['renovar-certificado'] },
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['node:{node}'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
+  workers: [certificateRenew],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
   text,

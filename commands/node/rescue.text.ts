@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Move the guests on shared storage from a dead node to another',
     act: 'Rescue guests of [a node]',
+    aliases: [],
     args: {
       node: 'The dead node',
       target: 'The node that takes them. Default: the one with the most free memory',
@@ -45,6 +46,7 @@ export const text = defineTexts({
   es: {
     summary: 'Pasar los guests en almacenamiento compartido de un nodo caído a otro',
     act: 'Rescatar guests',
+    aliases: ['rescatar'],
     args: {
       node: 'El nodo caído',
       target: 'El nodo que los recibe. Por defecto: el que tiene más memoria libre',

@@ -49,14 +49,11 @@ const maxGuestCount = 15
 type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
-  aliases: { es: ['rescatar'] },
   role: 'admin',
   risk: 'endangers',
   subjects: wholeNode,
   // A rescue is urgent, so it waits for no other commands than these.
-  waitsOnlyFor: ['node shutdown', 'node rescue'],
-  // The user has to run the `mv` commands, so the job can't be scheduled for later.
-  needsPerson: true,
+  waitsFor: { only: ['node shutdown', 'node rescue'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [nodeRescue],
   args: z.object({ node: arg.node(), target: arg.node().optional(), guests: arg.text().optional() }),

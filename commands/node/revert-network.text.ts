@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Discard the network changes of a node that are not applied yet',
     act: 'Discard network changes',
+    aliases: [],
     args: { node: 'The node' },
     strings: {
       title: 'Discard the pending network changes of {node}',
@@ -19,6 +20,7 @@ export const text = defineTexts({
   es: {
     summary: 'Descartar los cambios de red de un nodo que todavía no se aplicaron',
     act: 'Descartar cambios de red',
+    aliases: ['revertir-red'],
     args: { node: 'El nodo' },
     strings: {
       title: 'Descartar los cambios de red pendientes de {node}',

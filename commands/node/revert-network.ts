@@ -14,11 +14,11 @@ import nodeRevertNetwork from '../../workers/nodes/node-revert-network.ts'
 import { examples, text } from './revert-network.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['revertir-red'] },
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['node:{node}'] },
   permissions: [readPermissions.nodes, readPermissions.guests],
+  workers: [nodeRevertNetwork],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Set the Wake-on-LAN address or the package repository of a node',
     act: 'Change [a node]',
+    aliases: [],
     args: {
       node: 'The node; for a repository also several: pve1,pve2',
       wakeonlan: 'MAC address for Wake-on-LAN',
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Fijar la dirección de Wake-on-LAN o el repositorio de paquetes de un nodo',
     act: 'Cambiar [un nodo]',
+    aliases: ['ajustar'],
     args: {
       node: 'El nodo; para un repositorio también varios: pve1,pve2',
       wakeonlan: 'Dirección MAC para Wake-on-LAN',

@@ -22,11 +22,11 @@ import { examples, text } from './set.text.ts'
 const macAddressPattern = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
 
 export default defineCommand({
-  aliases: { es: ['ajustar'] },
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['node:{node}'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
+  workers: [nodeSet],
   args: z.object({
     node: arg.node(),
     wakeonlan: arg.text().optional(),

@@ -7,10 +7,12 @@ export const text = defineTexts({
   en: {
     summary: 'Shut down a node; shows first what happens to its guests',
     act: 'Shut down [a node]',
+    aliases: [],
   },
   es: {
     summary: 'Apagar un nodo; muestra antes qué pasará con sus guests',
     act: 'Apagar [un nodo]',
+    aliases: ['apagar'],
   },
 })
 

@@ -7,7 +7,6 @@ import nodePower from '../../workers/nodes/node-power.ts'
 import { examples, phrases, text } from './shutdown.text.ts'
 
 export default nodePowerCommand(nodePower, 'shutdown', {
-  aliases: { es: ['apagar'] },
   text,
   phrases,
   examples,

@@ -6,6 +6,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show a node: state, load, version, storages and guests',
     act: 'Show [the nodes]',
+    aliases: ['show'],
     args: { node: 'The node. Default: a list of all' },
     strings: {
       title: 'Node {node}: {state}',
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar un nodo: estado, carga, versión, almacenamientos y guests',
     act: 'Ver [los nodos]',
+    aliases: ['estado', 'ver'],
     args: { node: 'El nodo. Por defecto: una lista de todos' },
     strings: {
       title: 'Nodo {node}: {state}',

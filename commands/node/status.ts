@@ -39,7 +39,6 @@ import list from './list.ts'
 import { examples, phrases, text } from './status.text.ts'
 
 export default defineCommand({
-  aliases: { en: ['show'], es: ['estado', 'ver'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Restart chrony on a node, so that it corrects the clock',
     act: 'Correct the clock',
+    aliases: [],
     args: { node: 'The node' },
     strings: {
       title: 'Restart chrony on {node}',
@@ -17,6 +18,7 @@ export const text = defineTexts({
   es: {
     summary: 'Reiniciar chrony en un nodo, para que corrija el reloj',
     act: 'Corregir el reloj',
+    aliases: ['sincronizar-hora'],
     args: { node: 'El nodo' },
     strings: {
       title: 'Reiniciar chrony en {node}',

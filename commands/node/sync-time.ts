@@ -11,11 +11,11 @@ import nodeSyncTime from '../../workers/nodes/node-sync-time.ts'
 import { examples, phrases, text } from './sync-time.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['sincronizar-hora'] },
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['node:{node}'] },
   permissions: [readPermissions.nodes, readPermissions.guests],
+  workers: [nodeSyncTime],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
   text,

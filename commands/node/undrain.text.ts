@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Use a drained node again, and migrate its guests back',
     act: 'Use [a node] again',
+    aliases: [],
     args: { node: 'The node', migrate: 'false: guests stay where they are, unless HA fails them back' },
     strings: {
       title: 'Use node {node} again',
@@ -32,6 +33,7 @@ export const text = defineTexts({
   es: {
     summary: 'Volver a usar un nodo vaciado y traer de vuelta sus guests',
     act: 'Volver a usar [un nodo]',
+    aliases: ['reactivar'],
     args: { node: 'El nodo', migrate: 'false: los guests se quedan donde están, salvo que HA haga failback' },
     strings: {
       title: 'Volver a usar el nodo {node}',

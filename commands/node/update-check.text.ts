@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Check the nodes for package updates; nothing is installed',
     act: 'Check for updates',
+    aliases: [],
     args: { node: 'One node. Default: all that are online' },
     strings: {
       title: 'Check {nodes} for updates',
@@ -18,6 +19,7 @@ export const text = defineTexts({
   es: {
     summary: 'Buscar actualizaciones de paquetes en los nodos; no se instala nada',
     act: 'Buscar actualizaciones',
+    aliases: ['actualizaciones'],
     args: { node: 'Un nodo. Por defecto: todos los que están en línea' },
     strings: {
       title: 'Buscar actualizaciones en {nodes}',

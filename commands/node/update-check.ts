@@ -15,11 +15,11 @@ import nodeUpdates from '../../workers/nodes/node-updates.ts'
 import { examples, phrases, text } from './update-check.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['actualizaciones'] },
   role: 'operator',
   risk: 'changes',
   subjects: { uses: ['node:{node}'] },
   permissions: [readPermissions.nodes, readPermissions.guests],
+  workers: [nodeUpdates],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
   text,

@@ -9,6 +9,7 @@ export const text = defineTexts({
   en: {
     summary: 'Install updates node by node; an admin requests it and another person approves',
     act: 'Update [the nodes]',
+    aliases: ['upgrade'],
     args: {
       node: 'One node. Default: all',
       local: 'Also migrate guests with disks on local storage; their disks are copied',
@@ -42,6 +43,7 @@ export const text = defineTexts({
   es: {
     summary: 'Instalar actualizaciones nodo por nodo; lo pide un admin y lo aprueba otra persona',
     act: 'Actualizar [los nodos]',
+    aliases: ['actualizar'],
     args: {
       node: 'Un nodo. Por defecto: todos',
       local: 'Migrar también los guests con discos en almacenamiento local; sus discos se copian',

@@ -53,14 +53,14 @@ const updateArgs = z.object({
 type Args = z.output<typeof updateArgs>
 
 export default defineCommand({
-  aliases: { en: ['upgrade'], es: ['actualizar'] },
   role: 'operator',
-  requesterRole: 'admin',
   risk: 'destroys',
+  alsoNeeds: ['admin-requester'],
   subjects: { changes: ['node:{node}'], uses: ['guest:*', 'ha'] },
   // Don't wait for an update that is already running. `plan` rejects the second one instead.
-  overtakes: ['node update'],
+  waitsFor: { allBut: ['node update'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
+  workers: [nodeUpdate],
   args: updateArgs,
   positionals: ['node'],
   text,

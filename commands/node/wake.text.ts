@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Power on a node that is off',
     act: 'Power on [a node]',
+    aliases: [],
     args: { node: 'The node' },
     strings: {
       title: 'Power on node {node}',
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Encender un nodo apagado',
     act: 'Encender [un nodo]',
+    aliases: ['encender'],
     args: { node: 'El nodo' },
     strings: {
       title: 'Encender el nodo {node}',

@@ -27,12 +27,11 @@ const redfish = {
 const webhook = { name: 'Webhook', shell: `curl --json '{"power":"on"}' URL` }
 
 export default defineCommand({
-  aliases: { es: ['encender'] },
   role: 'operator',
   risk: 'changes',
   subjects: wholeNode,
   // Powering a node on is urgent, so only wait for a shutdown to finish.
-  waitsOnlyFor: ['node shutdown'],
+  waitsFor: { only: ['node shutdown'] },
   permissions: [readPermissions.guests, readPermissions.nodes],
   workers: [nodeWake],
   args: z.object({ node: arg.node() }),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Start, list or end a maintenance window of a node, or mute a guest',
     act: 'Maintenance window',
+    aliases: [],
     args: {
       node: 'Node under maintenance. Default: list the windows',
       for: 'Duration. until-back: for a node that is off on purpose',
@@ -59,6 +60,7 @@ export const text = defineTexts({
   es: {
     summary: 'Iniciar, listar o terminar una ventana de mantenimiento de un nodo, o silenciar un guest',
     act: 'Ventana de mantenimiento',
+    aliases: ['mantenimiento'],
     args: {
       node: 'Nodo en mantenimiento. Por defecto: listar las ventanas',
       for: 'Duración. hasta-volver: para un nodo apagado a propósito',

@@ -55,11 +55,10 @@ const args = z.object({
 type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['mantenimiento'] },
   role: 'operator',
   risk: 'changes',
   // A window doesn't change the cluster, so it never waits for other commands.
-  waitsOnlyFor: [],
+  waitsFor: { only: [] },
   permissions: [readPermissions.nodes, readPermissions.guests],
   args,
   positionals: ['node'],

@@ -9,6 +9,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show or set the weekly on-call rotation',
     act: 'On-call rotation',
+    aliases: [],
     args: {
       people: 'Mentions or names, in the order of their turns. The first is on call now',
       handoff: 'Weekday and time at which the next person takes over. Default: as it is, or mon 09:00',
@@ -36,6 +37,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar o definir la rotación semanal de guardia',
     act: 'Rotación de guardias',
+    aliases: ['rotación', 'turnos'],
     args: {
       people: 'Menciones o nombres, en el orden de sus turnos. El primero queda de guardia ahora',
       handoff: 'Día y hora del relevo. Por defecto: el actual, o lunes 09:00',

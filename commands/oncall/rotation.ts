@@ -18,12 +18,10 @@ import { describeHandoff, readRotation } from '../../src/features/incidents/onca
 import { examples, phrases, text } from './rotation.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['rotación', 'turnos'] },
   role: 'admin',
   risk: 'changes',
-  cluster: false,
   // There is one rotation for all clusters, so an admin whose role is limited to some of them can't use this.
-  everything: true,
+  scope: 'installation',
   args: z.object({
     people: arg.text().optional(),
     handoff: arg.text({ longest: 60 }).optional(),

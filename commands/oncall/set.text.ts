@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Put a person on call from now on',
     act: 'Put [a person] on call',
+    aliases: [],
     args: { person: 'Mention or name of somebody in the rotation', for: 'Duration' },
     strings: {
       title: 'Put {person} on call',
@@ -28,6 +29,7 @@ export const text = defineTexts({
   es: {
     summary: 'Poner a una persona de guardia desde ahora',
     act: 'Poner de guardia',
+    aliases: ['asignar'],
     args: { person: 'Mención o nombre de alguien de la rotación', for: 'Duración' },
     strings: {
       title: 'Poner a {person} de guardia',

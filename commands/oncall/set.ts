@@ -20,12 +20,10 @@ import { examples, phrases, text } from './set.text.ts'
 const hoursByChoice = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
 
 export default defineCommand({
-  aliases: { es: ['asignar'] },
   role: 'operator',
   risk: 'changes',
-  cluster: false,
   // There is one rotation for all clusters, so an operator whose role is limited to some of them can't use this.
-  everything: true,
+  scope: 'installation',
   args: z.object({ person: arg.text(), for: arg.choice(['1h', '4h', '8h', '12h', '24h', '7d']).prefault('8h') }),
   positionals: ['person'],
   text,

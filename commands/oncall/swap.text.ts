@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Swap the next on-call turns of two people',
     act: 'Swap on-call turns',
+    aliases: [],
     args: { one: 'Name in the rotation', other: 'Another name in the rotation' },
     strings: {
       title: 'Swap the turns of {one} and {other}',
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Intercambiar los próximos turnos de guardia de dos personas',
     act: 'Intercambiar guardias',
+    aliases: ['cambiar'],
     args: { one: 'Nombre en la rotación', other: 'Otro nombre en la rotación' },
     strings: {
       title: 'Intercambiar los turnos de {one} y {other}',

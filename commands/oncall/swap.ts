@@ -13,11 +13,9 @@ import { findInRotation } from '../../src/features/incidents/oncall/typed-rotati
 import { examples, phrases, text } from './swap.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['cambiar'] },
   role: 'operator',
   risk: 'changes',
-  cluster: false,
-  everything: true,
+  scope: 'installation',
   args: z.object({ one: arg.text(), other: arg.text() }),
   positionals: ['one', 'other'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show who is on call and who is next',
     act: 'Show who is on call',
+    aliases: [],
     args: {},
     strings: {
       title: '{person} is on call',
@@ -26,6 +27,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar quién está de guardia y quién sigue',
     act: 'Quién está de guardia',
+    aliases: ['quién'],
     args: {},
     strings: {
       title: '{person} está de guardia',

@@ -16,10 +16,9 @@ import { findTurnEnd, listEscalationOrder, quietUntil } from '../../src/features
 import { examples, phrases, text } from './who.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['quién'] },
   role: 'viewer',
   risk: 'reads',
-  cluster: false,
+  scope: 'no-cluster',
   args: z.object({}),
   text,
   phrases,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Add a storage to the cluster, and check that every node can use it',
     act: 'Add a storage',
+    aliases: [],
     args: {
       id: 'Name of the new storage',
       type: 'Storage type',
@@ -74,6 +75,7 @@ export const text = defineTexts({
   es: {
     summary: 'Agregar un almacenamiento al clúster y revisar que todos los nodos puedan usarlo',
     act: 'Agregar almacenamiento',
+    aliases: ['agregar'],
     args: {
       id: 'Nombre del almacenamiento nuevo',
       type: 'Tipo de almacenamiento',

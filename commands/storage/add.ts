@@ -71,13 +71,13 @@ interface NewStorage {
 type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['agregar'] },
   role: 'admin',
   risk: 'endangers',
+  alsoNeeds: ['approval-for-some-plans'],
   // Wait for earlier work on this storage or the one in `base:`, and for nodes that are joining or leaving.
   subjects: { changes: ['storage:{id}'], uses: ['member:*', 'storage:{base?}'] },
-  somePlansNeed: ['approval'],
   permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.cluster],
+  workers: [storageAdd],
   args: z.object({
     id: arg.text(),
     type: arg.choice(storageTypes),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the files and disks on a storage',
     act: 'List stored files',
+    aliases: [],
     args: {
       storage: 'Storage. Default: all',
       node: 'Node that reads the storage',
@@ -29,6 +30,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los archivos y discos de un almacenamiento',
     act: 'Ver los archivos',
+    aliases: ['contenido'],
     args: {
       storage: 'Almacenamiento. Por defecto: todos',
       node: 'Nodo que lee el almacenamiento',

@@ -25,7 +25,6 @@ import { examples, phrases, text } from './contents.text.ts'
 const maxRows = 60
 
 export default defineCommand({
-  aliases: { es: ['contenido'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.storages, readPermissions.nodes],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Delete a file or an unused disk from a storage',
     act: 'Delete [a volume]',
+    aliases: [],
     args: {
       volume: 'Volume, as in `storage contents`: NASAccess:iso/old.iso',
       node: 'Node, for a storage that is not shared',
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Borrar un archivo o un disco sin uso de un almacenamiento',
     act: 'Eliminar [un volumen]',
+    aliases: ['eliminar', 'borrar'],
     args: {
       volume: 'Volumen, como en `storage contents`: NASAccess:iso/viejo.iso',
       node: 'Nodo, si el almacenamiento no es compartido',

@@ -28,13 +28,13 @@ const irreplaceableContent = new Set(['images', 'rootdir', 'backup'])
 type Context = PlanContext<{ volume: string; node?: string | undefined }, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['eliminar', 'borrar'] },
   role: 'admin',
   risk: 'endangers',
+  alsoNeeds: ['approval-for-some-plans'],
   // Wait for earlier work on any guest, since that may start or stop using the volume.
   subjects: { changes: ['file:{volume}'], uses: ['guest:*', 'storage:{volume}'] },
-  somePlansNeed: ['approval'],
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
+  workers: [storageDelete],
   args: z.object({ volume: arg.text(), node: arg.node().optional(), unprotect: arg.boolean().optional() }),
   positionals: ['volume'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Download an ISO image, disk image or container template to a storage',
     act: 'Download [an image]',
+    aliases: [],
     args: {
       url: 'URL, or a template name from `storage templates`',
       storage: 'Target storage. Default: a shared one that supports the file',
@@ -68,6 +69,7 @@ export const text = defineTexts({
   es: {
     summary: 'Descargar una imagen ISO, una imagen de disco o una plantilla de contenedor',
     act: 'Descargar [una imagen]',
+    aliases: ['descargar'],
     args: {
       url: 'URL, o un nombre de plantilla de `storage templates`',
       storage: 'Almacenamiento de destino. Por defecto: uno compartido que admita el archivo',

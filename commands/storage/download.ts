@@ -41,11 +41,11 @@ const panels = { iso: 'ISO Images', vztmpl: 'CT Templates', import: 'Import' }
 const downloadError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
-  aliases: { es: ['descargar'] },
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['file:{name?}', 'file:{url?}'], uses: ['storage:{storage}'] },
   permissions: [readPermissions.storages, readPermissions.nodes],
+  workers: [storageDownload],
   args: z.object({
     url: arg.text(),
     storage: arg.storage('iso', 'vztmpl', 'import').optional(),

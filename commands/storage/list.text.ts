@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the storages with their usage and nodes',
     act: 'List storages',
+    aliases: [],
     args: { node: 'Only storages of this node' },
     strings: {
       title: '{count} storages in {cluster}',
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los almacenamientos con su uso y sus nodos',
     act: 'Ver los almacenamientos',
+    aliases: ['listar'],
     args: { node: 'Solo los almacenamientos de este nodo' },
     strings: {
       title: '{count} almacenamientos en {cluster}',

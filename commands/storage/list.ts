@@ -19,7 +19,6 @@ import type { StorageOnNode } from '../../src/proxmox/port.ts'
 import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.guests, readPermissions.cluster],

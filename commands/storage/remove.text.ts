@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove a storage from the cluster; its data is kept',
     act: 'Remove a storage',
+    aliases: [],
     args: { storage: 'Name of the storage' },
     strings: {
       title: 'Remove storage {storage} from the cluster',
@@ -23,6 +24,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar un almacenamiento del clúster; sus datos se conservan',
     act: 'Quitar almacenamiento',
+    aliases: ['quitar'],
     args: { storage: 'Nombre del almacenamiento' },
     strings: {
       title: 'Quitar el almacenamiento {storage} del clúster',

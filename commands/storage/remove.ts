@@ -11,7 +11,7 @@ import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { warnOfBackupJobs } from '../../src/cluster/storage/backup-job-warnings.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { isOnLunOf } from '../../src/cluster/storage/lun.ts'
-import { defineCommand, planJob } from '../../src/core/command.ts'
+import { defineCommand, findItemToDelete, planJob } from '../../src/core/command.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -19,13 +19,11 @@ import storageRemove from '../../workers/storage/storage-remove.ts'
 import { examples, phrases, text } from './remove.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'endangers',
-  // In a pasted block of commands, a storage that is already gone counts as removed.
-  absentErrors: ['no-storage'],
   subjects: { changes: ['storage:{storage}'], uses: ['guest:*'] },
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
+  workers: [storageRemove],
   args: z.object({ storage: arg.storage() }),
   positionals: ['storage'],
   text,
@@ -33,7 +31,9 @@ export default defineCommand({
   examples,
   async plan({ args, proxmox, cluster, translate, strings, caller, signal, userError }) {
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
-    const section = findStorage(sections, args.storage, cluster)
+    const section = await findItemToDelete({ caller }, ['no-storage'], () =>
+      findStorage(sections, args.storage, cluster),
+    )
     const { storage: id, type, options } = section
 
     const dependent = sections.find((other) => isOnLunOf(id, other))

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show a storage: its settings, the nodes that can use it, and its guests',
     act: 'Show [a storage]',
+    aliases: [],
     args: { storage: 'Name of the storage' },
     strings: {
       title: 'Storage {storage} ({type}): {nodes}',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar un almacenamiento: sus ajustes, los nodos que pueden usarlo y sus guests',
     act: 'Ver [un almacenamiento]',
+    aliases: ['ver', 'mostrar'],
     args: { storage: 'Nombre del almacenamiento' },
     strings: {
       title: 'Almacenamiento {storage} ({type}): {nodes}',

@@ -19,7 +19,6 @@ import { examples, phrases, text } from './show.text.ts'
 const hiddenOptions = new Set(['priority', 'encryption-key', 'master-pubkey'])
 
 export default defineCommand({
-  aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.guests, readPermissions.cluster],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the container templates that Proxmox offers for download',
     act: 'List container templates',
+    aliases: [],
     args: { search: 'Text in the name', node: 'Node that reads the list' },
     strings: {
       title: 'Container templates: {count}',
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar las plantillas de contenedor que Proxmox ofrece para descargar',
     act: 'Ver plantillas de CT',
+    aliases: ['plantillas'],
     args: { search: 'Texto en el nombre', node: 'Nodo que lee la lista' },
     strings: {
       title: 'Plantillas de contenedor: {count}',

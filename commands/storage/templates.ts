@@ -15,7 +15,6 @@ import { examples, phrases, text } from './templates.text.ts'
 const maxRows = 60
 
 export default defineCommand({
-  aliases: { es: ['plantillas'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.storages, readPermissions.nodes],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Change the content types, nodes or state of a storage',
     act: 'Change [a storage]',
+    aliases: [],
     args: {
       storage: 'Name of the storage',
       content: 'All its content types: iso, vztmpl, import, backup, snippets, images, rootdir, none',
@@ -38,6 +39,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cambiar los tipos de contenido, los nodos o el estado de un almacenamiento',
     act: 'Cambiar [almacenamiento]',
+    aliases: ['actualizar'],
     args: {
       storage: 'Nombre del almacenamiento',
       content: 'Todos sus tipos de contenido: iso, vztmpl, import, backup, snippets, images, rootdir, none',

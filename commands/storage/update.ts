@@ -28,11 +28,11 @@ import storageUpdate from '../../workers/storage/storage-update.ts'
 import { examples, text } from './update.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['actualizar'] },
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['storage:{storage}'], uses: ['guest:*'] },
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes, readPermissions.cluster],
+  workers: [storageUpdate],
   args: z.object({
     storage: arg.storage(),
     content: arg.text().optional(),

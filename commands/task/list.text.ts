@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the newest tasks of Proxmox',
     act: 'List tasks',
+    aliases: [],
     args: {
       guest: 'Only those of this guest',
       node: 'Only those on this node',
@@ -34,6 +35,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar las tareas más recientes de Proxmox',
     act: 'Ver las tareas',
+    aliases: ['listar'],
     args: {
       guest: 'Solo las de este guest',
       node: 'Solo las de este nodo',

@@ -27,7 +27,6 @@ import { describeTask, guestsAtTimeOf } from '../../src/proxmox/tasks/task-title
 import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.guests, readPermissions.nodes],

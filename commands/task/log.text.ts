@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show the log of a Proxmox task',
     act: "Show the task's log",
+    aliases: [],
     args: {
       task: 'ID from task list, UPID, or a guest for its newest task. Default: the newest task',
       lines: 'Number of lines, from the end',
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar el registro de una tarea de Proxmox',
     act: 'Ver registro de la tarea',
+    aliases: ['registro'],
     args: {
       task: 'ID de task list, UPID, o un guest para su última tarea. Por defecto: la más reciente',
       lines: 'Número de líneas, desde el final',

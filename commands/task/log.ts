@@ -32,7 +32,6 @@ import { describeTask } from '../../src/proxmox/tasks/task-titles.ts'
 import { examples, phrases, text } from './log.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['registro'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.guests, readPermissions.nodes],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Give a colleague a role, or change it',
     act: 'Give [a colleague] a role',
+    aliases: [],
     args: {
       person: 'A mention, a name, or an identity such as web:luis',
       role: 'Above viewer it needs an approval. Default: viewer for somebody new',
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Dar un rol a una persona, o cambiarlo',
     act: 'Dar un rol a [un colega]',
+    aliases: ['agregar', 'añadir'],
     args: {
       person: 'Una mención, un nombre o una identidad como web:luis',
       role: 'Por encima de viewer necesita aprobación. Por defecto: viewer para alguien nuevo',

@@ -18,13 +18,11 @@ import { arg } from '../../src/core/values/args.ts'
 import { examples, phrases, text } from './add.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['agregar', 'añadir'] },
   role: 'admin',
   risk: 'changes',
-  somePlansNeed: ['approval'],
-  cluster: false,
+  alsoNeeds: ['approval-for-some-plans'],
   // The role applies to all clusters, so an admin whose own role is limited can't grant it.
-  everything: true,
+  scope: 'installation',
   args: z.object({
     person: arg.text({ longest: 200 }),
     role: arg.choice(roles).optional(),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show who has which role',
     act: 'Show the team',
+    aliases: [],
     args: {},
     strings: {
       title: 'Team',
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar quién tiene cada rol',
     act: 'Ver el equipo',
+    aliases: ['listar', 'lista'],
     args: {},
     strings: {
       title: 'Equipo',

@@ -8,11 +8,9 @@ import { type Grant, isUnlimited, roles } from '../../src/core/roles.ts'
 import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['listar', 'lista'] },
   role: 'admin',
   risk: 'reads',
-  cluster: false,
-  everything: true,
+  scope: 'installation',
   args: z.object({}),
   text,
   phrases,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Take back a role that was given in the chat',
     act: 'Take back a role',
+    aliases: [],
     args: { person: 'A mention, a name, or an identity such as web:luis' },
     strings: {
       title: 'Remove {name} from the team',
@@ -39,6 +40,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar un rol que se dio en el chat',
     act: 'Quitar un rol',
+    aliases: ['quitar', 'eliminar'],
     args: { person: 'Una mención, un nombre o una identidad como web:luis' },
     strings: {
       title: 'Quitar a {name} del equipo',

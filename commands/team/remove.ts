@@ -22,11 +22,9 @@ import { examples, phrases, text } from './remove.text.ts'
 const endedKinds = ['requests', 'approvals', 'jobs', 'schedules', 'handovers', 'pages', 'swaps'] as const
 
 export default defineCommand({
-  aliases: { es: ['quitar', 'eliminar'] },
   role: 'admin',
   risk: 'changes',
-  cluster: false,
-  everything: true,
+  scope: 'installation',
   args: z.object({ person: arg.text({ longest: 200 }) }),
   positionals: ['person'],
   text,

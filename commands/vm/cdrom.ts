@@ -43,6 +43,7 @@ export default defineCommand({
   // A user whose role is limited to resource pools can only use this on a guest in one of those pools.
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [vmCdrom],
   args: z.object({ guest: arg.guest(), disc: arg.iso(), drive: arg.text().optional() }),
   positionals: ['guest', 'disc'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Clone a template, a VM or a container',
     act: 'Clone [a guest]',
+    aliases: [],
     args: {
       source: 'Name or VMID of the template or VM to clone',
       name: 'Name of the new VM',
@@ -44,6 +45,7 @@ export const text = defineTexts({
   es: {
     summary: 'Clonar una plantilla, una VM o un contenedor',
     act: 'Clonar [un guest]',
+    aliases: ['clonar'],
     args: {
       source: 'Nombre o VMID de la plantilla o VM que se clona',
       name: 'Nombre de la VM nueva',

@@ -36,14 +36,13 @@ import vmClone from '../../workers/guests/vm-clone.ts'
 import { examples, phrases, text } from './clone.text.ts'
 
 export default defineCommand({
-  also: ['ct'],
-  aliases: { es: ['clonar'] },
   role: 'operator',
   risk: 'changes',
   subjects: newGuest,
   // For a user whose role is limited to resource pools, both the source and the clone must be in those pools.
   pools: ['source', 'pool'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [vmClone],
   args: z.object({
     source: arg.guest(),
     name: arg.name(),

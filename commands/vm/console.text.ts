@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Get a link to the console of a VM or container',
     act: 'Open a console',
+    aliases: [],
     args: { guest: 'Name or VMID' },
     strings: {
       open: 'Open the console of {guest}',
@@ -19,6 +20,7 @@ export const text = defineTexts({
   es: {
     summary: 'Obtener un enlace a la consola de una VM o un contenedor',
     act: 'Abrir una consola',
+    aliases: ['consola'],
     args: { guest: 'Nombre o VMID' },
     strings: {
       open: 'Abrir la consola de {guest}',

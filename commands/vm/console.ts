@@ -25,8 +25,6 @@ function consoleUrl(webUrl: string, { kind, vmid, name, node }: Guest): string {
 }
 
 export default defineCommand({
-  also: ['ct'],
-  aliases: { es: ['consola'] },
   role: 'viewer',
   risk: 'reads',
   pools: ['guest'],

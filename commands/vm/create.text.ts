@@ -10,6 +10,7 @@ export const text = defineTexts({
   en: {
     summary: 'Create a VM',
     act: 'Create a VM',
+    aliases: [],
     args: {
       name: 'Name',
       node: 'Default: the node with the most free memory',
@@ -84,6 +85,7 @@ export const text = defineTexts({
   es: {
     summary: 'Crear una VM',
     act: 'Crear una VM',
+    aliases: ['crear'],
     args: {
       name: 'Nombre',
       node: 'Por defecto: el nodo con más memoria libre',

@@ -65,7 +65,6 @@ const cloudInitArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
 type Context = PlanContext<z.output<typeof argsSchema>, typeof text.en>
 
 export default defineCommand({
-  aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
   // Wait for earlier work on the VM's node or storage, such as the user's `storage add`, instead of rejecting the
@@ -74,6 +73,7 @@ export default defineCommand({
   // A user whose role is limited to certain pools may only specify one of those pools, and only a template in them.
   pools: ['pool', 'template'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [vmCreate, guestProvision, vmFromTemplate],
   args: argsSchema,
   positionals: ['name'],
   // The optional arguments that the form shows right away. The rest are behind its "More" button.

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Delete a VM or container and its disks',
     act: 'Delete [a guest]',
+    aliases: [],
     args: { guest: 'Name or VMID' },
     strings: {
       title: 'Delete {guest} and its disks',
@@ -35,6 +36,7 @@ export const text = defineTexts({
   es: {
     summary: 'Eliminar una VM o un contenedor con sus discos',
     act: 'Eliminar [un guest]',
+    aliases: ['eliminar', 'borrar'],
     args: { guest: 'Nombre o VMID' },
     strings: {
       title: 'Eliminar {guest} con sus discos',

@@ -21,7 +21,7 @@ import {
   readGuest,
   refuseLocked,
 } from '../../src/cluster/guests/guest.ts'
-import { defineCommand, planJob } from '../../src/core/command.ts'
+import { defineCommand, findItemToDelete, planJob } from '../../src/core/command.ts'
 import { createErrorFactory } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { requestEach } from '../../src/core/parallel.ts'
@@ -34,14 +34,11 @@ import { examples, phrases, text } from './delete.text.ts'
 const deletionError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
-  also: ['ct'],
-  aliases: { es: ['eliminar', 'borrar'] },
   role: 'operator',
   risk: 'destroys',
-  // In a pasted block of commands, a guest that is already gone counts as deleted.
-  absentErrors: ['unknown-guest'],
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [guestDelete],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text,
@@ -52,7 +49,9 @@ export default defineCommand({
     const { labels } = strings
     // Start the request that the guard needs below, so that it runs while we look up the guest.
     proxmox.memo?.readAhead(proxmox.permissions({ signal }))
-    const facts = await readGuest(proxmox, args.guest, cluster, signal)
+    const facts = await findItemToDelete(context, ['unknown-guest'], () =>
+      readGuest(proxmox, args.guest, cluster, signal),
+    )
     const { guest, state, config, tool, called } = facts
     const { name, vmid, node, kind } = guest
 

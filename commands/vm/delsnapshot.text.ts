@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Delete a snapshot',
     act: 'Delete a snapshot',
+    aliases: [],
     args: { ...guestsEn.selectionArgs, name: 'Name of the snapshot' },
     strings: {
       title: 'Delete snapshot {snapshot} of {guest}',
@@ -18,6 +19,7 @@ export const text = defineTexts({
   es: {
     summary: 'Eliminar un snapshot',
     act: 'Eliminar un snapshot',
+    aliases: ['borrar-snapshot'],
     args: { ...guestsEs.selectionArgs, name: 'Nombre del snapshot' },
     strings: {
       title: 'Eliminar el snapshot {snapshot} de {guest}',

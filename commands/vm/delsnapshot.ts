@@ -14,7 +14,7 @@ import {
   singleGuest,
 } from '../../src/cluster/guests/selection.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { defineCommand } from '../../src/core/command.ts'
+import { defineCommand, findItemToDelete } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
@@ -23,10 +23,8 @@ import { examples, phrases, text } from './delsnapshot.text.ts'
 
 export default defineCommand({
   ...bulkCommandDefaults,
-  aliases: { es: ['borrar-snapshot'] },
   risk: 'endangers',
-  // In a pasted block of commands, a snapshot that is already gone counts as deleted.
-  absentErrors: ['no-snapshots', 'unknown-snapshot'],
+  workers: [snapshotDelete, guestBulk],
   args: z.object({ ...selectionArgs, name: arg.snapshot() }),
   positionals: ['guest', 'name'],
   text,
@@ -53,7 +51,9 @@ export default defineCommand({
     const { guest } = facts
     const snapshots = await proxmox.snapshots(guest, { signal })
     // Throws if the guest has no such snapshot.
-    findSnapshot(snapshots, args.name, guest.vmid)
+    await findItemToDelete(context, ['no-snapshots', 'unknown-snapshot'], () =>
+      findSnapshot(snapshots, args.name, guest.vmid),
+    )
 
     const job = snapshotDelete.job({ ...toGuestId(guest), ...options })
     return planGuestJob(context, facts, job, { ...plan, shell: shell(guest) })

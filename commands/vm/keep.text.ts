@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Change when a guest or snapshot expires',
     act: 'Keep [a guest]',
+    aliases: [],
     args: { ...guestsEn.selectionArgs, snapshot: 'Default: the guest itself', for: 'From now. Default: no expiry' },
     strings: {
       title: 'Change the expiry of {what}{guest}',
@@ -20,6 +21,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cambiar cuándo vence un guest o un snapshot',
     act: 'Conservar [un guest]',
+    aliases: ['conservar'],
     args: {
       ...guestsEs.selectionArgs,
       snapshot: 'Por defecto: el propio guest',

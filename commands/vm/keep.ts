@@ -26,7 +26,7 @@ import { examples, phrases, text } from './keep.text.ts'
 
 export default defineCommand({
   ...bulkCommandDefaults,
-  aliases: { es: ['conservar'] },
+  workers: [guestKeep, guestBulk],
   args: z.object({ ...selectionArgs, snapshot: arg.snapshot().optional(), for: arg.lifetime().optional() }),
   positionals: ['guest', 'snapshot'],
   text,

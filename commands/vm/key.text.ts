@@ -9,6 +9,7 @@ export const text = defineTexts({
   en: {
     summary: 'Press a key in a VM, and see its screen',
     act: 'Press a key',
+    aliases: ['sendkey'],
     args: { guest: 'Name or VMID', key: 'The key. There are no letters, so that no password goes through a chat' },
     strings: {
       title: 'Send {key} to {guest}',
@@ -36,6 +37,7 @@ export const text = defineTexts({
   es: {
     summary: 'Presionar una tecla en una VM y ver su pantalla',
     act: 'Presionar una tecla',
+    aliases: ['tecla'],
     args: { guest: 'Nombre o VMID', key: 'La tecla. No hay letras, para que ninguna contraseña pase por un chat' },
     strings: {
       title: 'Enviar {key} a {guest}',

@@ -11,11 +11,10 @@ import { listConsoleClicks, readVmWithScreen, visitAndShow } from '../../src/fea
 import { examples, phrases, text } from './key.text.ts'
 
 export default defineCommand({
-  aliases: { en: ['sendkey'], es: ['tecla'] },
   role: 'operator',
   risk: 'changes',
   // Don't wait for these commands, because the key may be what lets a stuck shutdown finish.
-  overtakes: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'],
+  waitsFor: { allBut: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'] },
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest(), key: arg.choice(keys, normalizeKey) }),

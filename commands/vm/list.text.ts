@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List VMs or containers with their node and state',
     act: 'List VMs',
+    aliases: [],
     args: {
       node: 'Only those on this node',
       tag: 'Only those with this tag',
@@ -44,6 +45,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar las VM o los contenedores con su nodo y su estado',
     act: 'Ver las VM',
+    aliases: ['listar'],
     args: {
       node: 'Solo lo que está en este nodo',
       tag: 'Solo lo que tiene esta etiqueta',

@@ -41,8 +41,6 @@ const groupsInTitle = [
 ] as const
 
 export default defineCommand({
-  also: ['ct'],
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
   // A user whose role is limited to resource pools only sees the guests in those pools.

@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: 'Migrate to another node',
     act: 'Migrate [a guest]',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       node: 'Default: by free memory and affinity',
@@ -43,6 +44,7 @@ export const text = defineTexts({
   es: {
     summary: 'Migrar a otro nodo',
     act: 'Migrar [un guest]',
+    aliases: ['migrar'],
     args: {
       guest: 'Nombre o VMID',
       node: 'Por defecto: según memoria libre y afinidad',

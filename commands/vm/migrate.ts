@@ -50,18 +50,19 @@ import type { GuestPlacement } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import guestMigrate from '../../workers/guests/guest-migrate.ts'
+import haMove from '../../workers/ha/ha-move.ts'
 import haMigrate from '../ha/migrate.ts'
 import { examples, phrases, text } from './migrate.text.ts'
 
 const migrationError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
-  also: ['ct'],
-  aliases: { es: ['migrar'] },
   role: 'operator',
   risk: 'changes',
   subjects: { uses: ['guests-on:{node}'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  // `ha migrate` plans the move of a guest under HA, and uses `ha-move`.
+  workers: [guestMigrate, haMove],
   args: z.object({
     guest: arg.guest(),
     node: arg.node().optional(),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Reboot a VM or container, which also applies pending changes',
     act: 'Reboot [a guest]',
+    aliases: [],
     args: { timeout: 'Seconds to wait for the shutdown' },
     title: 'Reboot {guest}',
     running: 'Rebooting {guest}',
@@ -15,6 +16,7 @@ export const text = defineTexts({
   es: {
     summary: 'Reiniciar una VM o un contenedor, lo que también aplica los cambios pendientes',
     act: 'Reiniciar [un guest]',
+    aliases: ['reiniciar'],
     args: { timeout: 'Segundos que se espera el apagado' },
     title: 'Reiniciar {guest}',
     running: 'Reiniciando {guest}',

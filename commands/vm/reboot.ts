@@ -11,7 +11,6 @@ import { examples, phrases, text } from './reboot.text.ts'
 export default powerCommand(guestPower, {
   action: 'reboot',
   bulk: guestBulk,
-  aliases: { es: ['reiniciar'] },
   risk: 'endangers',
   args: { timeout: arg.seconds({ min: 5, max: 3600 }).prefault('60') },
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Run a replication job now',
     act: 'Replicate [a guest]',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       to: 'The target of the job. Default: the node with the oldest replica',
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Ejecutar ahora un trabajo de replicación',
     act: 'Replicar [un guest]',
+    aliases: ['replicar'],
     args: {
       guest: 'Nombre o VMID',
       to: 'El destino del trabajo. Por defecto: el nodo con la réplica más antigua',

@@ -18,7 +18,7 @@ import { examples, phrases, text } from './replicate.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['replicar'] },
+  workers: [guestReplicate],
   args: z.object({ guest: arg.guest(), to: arg.node().optional(), enable: arg.boolean().prefault('false') }),
   positionals: ['guest', 'to'],
   text,

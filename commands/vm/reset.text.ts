@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Reset a VM at once, like its reset button',
     act: 'Reset [a VM]',
+    aliases: [],
     title: 'Reset {guest}',
     running: 'Resetting {guest}',
     warning: 'Unsaved data is lost, and pending changes are not applied. To reboot it instead: `vm reboot {vmid}`',
@@ -15,6 +16,7 @@ export const text = defineTexts({
   es: {
     summary: 'Resetear una VM al instante, como con su botón de reset',
     act: 'Resetear [una VM]',
+    aliases: ['resetear'],
     title: 'Resetear {guest}',
     running: 'Reseteando {guest}',
     warning:

@@ -8,7 +8,6 @@ import { examples, phrases, text } from './reset.text.ts'
 
 export default powerCommand(guestPower, {
   action: 'reset',
-  aliases: { es: ['resetear'] },
   risk: 'endangers',
   text,
   phrases,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Resume a paused VM',
     act: 'Resume [a VM]',
+    aliases: [],
     title: 'Resume {guest}',
     running: 'Resuming {guest}',
     warning: 'Its clock was paused too, and is wrong until its system synchronizes it.',
@@ -15,6 +16,7 @@ export const text = defineTexts({
   es: {
     summary: 'Reanudar una VM en pausa',
     act: 'Reanudar [una VM]',
+    aliases: ['reanudar'],
     title: 'Reanudar {guest}',
     running: 'Reanudando {guest}',
     warning: 'Su reloj también estuvo en pausa y atrasa hasta que su sistema lo sincronice.',

@@ -5,7 +5,6 @@ import { examples, phrases, text } from './resume.text.ts'
 
 export default powerCommand(guestPower, {
   action: 'resume',
-  aliases: { es: ['reanudar'] },
   risk: 'changes',
   text,
   phrases,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Roll back to a snapshot',
     act: 'Roll back [a guest]',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       name: 'Snapshot. Default: the last one',
@@ -28,6 +29,7 @@ export const text = defineTexts({
   es: {
     summary: 'Revertir a un snapshot',
     act: 'Revertir [un guest]',
+    aliases: ['revertir'],
     args: {
       guest: 'Nombre o VMID',
       name: 'Snapshot. Por defecto: el último',

@@ -37,8 +37,8 @@ const Args = z.object({
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['revertir'] },
   risk: 'destroys',
+  workers: [snapshotRollback],
   args: Args,
   positionals: ['guest', 'name'],
   text,

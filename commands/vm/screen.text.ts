@@ -8,6 +8,7 @@ export const text = defineTexts({
   en: {
     summary: "See a picture of a VM's screen, in private",
     act: 'See the screen of [a VM]',
+    aliases: ['screenshot'],
     args: { guest: 'Name or VMID', publish: 'The picture to show to the channel; the button Share fills it in' },
     strings: { share: 'Share the screen of {guest}', taken: 'Taken' },
     errors: {
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Ver en privado una imagen de la pantalla de una VM',
     act: 'Ver pantalla de [una VM]',
+    aliases: ['pantalla'],
     args: { guest: 'Nombre o VMID', publish: 'La imagen que verá el canal; el botón Compartir la indica' },
     strings: { share: 'Compartir la pantalla de {guest}', taken: 'Tomada' },
     errors: {

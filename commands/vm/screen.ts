@@ -22,8 +22,6 @@ import {
 import { examples, phrases, text } from './screen.text.ts'
 
 export default defineCommand({
-  also: ['ct'],
-  aliases: { en: ['screenshot'], es: ['pantalla'] },
   role: 'operator',
   // Looking changes nothing, but a screen can show secrets, which is why viewers can't use this.
   risk: 'reads',

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Change cores, memory, name, tags and other settings',
     act: 'Change [a guest]',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       cores: 'CPU cores',
@@ -48,6 +49,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cambiar núcleos, memoria, nombre, etiquetas y otros ajustes',
     act: 'Cambiar [un guest]',
+    aliases: ['cambiar', 'configurar'],
     args: {
       guest: 'Nombre o VMID',
       cores: 'Núcleos de CPU',

@@ -43,7 +43,6 @@ const containerPages: Pages = { cores: 'Resources', memory: 'Resources', name: '
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['cambiar', 'configurar'] },
   // `guest-config` can change any configuration key, but this command only needs the privileges for these settings.
   workers: [limitToKeys(guestConfig, settingKeys)],
   args: z.object({ guest: arg.guest(), ...settingArgs }),

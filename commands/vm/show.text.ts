@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Show a VM or container: state, hardware, disks, network',
     act: 'Show [a guest]',
+    aliases: [],
     args: { guest: 'Name or VMID', notes: 'Its Notes, in private (operator)' },
     strings: {
       title: '{guest}: {state} on {node}',
@@ -30,6 +31,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
     act: 'Ver [un guest]',
+    aliases: ['ver', 'mostrar'],
     args: { guest: 'Nombre o VMID', notes: 'Sus notas, en privado (operator)' },
     strings: {
       title: '{guest}: {state} en {node}',

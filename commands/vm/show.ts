@@ -63,8 +63,6 @@ type Context = PlanContext<{ guest: string }, typeof text.en>
 type Translate = Context['translate']
 
 export default defineCommand({
-  also: ['ct'],
-  aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
   risk: 'reads',
   pools: ['guest'],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Shut down a VM or container',
     act: 'Shut down [a guest]',
+    aliases: [],
     args: { timeout: 'Seconds to wait for the shutdown', force: 'Stop it hard when the timeout ends' },
     title: 'Shut down {guest}',
     running: 'Shutting down {guest}',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Apagar una VM o un contenedor',
     act: 'Apagar [un guest]',
+    aliases: ['apagar'],
     args: {
       timeout: 'Segundos que se espera el apagado',
       force: 'Detener a la fuerza al terminar el tiempo de espera',

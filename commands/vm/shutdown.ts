@@ -11,7 +11,6 @@ import { examples, phrases, text } from './shutdown.text.ts'
 export default powerCommand(guestPower, {
   action: 'shutdown',
   bulk: guestBulk,
-  aliases: { es: ['apagar'] },
   risk: 'endangers',
   args: { timeout: arg.seconds({ min: 5, max: 3600 }).prefault('60'), force: arg.boolean().prefault('false') },
   text,

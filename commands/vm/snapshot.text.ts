@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Take a snapshot',
     act: 'Take a snapshot',
+    aliases: [],
     args: {
       ...guestsEn.selectionArgs,
       name: 'Name of the snapshot',
@@ -28,6 +29,7 @@ export const text = defineTexts({
   es: {
     summary: 'Tomar un snapshot',
     act: 'Tomar un snapshot',
+    aliases: ['instantánea'],
     args: {
       ...guestsEs.selectionArgs,
       name: 'Nombre del snapshot',

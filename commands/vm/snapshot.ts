@@ -42,7 +42,7 @@ function suggestName(atMs: number, tz: string): string {
 
 export default defineCommand({
   ...bulkCommandDefaults,
-  aliases: { es: ['instantánea'] },
+  workers: [snapshotCreate, guestBulk],
   args: z.object({
     ...selectionArgs,
     name: arg.snapshot(),

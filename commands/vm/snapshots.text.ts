@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List snapshots',
     act: 'List snapshots',
+    aliases: [],
     args: { guest: 'Name or VMID. Default: all guests', older: 'Only those older than this, such as 7d' },
     strings: {
       title: 'Snapshots of {guest}: {count}',
@@ -28,6 +29,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los snapshots',
     act: 'Ver los snapshots',
+    aliases: ['instantáneas'],
     args: { guest: 'Nombre o VMID. Por defecto: todos los guests', older: 'Solo los de más de este tiempo, como 7d' },
     strings: {
       title: 'Snapshots de {guest}: {count}',

@@ -26,8 +26,6 @@ const args = z.object({ guest: arg.guest().optional(), older: arg.lifetime().opt
 type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
 export default defineCommand({
-  also: ['ct'],
-  aliases: { es: ['instantáneas'] },
   role: 'viewer',
   risk: 'reads',
   // A user whose role is limited to resource pools only sees the guests in those pools.

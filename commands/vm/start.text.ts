@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Start a VM or container',
     act: 'Start [a guest]',
+    aliases: [],
     title: 'Start {guest}',
     running: 'Starting {guest}',
     underHa: 'HA starts {name} within 20 seconds and chooses the node.',
@@ -15,6 +16,7 @@ export const text = defineTexts({
   es: {
     summary: 'Iniciar una VM o un contenedor',
     act: 'Iniciar [un guest]',
+    aliases: ['iniciar'],
     title: 'Iniciar {guest}',
     running: 'Iniciando {guest}',
     underHa: 'HA inicia {name} en menos de 20 segundos y elige el nodo.',

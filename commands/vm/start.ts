@@ -10,7 +10,6 @@ import { examples, phrases, text } from './start.text.ts'
 export default powerCommand(guestPower, {
   action: 'start',
   bulk: guestBulk,
-  aliases: { es: ['iniciar'] },
   risk: 'changes',
   text,
   phrases,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Stop a VM or container at once, like a power cut',
     act: 'Stop [a guest]',
+    aliases: [],
     title: 'Stop {guest}',
     running: 'Stopping {guest}',
     warning: 'Unsaved data is lost. To shut it down instead: `vm shutdown {vmid}`',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Detener una VM o un contenedor al instante, como un corte de energía',
     act: 'Detener [un guest]',
+    aliases: ['detener'],
     title: 'Detener {guest}',
     running: 'Deteniendo {guest}',
     warning: 'Se pierden los datos sin guardar. Para un apagado ordenado: `vm shutdown {vmid}`',

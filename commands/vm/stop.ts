@@ -10,10 +10,9 @@ import { examples, phrases, text } from './stop.text.ts'
 export default powerCommand(guestPower, {
   action: 'stop',
   bulk: guestBulk,
-  aliases: { es: ['detener'] },
   risk: 'endangers',
   // Don't wait for a shutdown or reboot, because stopping is how a user ends one that hangs.
-  overtakes: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'],
+  waitsFor: { allBut: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'] },
   text,
   phrases,
   examples,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Pause a VM and keep its memory, until vm resume',
     act: 'Pause [a VM]',
+    aliases: [],
     title: 'Pause {guest}',
     running: 'Pausing {guest}',
     warning: 'It does not respond until `vm resume {vmid}`. If its node fails, the contents of its memory are lost.',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Poner en pausa una VM y conservar su memoria, hasta vm resume',
     act: 'Pausar [una VM]',
+    aliases: ['suspender'],
     title: 'Poner en pausa {guest}',
     running: 'Poniendo en pausa {guest}',
     warning: 'No responde hasta `vm resume {vmid}`. Si falla su nodo, se pierde el contenido de su memoria.',

@@ -8,7 +8,6 @@ import { examples, phrases, text } from './suspend.text.ts'
 
 export default powerCommand(guestPower, {
   action: 'suspend',
-  aliases: { es: ['suspender'] },
   risk: 'endangers',
   text,
   phrases,

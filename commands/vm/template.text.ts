@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Convert to a template',
     act: 'Convert to a template',
+    aliases: [],
     args: { guest: 'Name or VMID' },
     strings: {
       title: 'Convert {guest} to a template',
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Convertir en plantilla',
     act: 'Convertir en plantilla',
+    aliases: ['plantilla'],
     args: { guest: 'Nombre o VMID' },
     strings: {
       title: 'Convertir {guest} en plantilla',

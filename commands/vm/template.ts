@@ -19,8 +19,8 @@ import { examples, phrases, text } from './template.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['plantilla'] },
   risk: 'endangers',
+  workers: [guestTemplate],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text,

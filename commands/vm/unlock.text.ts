@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove the lock of an interrupted task',
     act: 'Unlock [a guest]',
+    aliases: [],
     args: { guest: 'Name or VMID' },
     strings: {
       title: 'Unlock {guest}',
@@ -30,6 +31,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar el bloqueo de una tarea interrumpida',
     act: 'Desbloquear [un guest]',
+    aliases: ['desbloquear'],
     args: { guest: 'Nombre o VMID' },
     strings: {
       title: 'Desbloquear {guest}',

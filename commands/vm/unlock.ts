@@ -20,11 +20,10 @@ import { examples, phrases, text } from './unlock.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['desbloquear'] },
   role: 'admin',
   risk: 'endangers',
   // Don't queue behind other jobs. It is more useful to fail immediately and say which task holds the lock.
-  waitsOnlyFor: ['vm unlock'],
+  waitsFor: { only: ['vm unlock'] },
   workers: [guestUnset],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],

@@ -9,7 +9,7 @@
 
 import type { z } from 'zod'
 import type { Inventory, NamedGuest } from './conversation.ts'
-import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
+import { type ErrorText, UserError, type UserErrorFactory } from './errors.ts'
 import {
   type Bilingual,
   defineTexts,
@@ -43,6 +43,11 @@ export interface CommandStrings {
    * with its first argument. Slack allows 24 characters in a title. Defaults to `summary`.
    */
   act?: string
+  /**
+   * Other words for the last word of the command's name, such as `estado` for `status`. Users may leave out accents.
+   * If a user types a Spanish alias, we reply in Spanish.
+   */
+  aliases?: readonly string[]
   args: Record<string, string>
   /** The command's own messages, as templates with `{placeholders}`. */
   strings?: Record<string, string>
@@ -80,27 +85,30 @@ export type Phrase = string | readonly [phrase: string, args: string]
 export interface Phrases {
   en: readonly Phrase[]
   es: readonly Phrase[]
-  /** Set if the command changes the user's own data although its risk is `reads`, so that it waits for a click. */
-  isChange?: true
-  /** Returns values for required arguments that a sentence leaves out. An exact command opens a form instead. */
-  defaults?(now: { atMs: number; tz: string }): Record<string, string>
   /**
    * Comma-separated words to ignore in a request for this command, such as "use" in "create a vm and use debian.iso".
    */
   fillers?: Readonly<Record<Language, string>>
-  settle?: Settle
 }
 
-/**
- * Converts loosely phrased values, such as `cores:+2` or `guest:web,db`, into a command's exact arguments.
- *
- * @returns the arguments as `values`, plus `path` if a different command should handle the request, and `next` with the
- *   arguments of any further runs, which follow one at a time
- */
-export type Settle = (
+/** The exact arguments for what a sentence asks for. */
+interface ExactArguments {
+  values: Readonly<Record<string, string>>
+  /** Set if a different command should handle the request. */
+  path?: string
+  /** The arguments of any further runs, which follow one at a time. */
+  next?: Record<string, string>[]
+  defaults?: SentenceDefaults
+}
+
+/** Returns values for required arguments that a sentence leaves out. An exact command opens a form instead. */
+export type SentenceDefaults = (now: { atMs: number; tz: string }) => Record<string, string>
+
+/** Converts the loose values of a sentence, such as `cores:+2` or `guest:web,db`, into a command's arguments. */
+export type ToExactArguments = (
   values: Readonly<Record<string, string>>,
   context: { inventory: Inventory; guests: readonly NamedGuest[] },
-) => { path?: string; values: Readonly<Record<string, string>>; next?: Record<string, string>[] }
+) => ExactArguments
 
 /** A command's direct reply, when it needs no job. `state` defaults to the neutral `info`, shown in grey. */
 export type Answer = Partial<Message> & {
@@ -251,7 +259,7 @@ export interface Caller {
 /** Everything that a command's `plan` function receives. `A` is its parsed arguments, and `E` its texts. */
 export interface PlanContext<A, E extends CommandStrings> {
   args: A
-  /** The cluster's API client. Despite its type, it is undefined for commands with `cluster: false`. */
+  /** The cluster's API client. Despite its type, it is undefined unless the command's `scope` is `cluster`. */
   proxmox: ProxmoxPort
   cluster: string
   caller: Caller
@@ -300,34 +308,46 @@ export interface Shortcut {
   }): Promise<string | undefined>
 }
 
+/**
+ * Something that a command needs beyond its `role` and what its `risk` implies:
+ *
+ * - `admin-requester`: only an admin may request it, while `role` can still approve it. Its plans must set the role
+ *   `admin` too, so that it is stored with their jobs.
+ * - `drill-approval` (for breaking something on purpose) and `access-approval` (for changing permissions): it always
+ *   needs a confirmation, plus as many approvals as are configured for that class (one by default).
+ * - `approval-for-some-plans` and `admin-for-some-plans`: these are only for the help text. The plans enforce them.
+ * - `click-after-sentence`: it changes the user's own data although its risk is `reads`, so a sentence only offers it.
+ */
+export type Requirement =
+  | 'admin-requester'
+  | 'drill-approval'
+  | 'access-approval'
+  | 'approval-for-some-plans'
+  | 'admin-for-some-plans'
+  | 'click-after-sentence'
+
+/** What a command's definition needs to know about a worker. */
+export interface DeclaredWorker extends Pick<Worker, 'permissions'> {
+  needsPerson?: true | ((payload: never) => boolean)
+  /** The worker that this entry stands for with fewer permissions. See `narrowWorker`. */
+  narrows?: DeclaredWorker
+}
+
 /** A chat command. `S` is the Zod schema of its arguments, and `E` is the type of its English texts. */
 export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandStrings = CommandStrings> {
-  /** Other command groups that also get this command. For example, `vm start` is also available as `ct start`. */
-  also?: readonly string[]
-  aliases?: Aliases
   /** The role needed to request the command, and to approve it. */
   role: RequiredRole
-  /**
-   * A higher role needed to request the command, while `role` can still approve it. The command's plans must set this
-   * role too, so that it is stored with their jobs.
-   */
-  requesterRole?: Role
   risk: Risk
-  /** What some of its plans need beyond `role` and `risk`. This is only for the help text: the plans enforce it. */
-  somePlansNeed?: readonly ('approval' | 'admin')[]
+  alsoNeeds?: readonly Requirement[]
   /**
-   * An approval class on top of those implied by `risk`: `drill` for breaking something on purpose, or `access` for
-   * changing permissions. The command then always needs a confirmation, plus as many approvals as are configured for
-   * the class (one by default).
+   * What the command is about:
+   *
+   * - `cluster`: one cluster. This is the default.
+   * - `no-cluster`: it needs no cluster, like `help`.
+   * - `installation`: it needs no cluster and concerns the whole installation, as the on-call rotation does. A role
+   *   that is limited to certain clusters, channels or pools can't use it.
    */
-  approval?: 'drill' | 'access'
-  /** Set to `false` for a command that doesn't need a cluster, such as `help`. */
-  cluster?: false
-  /**
-   * Set if the command concerns the whole installation, as the on-call rotation does. A role that is limited to certain
-   * clusters, channels or pools can't use it.
-   */
-  everything?: true
+  scope: 'cluster' | 'no-cluster' | 'installation'
   /**
    * Whether and how a role that is limited to resource pools can use this command. If omitted, it can't.
    *
@@ -338,36 +358,25 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   pools?: 'shown' | readonly (keyof z.output<S> & string)[]
   /** The Proxmox privileges that `plan` needs on the read token. Workers declare those needed for making changes. */
   permissions?: readonly Permission[]
-  /** Set if the plan is based on a file that may exist only on the bot's machine, so workers must not plan it again. */
-  isPlannedOnce?: true
-  /**
-   * Set if all of the command's jobs need a user to be present, so that it can't be scheduled with `at:`. If only some
-   * do, use `Worker.needsPerson` instead.
-   */
-  needsPerson?: true
   /**
    * If the command is typed without arguments in an incident's thread, pass that incident as its `incident` argument.
    */
   takesIncidentOfThread?: true
-  /** The workers that run the command's jobs. Only list those that can't be inferred from `examples`. */
-  workers?: readonly Pick<Worker, 'permissions'>[]
+  /**
+   * All workers that the command plans jobs for. The tokens' privileges are derived from this list, and planning a job
+   * for any other worker throws.
+   */
+  workers?: readonly DeclaredWorker[]
   /**
    * What the command changes and uses, such as `node:{node}`, beyond what can be inferred from the kinds of its
    * arguments. This decides which other work it waits for. See work/subjects.ts.
    */
   subjects?: { changes?: readonly string[]; uses?: readonly string[] }
   /**
-   * An argument without which the command only shows the current state, and so doesn't wait for other work. For
-   * example, `ha policy` only shows the policy unless `to` is given.
+   * Limits which other commands this one waits for. `only` is for commands that are urgent or don't change the
+   * cluster. `allBut` lists those that it overrides or helps to finish, as `vm stop` does with `vm shutdown`.
    */
-  readsWithout?: keyof z.output<S> & string
-  /**
-   * The commands that this one doesn't wait for, because it overrides them or helps them finish. For example, `vm stop`
-   * overtakes `vm shutdown`.
-   */
-  overtakes?: readonly string[]
-  /** The only commands that this one waits for. Meant for commands that are urgent or don't change the cluster. */
-  waitsOnlyFor?: readonly string[]
+  waitsFor?: { only: readonly string[]; allBut?: never } | { allBut: readonly string[]; only?: never }
   args: S
   /** The arguments that can be given without their name, in order. There can be at most three. */
   positionals?: readonly (keyof z.output<S> & string)[]
@@ -383,6 +392,8 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   text: Bilingual<E>
   examples: readonly Example[]
   phrases?: Phrases
+  /** Only called for a request in a sentence, never for an exact command. */
+  toExactArguments?: ToExactArguments
   shortcut?: Shortcut
   lead?: Lead
   /**
@@ -401,12 +412,6 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
    */
   describeExisting?(context: PlanContext<z.output<S>, E>, typed: Order['values']): Promise<string | undefined>
   /**
-   * For a command that deletes something, the error codes which mean that the item doesn't exist. In a pasted block, a
-   * command that fails with one of these counts as done. Leave out codes that suggest a similar name, since those point
-   * to a typo.
-   */
-  absentErrors?: readonly string[]
-  /**
    * Reads the cluster, without changing it, and returns the plan or throws a `UserError`. The chat needs a response
    * within 3 seconds, so this should take well under that.
    */
@@ -423,23 +428,38 @@ export interface DependentArguments<Name extends string = string> {
 export type ApprovalClass = 'drill' | 'destroys' | 'endangers' | 'access'
 
 /**
- * Returns the approval classes that apply, based on the `risk` and `approval` of both the command and its plan. An
- * empty list means that the command can start immediately.
+ * Returns the approval classes that apply, based on both the command and its plan. An empty list means that the command
+ * can start immediately.
  */
 export function approvalClasses(
-  { risk, approval }: Pick<Command, 'risk' | 'approval'>,
+  { risk, alsoNeeds = [] }: Pick<Command, 'risk' | 'alsoNeeds'>,
   plan?: Pick<RunPlan, 'risk' | 'approval'>,
 ): ApprovalClass[] {
-  const byRisk = [risk, plan?.risk].filter((level) => level === 'endangers' || level === 'destroys')
-  const declared = [approval, plan?.approval].filter((approvalClass) => approvalClass !== undefined)
-  return [...new Set([...byRisk, ...declared])]
+  const classes: ApprovalClass[] = [risk, plan?.risk].filter((level) => level === 'endangers' || level === 'destroys')
+  if (alsoNeeds.includes('drill-approval')) classes.push('drill')
+  if (alsoNeeds.includes('access-approval')) classes.push('access')
+  if (plan?.approval) classes.push(plan.approval)
+  return [...new Set(classes)]
 }
 
 /**
- * Alternative names for a command or group by language, such as `estado` for `status`. Users may leave out accents. If
- * a user types an alias, we reply in the alias's language.
+ * Looks up the item that a command deletes. In a pasted block, the command counts as done if the item is already gone.
+ * @param absenceCodes the errors of `find` which mean that the item doesn't exist. Leave out those that suggest a
+ *   similar name, since they point to a typo.
  */
-export type Aliases = { readonly [L in Language]?: readonly string[] }
+export async function findItemToDelete<Item>(
+  { caller }: { caller: Pick<Caller, 'pools'> },
+  absenceCodes: readonly string[],
+  find: () => Item | Promise<Item>,
+): Promise<Item> {
+  try {
+    return await find()
+  } catch (error) {
+    const isAbsent = error instanceof UserError && absenceCodes.includes(error.code)
+    // A user who is limited to pools must not learn what exists outside them.
+    throw isAbsent && caller.pools === undefined ? error.withMetGoal() : error
+  }
+}
 
 /**
  * Defines a chat command, whose name is the path of its file. It is a compile error if the Spanish texts don't have the
@@ -449,14 +469,19 @@ export function defineCommand<
   S extends z.ZodObject,
   const E extends CommandStrings & { args: Record<keyof z.output<S> & string, string> },
   const Es,
->(command: Omit<Command<S, E>, 'text'> & { text: WrittenTexts<E, Es> }): Command {
-  return { ...command, text: defineTexts<E, Es>(command.text) } as unknown as Command
+>(command: Omit<Command<S, E>, 'text' | 'scope'> & { text: WrittenTexts<E, Es>; scope?: Command['scope'] }): Command {
+  return { scope: 'cluster', ...command, text: defineTexts<E, Es>(command.text) } as unknown as Command
 }
+
+/** Alternative names by language. See `CommandStrings.aliases`. */
+export type Aliases = { readonly [L in Language]?: readonly string[] }
 
 /** Describes a folder of commands. Each group is defined in `commands/GROUP/group.ts`. */
 export interface Group {
   aliases?: Aliases
   text: Bilingual<{ summary: string }>
+  /** Commands of other groups that this group offers too. For example, `ct` offers `vm start` as `ct start`. */
+  borrows?: readonly string[]
 }
 
 export const defineGroup = (group: Group): Group => group

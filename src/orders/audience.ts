@@ -30,7 +30,7 @@ export function isPrivateResult(order: Order, plan: Plan, { catalogue }: Pick<Di
 /** Returns the audience of an order's own card. */
 export function findAudience(order: Order, { catalogue }: Pick<DispatchServices, 'catalogue'>): Audience {
   // A command that needs no cluster, such as `job list`, can show any cluster that the requester may see.
-  const isAboutOneCluster = catalogue.get(order.path)?.command.cluster !== false
+  const isAboutOneCluster = (catalogue.get(order.path)?.command.scope ?? 'cluster') === 'cluster'
   return isAboutOneCluster ? audienceOf(order) : { asker: order.requester }
 }
 

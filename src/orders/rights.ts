@@ -9,6 +9,7 @@
  * can lose a role and guests can move to another pool.
  */
 import type { z } from 'zod'
+import type { Command } from '../core/command.ts'
 import type { Speaker } from '../core/direct-messages.ts'
 import { UserError } from '../core/errors.ts'
 import { findGuest, readResources } from '../core/guests/find.ts'
@@ -43,6 +44,13 @@ export const toRoleScope = (
   { cluster, everything, within }: Pick<Order, 'cluster' | 'everything' | 'within'>,
   channel: Target,
 ): RoleScope => ({ cluster: cluster || any, everything, channel, pools: within && listPools(within) })
+
+/** Like `toRoleScope`, but for a command that has no order yet. */
+export function toCommandScope(command: Command, cluster: string | undefined, channel: Target): RoleScope {
+  const order: Pick<Order, 'cluster' | 'everything'> = { cluster: cluster ?? '' }
+  if (command.scope === 'installation') order.everything = true
+  return toRoleScope(order, channel)
+}
 
 /** Like `toRoleScope`, but omits the guests' pools, so that only roles without a pool limit apply. */
 export const toRoleScopeWithoutPools = ({ within: _within, ...order }: Order, channel: Target): RoleScope =>

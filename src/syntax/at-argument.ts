@@ -9,7 +9,7 @@
  */
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
-import { arg, describeArg } from '../core/values/args.ts'
+import { arg, describeArg, takesLocalFile } from '../core/values/args.ts'
 import { type Argument, isFreeText } from './typed-value.ts'
 
 export const atArgument: Argument = { name: 'at', schema: arg.time() }
@@ -19,13 +19,12 @@ type AtObstacle = 'at-only-answers' | 'at-acts-at-once' | 'at-needs-person' | 'a
 
 /** Returns the reason why a command can't be scheduled, or `undefined` if there is none. */
 export function findAtObstacle(command: Command): AtObstacle | undefined {
-  // An example's `plans` names the worker that gets its job.
-  const queuesJobs = command.workers !== undefined || command.examples.some(({ plans }) => plans !== undefined)
-  if (command.risk === 'reads') return 'at-only-answers'
-  if (!queuesJobs) return 'at-acts-at-once'
-  if (command.needsPerson) return 'at-needs-person'
-  if (command.isPlannedOnce) return 'at-planned-once'
-  return 'when' in command.args.shape ? 'at-has-schedule' : undefined
+  const { risk, workers = [], args } = command
+  if (risk === 'reads') return 'at-only-answers'
+  if (workers.length === 0) return 'at-acts-at-once'
+  if (workers.every(({ needsPerson }) => needsPerson === true)) return 'at-needs-person'
+  if (takesLocalFile(args)) return 'at-planned-once'
+  return 'when' in args.shape ? 'at-has-schedule' : undefined
 }
 
 /** Returns whether the command can be scheduled with `at:`. */

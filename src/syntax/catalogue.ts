@@ -26,6 +26,8 @@ export interface Entry {
    * `vm start`.
    */
   file: string
+  /** Set if the command is in several groups, like `vm start` and `ct start`. */
+  isInSeveralGroups?: true
 }
 
 /** One way to type a command. */
@@ -65,7 +67,7 @@ export class Catalogue {
     groups: ReadonlyMap<string, Group>
     workers: ReadonlyMap<string, Worker>
   }) {
-    this.entries = listEntries(parts.commands)
+    this.entries = listEntries(parts.commands, parts.groups)
     this.groups = parts.groups
     this.spellings = indexSpellings(this.entries, parts.groups)
     this.#byPath = new Map(this.entries.map((entry) => [entry.path, entry]))
@@ -102,7 +104,7 @@ export class Catalogue {
   /** Returns a command's aliases, each prefixed with the group's English name, such as `vm crear`. */
   aliasesOf({ path, command }: Entry): string[] {
     const before = path.split(' ').slice(0, -1)
-    return Object.values(command.aliases ?? {}).flatMap((words) => words.map((word) => [...before, word].join(' ')))
+    return Object.values(listAliases(command)).flatMap((words) => words.map((word) => [...before, word].join(' ')))
   }
 
   worker(name: string): Worker | undefined {
@@ -144,8 +146,11 @@ export class Catalogue {
   }
 }
 
-/** Returns an entry for each command, plus one for each additional group that it belongs to, sorted by path. */
-function listEntries(commands: ReadonlyMap<string, Command>): Entry[] {
+/** Returns a command's aliases by language. */
+export const listAliases = ({ text }: Command): Aliases => ({ en: text.en.aliases ?? [], es: text.es.aliases ?? [] })
+
+/** Returns an entry for each command, plus one for each group that borrows it, sorted by path. */
+function listEntries(commands: ReadonlyMap<string, Command>, groups: ReadonlyMap<string, Group>): Entry[] {
   const entries: Entry[] = []
   for (const [file, command] of commands) {
     const [firstWord = '', secondWord] = file.split(' ')
@@ -154,7 +159,11 @@ function listEntries(commands: ReadonlyMap<string, Command>): Entry[] {
     entries.push(entry)
 
     const pathInGroup = file.slice(file.indexOf(' ') + 1)
-    for (const group of command.also ?? []) entries.push({ path: `${group} ${pathInGroup}`, file, command, group })
+    for (const [group, { borrows }] of groups) {
+      if (!borrows?.includes(file)) continue
+      entry.isInSeveralGroups = true
+      entries.push({ ...entry, path: `${group} ${pathInGroup}`, group })
+    }
   }
   return entries.sort((a, b) => a.path.localeCompare(b.path))
 }
@@ -232,7 +241,7 @@ const listWords = (name: string, aliases: Aliases = {}): Word[] => [
 function listSpellings(entry: Entry, groups: ReadonlyMap<string, Group>): Spelling[] {
   const { path, group, command } = entry
   const pathWords = path.split(' ')
-  const verbs = listWords(pathWords.at(-1)!, command.aliases)
+  const verbs = listWords(pathWords.at(-1)!, listAliases(command))
   if (group === undefined) return verbs.map((verb) => joinWords(entry, [verb]))
 
   const groupWords = listWords(group, groups.get(group)?.aliases)

@@ -10,23 +10,20 @@ import type { Worker } from '../core/worker.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
 
 /**
- * Returns the workers that run a command's jobs: those that it declares, plus those that its examples name in `plans`.
- * A declared worker with `narrows` replaces the worker that it refers to.
+ * Throws if a command has planned a job for a worker that isn't in its `workers`. That is a bug, because the tokens
+ * could lack the worker's privileges.
  */
-export function workersOf({ command }: Entry, catalogue: Catalogue): Pick<Worker, 'permissions'>[] {
-  const declared = command.workers ?? []
-  const narrowed = new Set(declared.flatMap((worker) => ('narrows' in worker ? [worker.narrows] : [])))
-
-  const namesInExamples = new Set(command.examples.flatMap(({ plans }) => plans ?? []))
-  const inExamples = [...namesInExamples].flatMap((name) => catalogue.worker(name) ?? [])
-  return [...declared, ...inExamples.filter((worker) => !narrowed.has(worker))]
+export function requireDeclaredWorker(path: string, worker: Worker, catalogue: Catalogue): void {
+  const { workers = [] } = catalogue.commandAt(path)
+  if (workers.some((declared) => (declared.narrows ?? declared) === worker)) return
+  throw new Error(`${path} plans a job for ${catalogue.workerName(worker)}, which is missing from its \`workers\``)
 }
 
 export type TokenKind = 'read' | 'act' | 'access'
 
 /** Returns the permissions that a command needs for each token. A command without workers needs none for `act`. */
-export function permissionsOf(entry: Entry, catalogue: Catalogue): Record<TokenKind, readonly Permission[]> {
-  const workers = workersOf(entry, catalogue)
+export function permissionsOf(entry: Entry): Record<TokenKind, readonly Permission[]> {
+  const { workers = [] } = entry.command
   const jobPermissions = workers.flatMap(({ permissions }) => permissions ?? [])
   return {
     read: entry.command.permissions ?? [],
@@ -43,6 +40,6 @@ export function permissionsOf(entry: Entry, catalogue: Catalogue): Record<TokenK
  * @param major the major version of Proxmox VE
  */
 export function listAllPrivileges(catalogue: Catalogue, kind: TokenKind, major: number): string[] {
-  const permissions = catalogue.entries.flatMap((entry) => permissionsOf(entry, catalogue)[kind])
+  const permissions = catalogue.entries.flatMap((entry) => permissionsOf(entry)[kind])
   return [...new Set(privilegesByPath(permissions, major).flatMap(({ privileges }) => privileges))].sort()
 }

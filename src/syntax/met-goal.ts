@@ -4,7 +4,7 @@
  * "Already done" instead of failing, and the block continues.
  *
  * orders/planning.ts calls this whenever it plans a line of a block, including just before the job runs. Each command
- * defines what "met" means through `UserError.withMetGoal`, `Command.describeExisting` or `Command.absentErrors`.
+ * defines what "met" means through `UserError.withMetGoal` or `Command.describeExisting`.
  * A command that adds something has no such goal, and is handled by repeated-line.ts.
  */
 
@@ -71,7 +71,7 @@ async function planUnlessMet(order: Order, command: Command, context: Context): 
   } catch (error) {
     if (!(error instanceof UserError)) throw error
 
-    const goal = findMetGoal(error, command, context)
+    const goal = error.metGoal
     if (!goal || !isMet(goal, order, catalogue)) throw error
 
     const { language } = order
@@ -82,14 +82,6 @@ async function planUnlessMet(order: Order, command: Command, context: Context): 
     }
     return answerAsDone(order, findings)
   }
-}
-
-/** Returns details of the met goal if the error means that there is nothing to do, and otherwise `undefined`. */
-function findMetGoal({ code, metGoal }: UserError, command: Command, { caller }: Context): MetGoal | undefined {
-  // Treat "not found" as done only for unrestricted users. One who is limited to pools must not learn what exists
-  // outside them.
-  const isAbsent = caller.pools === undefined && command.absentErrors?.includes(code)
-  return isAbsent ? {} : metGoal
 }
 
 /**

@@ -11,6 +11,7 @@
 import { UserError } from '../core/errors.ts'
 import type { MessageError } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
+import { findChangingArgument } from '../core/values/args.ts'
 import { readsAt } from './at-argument.ts'
 import type { Catalogue, Entry, Found } from './catalogue.ts'
 import { findHintRule, type HintRule } from './hint-rules.ts'
@@ -157,7 +158,7 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   const isCorrection = refusal !== undefined && replacesRejectedCommand(entry, hinted.values, refusal)
   const merged = isCorrection ? mergeArguments(entry, hinted.values, refusal) : { ...hinted.values }
   // Keep the typed `cluster:`, or the suggested command would run in the channel's default cluster.
-  const cluster = entry.command.cluster === false ? undefined : refusal?.typed.cluster
+  const cluster = entry.command.scope !== 'cluster' ? undefined : refusal?.typed.cluster
   if (cluster !== undefined) merged.cluster ??= cluster
 
   // Write the line, keeping the hint's own wording if the arguments are unchanged.
@@ -215,8 +216,9 @@ function replacesRejectedCommand({ file, command }: Entry, hinted: Arguments, { 
   if (Object.values(hinted).includes('…')) return false
 
   // Without certain arguments, some commands only list things (`node network pve1`, `oncall rotation`), whereas
-  // `ceph setup` makes a change even without arguments. `readsWithout` names the argument that makes it a change.
-  if (command.readsWithout !== undefined) return command.readsWithout in hinted
+  // `ceph setup` makes a change even without arguments.
+  const changingArgument = findChangingArgument(command.args)
+  if (changingArgument !== undefined) return changingArgument in hinted
   return Object.keys(hinted).length > 0 || command.risk === 'endangers' || command.risk === 'destroys'
 }
 

@@ -28,7 +28,7 @@ export function spellGroup(group: string, language: Language, catalogue: Catalog
 export function spellPath({ path, group, command }: Entry, language: Language, catalogue: Catalogue): string {
   if (language === 'en') return path
   const words = path.split(' ')
-  const last = command.aliases?.[language]?.[0] ?? words.at(-1)!
+  const last = command.text[language].aliases?.[0] ?? words.at(-1)!
   if (group === undefined) return last
 
   const middle = words.slice(1, -1).map((word) => spanishMiddleWords.get(word)?.[0] ?? word)

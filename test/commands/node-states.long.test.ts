@@ -24,7 +24,7 @@ const say = (line: string) => harness.say(line, 'admin')
 const lines = [
   ...new Set(
     catalogue.entries
-      .filter(({ command }) => command.cluster !== false)
+      .filter(({ command }) => command.scope === 'cluster')
       .flatMap(({ command }) =>
         command.examples.map((example) => (command.risk === 'reads' ? example.input : `${example.input} --explain`)),
       ),

@@ -90,10 +90,10 @@ test('every command needs a role for what is more than reading, and a cluster fo
   for (const { path, command } of commands) {
     // Teachers hold no role of the installation, and reach only simulated clusters.
     if (command.text.en.errors?.['not-a-teacher']) {
-      expect(command.cluster, path).toBe(false)
+      expect(command.scope, path).not.toBe('cluster')
       continue
     }
-    expect(command.cluster === false && ['endangers', 'destroys'].includes(command.risk), path).toBe(false)
+    expect(command.scope !== 'cluster' && ['endangers', 'destroys'].includes(command.risk), path).toBe(false)
     if (command.risk !== 'reads') expect(command.role, path).not.toBe('anyone')
   }
 })

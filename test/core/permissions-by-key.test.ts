@@ -10,7 +10,7 @@ import { CommandHarness, catalogue } from '../commands/fixtures/harness.ts'
 
 const listPrivileges = (permissions: readonly Permission[]) =>
   privilegesByPath(permissions, 9).flatMap(({ privileges }) => privileges)
-const listJobPrivileges = (command: string) => listPrivileges(permissionsOf(catalogue.get(command)!, catalogue).act)
+const listJobPrivileges = (command: string) => listPrivileges(permissionsOf(catalogue.get(command)!).act)
 
 const disk = ['Datastore.AllocateSpace', 'VM.Config.Disk']
 const network = ['SDN.Use', 'VM.Config.Network']

@@ -5,7 +5,7 @@ import { loadCatalogue } from '../../src/app/runtime.ts'
 import { baseJobPermissions, type Permission } from '../../src/core/permissions.ts'
 import { loadSchema } from '../../src/simulator/schema/load.ts'
 import { BUILT_IN_ROLES } from '../../src/simulator/system/roles.ts'
-import { permissionsOf, workersOf } from '../../src/syntax/command-permissions.ts'
+import { permissionsOf } from '../../src/syntax/command-permissions.ts'
 
 const catalogue = await loadCatalogue()
 const schema = loadSchema('9.2')
@@ -151,10 +151,10 @@ const declares = (permissions: readonly Permission[], { path, privileges }: Aske
   )
 
 describe.each(own)('$path', (entry) => {
-  const { read, act, access } = permissionsOf(entry, catalogue)
+  const { read, act, access } = permissionsOf(entry)
 
   test('declares what its plan asks by the schema', () => {
-    const plans = workersOf(entry, catalogue).length > 0 ? ['nodeTime'] : []
+    const plans = entry.command.workers ? ['nodeTime'] : []
     const lacking = asked(`commands/${entry.file.replaceAll(' ', '/')}`, plans).filter((one) => !declares(read, one))
     expect(lacking).toEqual([])
   })

@@ -21,7 +21,7 @@ describe('in the whole catalogue', () => {
   test('the role that is shown can request each example', async () => {
     for (const entry of entries) {
       const role = findRequesterRole(entry)
-      if (role === 'admin' || entry.command.somePlansNeed?.includes('admin')) continue
+      if (role === 'admin' || entry.command.alsoNeeds?.includes('admin-for-some-plans')) continue
 
       for (const { input, refuses } of entry.command.examples) {
         if (refuses) continue
@@ -33,7 +33,7 @@ describe('in the whole catalogue', () => {
 
   test('a command whose plan can ask for an admin says so', () => {
     const shown = listPaths(
-      (entry) => findRequesterRole(entry) === 'admin' || entry.command.somePlansNeed?.includes('admin'),
+      (entry) => findRequesterRole(entry) === 'admin' || entry.command.alsoNeeds?.includes('admin-for-some-plans'),
     )
     expect(shown).toEqual(
       expect.arrayContaining(listPaths((entry) => /\brole(?::| =) 'admin'/.test(readSource(entry)))),
@@ -42,7 +42,7 @@ describe('in the whole catalogue', () => {
 
   test('a command says that it can need an approval exactly if it can', () => {
     const shown = listPaths(
-      (entry) => findEffect(entry) === 'approval' || entry.command.somePlansNeed?.includes('approval'),
+      (entry) => findEffect(entry) === 'approval' || entry.command.alsoNeeds?.includes('approval-for-some-plans'),
     )
     expect(shown).toEqual(listPaths((entry) => /'destroys'|\bapproval\b.*'(?:access|drill)'/.test(readSource(entry))))
   })

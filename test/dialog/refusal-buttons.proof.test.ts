@@ -7,7 +7,7 @@ import type { z } from 'zod'
 import type { Language } from '../../src/core/language.ts'
 import { type Action, commandButton, isProposal, type Message, opensForm } from '../../src/core/message.ts'
 import type { Order } from '../../src/core/order.ts'
-import { describeArg } from '../../src/core/values/args.ts'
+import { describeArg, findChangingArgument } from '../../src/core/values/args.ts'
 import { readLine } from '../../src/orders/read-order.ts'
 import { takesAt } from '../../src/syntax/at-argument.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
@@ -97,9 +97,9 @@ async function checkButton(line: string, card: Card, button: Action, language: L
   if (!asksFirst && !(commands.includes(button.line!) && hint.includes(button.line!))) faults.push('is not the hint')
 
   // The label of another command names another act, and a list changes nothing.
-  const { readsWithout } = offered.entry.command
+  const changingArgument = findChangingArgument(offered.entry.command.args)
   const isBare = Object.keys(offered.values).every((name) => name === 'cluster')
-  const isList = !order && (readsWithout === undefined ? isBare : !(readsWithout in offered.values))
+  const isList = !order && (changingArgument === undefined ? isBare : !(changingArgument in offered.values))
   if (offered.entry.file !== typed.entry.file || isList) return faults
   if (reply?.error?.code === code && !opensForm(button.id)) faults.push('is refused in the same way')
 

@@ -33,7 +33,7 @@ test('several commands need an approval', () => {
 
 test('a role limited to a cluster reaches no command about the whole installation', async () => {
   const { say, done, pendingOrders } = startDispatch()
-  const entries = catalogue.entries.filter(({ command }) => command.everything)
+  const entries = catalogue.entries.filter(({ command }) => command.scope === 'installation')
   expect(entries.map(({ path }) => path)).toContain('oncall set')
   for (const entry of entries) {
     const card = await say('web:main-only', exampleLine(entry))

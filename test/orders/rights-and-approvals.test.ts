@@ -40,7 +40,7 @@ describe('a role', () => {
   ])('that is limited to %s', async (_, limits, isForEverything, code) => {
     const toy = changedToy(testRedis)
     toy.grants.push({ role: 'operator', who: ['web:eva'], ...limits })
-    if (isForEverything) toy.changeCommand('toy change', { everything: true })
+    if (isForEverything) toy.changeCommand('toy change', { scope: 'installation' })
 
     const card = await toy.say('web:eva', 'toy change 100')
 
@@ -50,7 +50,7 @@ describe('a role', () => {
 
   test.each([
     ['its plan', (toy: Toy) => toy.changePlans('toy change', { role: 'admin' })],
-    ['its requester', (toy: Toy) => toy.changeCommand('toy change', { requesterRole: 'admin' })],
+    ['its requester', (toy: Toy) => toy.changeCommand('toy change', { alsoNeeds: ['admin-requester'] })],
   ])("that a command asks of %s counts, although the command's own is lower", async (_, requireAdmin) => {
     const toy = changedToy(testRedis)
     requireAdmin(toy)

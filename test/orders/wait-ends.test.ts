@@ -139,10 +139,10 @@ describe('a line that waits for a job', () => {
 })
 
 test.each<[Partial<Command>, string]>([
-  [{ overtakes: ['toy change'] }, 'confirm'],
-  [{ overtakes: ['toy drill'] }, 'wait'],
-  [{ waitsOnlyFor: ['toy change'] }, 'wait'],
-  [{ waitsOnlyFor: ['toy drill'] }, 'confirm'],
+  [{ waitsFor: { allBut: ['toy change'] } }, 'confirm'],
+  [{ waitsFor: { allBut: ['toy drill'] } }, 'wait'],
+  [{ waitsFor: { only: ['toy change'] } }, 'wait'],
+  [{ waitsFor: { only: ['toy drill'] } }, 'confirm'],
 ])('beside a job of toy change, a command with %j becomes: %s', async (rule, status) => {
   const { type, statusOf, changeCommand } = waitingToy()
   changeCommand('toy risk', rule)

@@ -48,7 +48,7 @@ test.each([
 ])('%j keeps its meaning', (line, values) => expect(read(line)).toEqual({ at: undefined, values }))
 
 test('the commands that change something and still take no time are known', () => {
-  const changing = catalogue.entries.filter(({ command }) => command.risk !== 'reads' && command.cluster !== false)
+  const changing = catalogue.entries.filter(({ command }) => command.risk !== 'reads' && command.scope === 'cluster')
   const obstacles = changing.flatMap(({ path, command }) => {
     const obstacle = findAtObstacle(command)
     return obstacle === undefined ? [] : [`${path}: ${obstacle}`]

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Add an Active Directory or LDAP server as a realm',
     act: 'Add a realm',
+    aliases: [],
     args: {
       realm: 'Name of the realm: accounts are called ana@NAME',
       type: 'Active Directory (ad) or LDAP (ldap)',
@@ -45,6 +46,7 @@ export const text = defineTexts({
   es: {
     summary: 'Agregar un servidor Active Directory o LDAP como dominio de autenticación',
     act: 'Agregar un dominio',
+    aliases: ['agregar'],
     args: {
       realm: 'Nombre del dominio: las cuentas se llaman ana@NOMBRE',
       type: 'Active Directory (ad) o LDAP (ldap)',

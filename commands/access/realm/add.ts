@@ -24,12 +24,12 @@ const builtInRealms = ['pam', 'pve']
 const dialogs = { ad: 'Active Directory Server', ldap: 'LDAP Server' }
 
 export default defineCommand({
-  aliases: { es: ['agregar'] },
   role: 'admin',
   risk: 'endangers',
+  alsoNeeds: ['access-approval'],
   subjects: { changes: ['realm:{realm}'] },
-  approval: 'access',
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
+  workers: [realmAdd],
   args: z.object({
     realm: arg.text({ longest: 32 }),
     type: arg.choice(['ad', 'ldap']),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the authentication realms',
     act: 'List realms',
+    aliases: [],
     args: {},
     strings: {
       title: 'Realms: {count}',
@@ -23,6 +24,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los dominios de autenticación',
     act: 'Ver los dominios',
+    aliases: ['listar'],
     args: {},
     strings: {
       title: 'Dominios de autenticación: {count}',

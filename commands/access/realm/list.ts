@@ -8,7 +8,6 @@ import { describeHiddenEntries } from '../../../src/core/evidence/hidden-lists.t
 import { examples, phrases, text } from './list.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'admin',
   risk: 'reads',
   permissions: [{ path: '/access', privileges: ['Sys.Audit'] }],

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Synchronize the accounts of a realm, as shown by `access realm test`',
     act: 'Sync [a realm]',
+    aliases: [],
     args: { ...syncText.en.args, seen: 'Id of the changes, from `access realm test`' },
     strings: {
       title: 'Synchronize realm {realm} (changes {seen})',
@@ -26,6 +27,7 @@ export const text = defineTexts({
   es: {
     summary: 'Sincronizar las cuentas de un dominio, como las mostró `access realm test`',
     act: 'Sincronizar [un dominio]',
+    aliases: ['sincronizar'],
     args: { ...syncText.es.args, seen: 'Id de los cambios, de `access realm test`' },
     strings: {
       title: 'Sincronizar el dominio {realm} (cambios {seen})',

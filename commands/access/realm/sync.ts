@@ -17,12 +17,12 @@ import realmSync from '../../../workers/access/realm-sync.ts'
 import { examples, phrases, text } from './sync.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['sincronizar'] },
   role: 'admin',
   risk: 'endangers',
+  alsoNeeds: ['access-approval'],
   subjects: { changes: ['realm:{realm}'] },
-  approval: 'access',
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
+  workers: [realmSync],
   args: z.object({
     realm: arg.text(),
     seen: arg.text().optional(),

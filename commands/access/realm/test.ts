@@ -14,11 +14,11 @@ import realmSync from '../../../workers/access/realm-sync.ts'
 import { examples, text } from './test.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['probar'] },
   role: 'admin',
   risk: 'changes',
   subjects: { changes: ['realm:{realm}'] },
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
+  workers: [realmSync],
   args: z.object({
     realm: arg.text(),
     remove: arg.boolean().default(false),

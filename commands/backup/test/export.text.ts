@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Export all results of restore tests as a CSV file',
     act: 'Export restore tests',
+    aliases: [],
     args: {},
     strings: {
       title: 'Restore tests in {cluster}: {count}',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Exportar todos los resultados de las pruebas de restauración en un archivo CSV',
     act: 'Exportar las pruebas',
+    aliases: ['exportar'],
     args: {},
     strings: {
       title: 'Pruebas de restauración en {cluster}: {count}',

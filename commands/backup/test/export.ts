@@ -9,7 +9,6 @@ import { maxTestsPerGuest, retentionDays } from '../../../src/features/restore-t
 import { examples, phrases, text } from './export.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['exportar'] },
   role: 'viewer',
   risk: 'reads',
   args: z.object({}),

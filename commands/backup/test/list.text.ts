@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the schedules of restore tests, and the last result of each guest',
     act: 'List restore tests',
+    aliases: [],
     args: {},
     strings: {
       title: 'Restore tests: {count} of {guestCount} guests booted in their last test',
@@ -19,6 +20,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los programas de pruebas de restauración, y el último resultado de cada guest',
     act: 'Ver pruebas de respaldos',
+    aliases: ['listar'],
     args: {},
     strings: {
       title: 'Pruebas de restauración: {count} de {guestCount} guests con arranque en su última prueba',

@@ -27,7 +27,6 @@ const maxRows = 50
 const toneOrder: Cell['tone'][] = ['bad', 'warning', 'off', 'good']
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.guests, readPermissions.nodes],

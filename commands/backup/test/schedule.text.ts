@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Test backups regularly: restore, boot and delete a copy of one guest at a time',
     act: 'Schedule restore tests',
+    aliases: [],
     args: {
       guests: 'all, or names or VMIDs with commas',
       when: 'When: every sunday 03:00, every day 05:00, or cron',
@@ -43,6 +44,7 @@ export const text = defineTexts({
   es: {
     summary: 'Probar respaldos con regularidad: restaurar, arrancar y eliminar una copia a la vez',
     act: 'Programar pruebas',
+    aliases: ['programar'],
     args: {
       guests: 'todos, o nombres o VMID con comas',
       when: 'Cuándo: cada domingo 03:00, todos los días 05:00, o cron',

@@ -38,12 +38,11 @@ const shellLines = [
 ]
 
 export default defineCommand({
-  aliases: { es: ['programar'] },
   role: 'operator',
   risk: 'endangers',
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
-  // No example leads to the worker that performs the runs, so list it here to have its privileges checked.
-  workers: [restoreTestRun],
+  // The command only stores a schedule, but the tokens need the privileges of the worker that performs its runs.
+  workers: [restoreTestRun, restoreTestSchedule],
   args: z.object({
     guests: arg.tags(),
     when: arg.text(),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: "See the last screen of a guest's restore test, in private",
     act: "See a test's screen",
+    aliases: [],
     args: { guest: 'Name or VMID; for a deleted guest its VMID' },
     strings: { title: 'Last screen of the restore test of {guest}' },
     errors: {
@@ -19,6 +20,7 @@ export const text = defineTexts({
   es: {
     summary: 'Ver en privado la última pantalla de la prueba de restauración de un guest',
     act: 'Ver pantalla de prueba',
+    aliases: ['pantalla'],
     args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
     strings: { title: 'Última pantalla de la prueba de restauración de {guest}' },
     errors: {

@@ -23,7 +23,6 @@ import { toPrivateImage } from '../../../src/features/screen/screen-card.ts'
 import { examples, phrases, text } from './screen.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['pantalla'] },
   role: 'operator',
   risk: 'reads',
   pools: ['guest'],

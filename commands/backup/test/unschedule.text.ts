@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'End a schedule of restore tests',
     act: 'End a test schedule',
+    aliases: [],
     args: { schedule: 'Id of the schedule. Default: the only one' },
     strings: {
       title: 'End the restore tests of {guests} ({when})',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Terminar un programa de pruebas de restauración',
     act: 'Desprogramar pruebas',
+    aliases: ['desprogramar'],
     args: { schedule: 'Id del programa. Por defecto: el único' },
     strings: {
       title: 'Terminar las pruebas de restauración de {guests} ({when})',

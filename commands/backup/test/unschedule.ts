@@ -9,10 +9,8 @@ import { describeFilter } from '../../../src/features/restore-tests/texts.ts'
 import { examples, phrases, text } from './unschedule.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['desprogramar'] },
   role: 'operator',
   risk: 'changes',
-  absentErrors: ['no-test-schedule'],
   args: z.object({ schedule: arg.text().optional() }),
   positionals: ['schedule'],
   text,
@@ -20,7 +18,8 @@ export default defineCommand({
   examples,
   async plan({ args, cluster, translate, services: { restoreTests }, caller, userError }) {
     const schedules = await restoreTests.schedules(cluster)
-    if (schedules.length === 0) throw userError('no-test-schedule', { cluster })
+    // In a pasted block of commands, a schedule that is already gone counts as removed.
+    if (schedules.length === 0) throw userError('no-test-schedule', { cluster }).withMetGoal()
 
     // The argument can be a prefix of the ID, and can be omitted if there is only one schedule.
     const [schedule, ...others] = schedules.filter(({ id }) => id.startsWith(args.schedule?.trim().toLowerCase() ?? ''))

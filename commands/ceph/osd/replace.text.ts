@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Replace the disk of an OSD, whether it still works or has failed',
     act: "Replace an OSD's disk",
+    aliases: [],
     args: {
       osd: 'The OSD: 2 or osd.2',
       disk: 'New disk in the same node: sdc. Default: an empty one, or the next one that you insert',
@@ -36,6 +37,7 @@ export const text = defineTexts({
   es: {
     summary: 'Reemplazar el disco de un OSD, tanto si aún funciona como si falló',
     act: 'Cambiar disco de un OSD',
+    aliases: ['reemplazar'],
     args: {
       osd: 'El OSD: 2 u osd.2',
       disk: 'Disco nuevo del mismo nodo: sdc. Por defecto: uno vacío, o el próximo que insertes',

@@ -24,7 +24,6 @@ import cephOsdReplace from '../../../workers/ceph/ceph-osd-replace.ts'
 import { examples, phrases, text } from './replace.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reemplazar'] },
   role: 'admin',
   risk: 'destroys',
   subjects: { changes: ['ceph'] },

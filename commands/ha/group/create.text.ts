@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Create an HA group: the nodes that its guests prefer',
     act: 'Create an HA group',
+    aliases: ['add'],
     args: {
       name: 'Name of the group',
       nodes: 'Nodes, with a priority if you like; the highest wins: pve1:2,pve2:1',
@@ -28,6 +29,7 @@ export const text = defineTexts({
   es: {
     summary: 'Crear un grupo de HA: los nodos que prefieren sus guests',
     act: 'Crear un grupo de HA',
+    aliases: ['crear'],
     args: {
       name: 'Nombre del grupo',
       nodes: 'Nodos, con prioridad si quieres; gana la más alta: pve1:2,pve2:1',

@@ -27,13 +27,13 @@ import haConfig from '../../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './create.text.ts'
 
 export default defineCommand({
-  aliases: { en: ['add'], es: ['crear'] },
   role: 'operator',
   risk: 'changes',
   // Wait for earlier work on this group, on HA or on any node's guests. For example, one of the group's nodes may still
   // be joining the cluster.
   subjects: { changes: ['group:{name}'], uses: ['ha', anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [haConfig],
   args: z.object({
     name: arg.text(),
     // `lists` makes the form offer the cluster's nodes or guests as a list to select from.

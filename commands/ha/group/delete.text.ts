@@ -7,11 +7,13 @@ export const text = defineTexts({
   en: {
     summary: 'Delete an HA group; its guests stay in HA',
     act: 'Delete an HA group',
+    aliases: ['remove'],
     args: { name: 'Name of the group' },
   },
   es: {
     summary: 'Eliminar un grupo de HA; sus guests siguen en HA',
     act: 'Eliminar un grupo de HA',
+    aliases: ['eliminar'],
     args: { name: 'Nombre del grupo' },
   },
 })

@@ -7,20 +7,18 @@
 import { z } from 'zod'
 import { planDeletingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
-import { defineCommand } from '../../../src/core/command.ts'
+import { defineCommand, findItemToDelete } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './delete.text.ts'
 
 export default defineCommand({
-  aliases: { en: ['remove'], es: ['eliminar'] },
   role: 'operator',
   risk: 'changes',
-  // In a pasted block of commands, a group that is already gone counts as deleted.
-  absentErrors: ['ha-no-group'],
   subjects: { changes: ['group:{name}', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+  workers: [haConfig],
   args: z.object({ name: arg.text({ names: 'group' }) }),
   positionals: ['name'],
   text,
@@ -28,6 +26,7 @@ export default defineCommand({
   examples,
   async plan(context) {
     const facts = await readGroupFacts(context)
-    return planDeletingGroup(haConfig, facts, requireGroup(facts.groups, context.args.name))
+    const group = await findItemToDelete(context, ['ha-no-group'], () => requireGroup(facts.groups, context.args.name))
+    return planDeletingGroup(haConfig, facts, group)
   },
 })

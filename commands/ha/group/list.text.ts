@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'List the HA groups with their nodes and guests',
     act: 'List HA groups',
+    aliases: [],
     args: {},
     strings: {
       title: 'HA groups of {cluster}: {count}',
@@ -21,6 +22,7 @@ export const text = defineTexts({
   es: {
     summary: 'Listar los grupos de HA con sus nodos y guests',
     act: 'Ver los grupos de HA',
+    aliases: ['listar'],
     args: {},
     strings: {
       title: 'Grupos de HA de {cluster}: {count}',

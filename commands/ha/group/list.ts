@@ -24,7 +24,6 @@ import { examples, text } from './list.text.ts'
 const maxGroupButtons = 8
 
 export default defineCommand({
-  aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],

@@ -6,6 +6,7 @@ export const text = defineTexts({
   en: {
     summary: 'Change an HA group, or add guests to it',
     act: 'Change an HA group',
+    aliases: [],
     args: {
       name: 'Name of the group',
       nodes: 'Nodes, with a priority if you like; the highest wins: pve1:2,pve2:1',
@@ -17,6 +18,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cambiar un grupo de HA, o agregarle guests',
     act: 'Cambiar un grupo de HA',
+    aliases: ['ajustar'],
     args: {
       name: 'Nombre del grupo',
       nodes: 'Nodos, con prioridad si quieres; gana la más alta: pve1:2,pve2:1',

@@ -21,12 +21,12 @@ import haConfig from '../../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './set.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
   // This can also move guests that the command doesn't mention, so make every later command that depends on HA wait.
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [haConfig],
   args: z.object({
     name: arg.text({ names: 'group' }),
     // `lists` makes the form offer the cluster's nodes or guests as a list to select from.

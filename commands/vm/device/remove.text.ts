@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove a passed-through device',
     act: 'Remove a device',
+    aliases: [],
     args: { guest: 'Name or VMID', device: 'Such as hostpci0 or usb0' },
     strings: {
       title: 'Remove {key} from {guest}',
@@ -18,6 +19,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar un dispositivo con passthrough',
     act: 'Quitar un dispositivo',
+    aliases: ['quitar'],
     args: { guest: 'Nombre o VMID', device: 'Como hostpci0 o usb0' },
     strings: {
       title: 'Quitar {key} de {guest}',

@@ -15,9 +15,9 @@ import { examples, text } from './remove.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'endangers',
+  workers: [guestUnset],
   args: z.object({ guest: arg.guest(), device: arg.device() }),
   positionals: ['guest', 'device'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Add a disk',
     act: 'Add a disk',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       size: 'Size, such as 50G',
@@ -22,6 +23,7 @@ export const text = defineTexts({
   es: {
     summary: 'Agregar un disco',
     act: 'Agregar un disco',
+    aliases: ['agregar'],
     args: {
       guest: 'Nombre o VMID',
       size: 'Tamaño, como 50G',

@@ -23,7 +23,6 @@ import { examples, phrases, text } from './add.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['agregar'] },
   // `guest-config` can change any configuration key, but this command only needs the privileges for data disks.
   workers: [limitToKeys(guestConfig, dataDiskKeys)],
   args: z.object({

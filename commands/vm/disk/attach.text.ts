@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Attach an unused disk',
     act: 'Attach a disk',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       disk: 'Such as unused0',
@@ -24,6 +25,7 @@ export const text = defineTexts({
   es: {
     summary: 'Conectar un disco sin usar',
     act: 'Conectar un disco',
+    aliases: ['conectar'],
     args: {
       guest: 'Nombre o VMID',
       disk: 'Como unused0',

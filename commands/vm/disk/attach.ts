@@ -22,7 +22,6 @@ import { examples, text } from './attach.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['conectar'] },
   workers: [limitToKeys(guestConfig, [...dataDiskKeys, 'boot'])],
   args: z.object({
     guest: arg.guest(),

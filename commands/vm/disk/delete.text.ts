@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Delete an unused disk',
     act: 'Delete a disk',
+    aliases: [],
     args: { guest: 'Name or VMID', disk: 'Such as unused0' },
     strings: {
       title: 'Delete disk {disk} of {guest}',
@@ -25,6 +26,7 @@ export const text = defineTexts({
   es: {
     summary: 'Eliminar un disco sin usar',
     act: 'Eliminar un disco',
+    aliases: ['eliminar', 'borrar'],
     args: { guest: 'Nombre o VMID', disk: 'Como unused0' },
     strings: {
       title: 'Eliminar el disco {disk} de {guest}',

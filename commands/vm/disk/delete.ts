@@ -22,8 +22,8 @@ import { examples, phrases, text } from './delete.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['eliminar', 'borrar'] },
   risk: 'destroys',
+  workers: [diskDelete],
   args: z.object({ guest: arg.guest(), disk: arg.device() }),
   positionals: ['guest', 'disk'],
   text,

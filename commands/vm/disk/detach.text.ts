@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Detach a disk and keep its data',
     act: 'Detach a disk',
+    aliases: [],
     args: { guest: 'Name or VMID', disk: 'Such as scsi1' },
     strings: {
       title: 'Detach disk {disk} of {guest}',
@@ -30,6 +31,7 @@ export const text = defineTexts({
   es: {
     summary: 'Desconectar un disco y conservar sus datos',
     act: 'Desconectar un disco',
+    aliases: ['desconectar'],
     args: { guest: 'Nombre o VMID', disk: 'Como scsi1' },
     strings: {
       title: 'Desconectar el disco {disk} de {guest}',

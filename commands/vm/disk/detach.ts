@@ -23,7 +23,6 @@ import { examples, phrases, text } from './detach.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['desconectar'] },
   risk: 'endangers',
   workers: [limitToKeys(guestConfig, [...dataDiskKeys, 'efidisk', 'tpmstate'])],
   args: z.object({ guest: arg.guest(), disk: arg.device() }),

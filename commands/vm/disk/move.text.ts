@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Move a disk to another storage',
     act: 'Move a disk',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       disk: 'Such as scsi0. Default: its only disk',
@@ -35,6 +36,7 @@ export const text = defineTexts({
   es: {
     summary: 'Mover un disco a otro almacenamiento',
     act: 'Mover un disco',
+    aliases: ['mover'],
     args: {
       guest: 'Nombre o VMID',
       disk: 'Como scsi0. Por defecto: su único disco',

@@ -33,7 +33,7 @@ type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['mover'] },
+  workers: [diskMove],
   args: z.object({
     guest: arg.guest(),
     disk: arg.device().optional(),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Grow a disk',
     act: 'Grow a disk',
+    aliases: [],
     args: { guest: 'Name or VMID', disk: 'Such as scsi0. Default: its only disk', size: '64G, or +10G' },
     strings: {
       title: 'Grow disk {disk} of {guest}',
@@ -31,6 +32,7 @@ export const text = defineTexts({
   es: {
     summary: 'Ampliar un disco',
     act: 'Ampliar un disco',
+    aliases: ['ampliar'],
     args: { guest: 'Nombre o VMID', disk: 'Como scsi0. Por defecto: su único disco', size: '64G, o +10G' },
     strings: {
       title: 'Ampliar el disco {disk} de {guest}',

@@ -19,7 +19,7 @@ import { examples, phrases, text } from './resize.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['ampliar'] },
+  workers: [diskResize],
   args: z.object({ guest: arg.guest(), disk: arg.device().optional(), size: arg.newSize() }),
   positionals: ['guest', 'disk', 'size'],
   text,

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Add a network card',
     act: 'Add a network card',
+    aliases: [],
     args: { guest: 'Name or VMID', ...guestsEn.nicArgs },
     strings: {
       title: 'Add a network card to {guest}',
@@ -17,6 +18,7 @@ export const text = defineTexts({
   es: {
     summary: 'Agregar una tarjeta de red',
     act: 'Agregar tarjeta de red',
+    aliases: ['agregar'],
     args: { guest: 'Nombre o VMID', ...guestsEs.nicArgs },
     strings: {
       title: 'Agregar una tarjeta de red a {guest}',

@@ -15,7 +15,6 @@ import { examples, phrases, text } from './add.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['agregar'] },
   // `guest-config` can change any configuration key, but this command only needs the privileges for network settings.
   workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), ...nicArgs }),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Remove a network card',
     act: 'Remove a network card',
+    aliases: [],
     args: { guest: 'Name or VMID', nic: 'Such as net0. Default: its only one' },
     strings: {
       title: 'Remove {nic} from {guest}',
@@ -18,6 +19,7 @@ export const text = defineTexts({
   es: {
     summary: 'Quitar una tarjeta de red',
     act: 'Quitar tarjeta de red',
+    aliases: ['quitar'],
     args: { guest: 'Nombre o VMID', nic: 'Como net0. Por defecto: la única' },
     strings: {
       title: 'Quitar {nic} de {guest}',

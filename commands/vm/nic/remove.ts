@@ -11,7 +11,6 @@ import { examples, phrases, text } from './remove.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['quitar'] },
   risk: 'endangers',
   workers: [limitToKeys(guestConfig, ['net'])],
   args: z.object({ guest: arg.guest(), nic: arg.device().optional() }),

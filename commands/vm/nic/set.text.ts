@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Change a network card',
     act: 'Change a network card',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       nic: 'Such as net0. Default: its only one',
@@ -23,6 +24,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cambiar una tarjeta de red',
     act: 'Cambiar tarjeta de red',
+    aliases: ['cambiar'],
     args: {
       guest: 'Nombre o VMID',
       nic: 'Como net0. Por defecto: la única',

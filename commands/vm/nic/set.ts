@@ -16,7 +16,6 @@ import { examples, phrases, text } from './set.text.ts'
 
 export default defineCommand({
   ...guestCommandDefaults,
-  aliases: { es: ['cambiar'] },
   workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), nic: arg.device().optional(), ...nicArgs, connected: arg.boolean().optional() }),
   positionals: ['guest', 'nic'],

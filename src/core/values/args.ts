@@ -65,10 +65,10 @@ interface ArgMeta {
   /** Limits which guests are suggested. */
   only?: 'vm-templates' | 'no-templates'
   /**
-   * What the value refers to: an HA group, a host that hasn't joined the cluster yet, or a disk image (unless the value
-   * is one of the `options`).
+   * What the value refers to: an HA group, a host that hasn't joined the cluster yet, a disk image (unless the value
+   * is one of the `options`), or a file that may exist only on the bot's machine.
    */
-  names?: 'group' | 'host' | 'image'
+  names?: 'group' | 'host' | 'image' | 'localFile'
   /** What the text is a list of. A form shows these items as a multiple-choice field. */
   lists?: 'rankedNodes' | 'guests' | 'guestsWithoutHa'
 }
@@ -379,3 +379,22 @@ export function describeArg(schema: z.ZodType): ArgFacts {
     inner = def.innerType
   }
 }
+
+const changingArguments = new WeakSet<z.ZodType>()
+
+/**
+ * Marks the optional argument without which its command only shows the current state, and so doesn't wait for other
+ * work. For example, `ha policy` only shows the policy unless `to` is given.
+ */
+export function onlyReadsWithout<S extends z.ZodOptional>(schema: S): S {
+  changingArguments.add(schema)
+  return schema
+}
+
+/** Returns the name of the argument that is marked with `onlyReadsWithout`, if there is one. */
+export const findChangingArgument = ({ shape }: z.ZodObject): string | undefined =>
+  Object.keys(shape).find((name) => changingArguments.has(shape[name]))
+
+/** Returns whether an argument names a file on the bot's machine. A worker can't plan such a command again. */
+export const takesLocalFile = ({ shape }: z.ZodObject): boolean =>
+  Object.values<z.ZodType>(shape).some((schema) => describeArg(schema).names === 'localFile')

@@ -12,7 +12,7 @@
 import { z } from 'zod'
 import type { Command } from '../command.ts'
 import type { DrillTargets, OrderedJob } from '../order.ts'
-import { describeArg } from '../values/args.ts'
+import { describeArg, findChangingArgument } from '../values/args.ts'
 
 export interface Subjects {
   changes: readonly string[]
@@ -51,8 +51,9 @@ type Values = Readonly<Record<string, string>>
  * omitted, `{node}` becomes the wildcard `*`, while a subject with `{node?}` is dropped.
  */
 export function listLineSubjects(command: Command, values: Values): Subjects {
-  const isRead = command.risk === 'reads' || (command.readsWithout !== undefined && !(command.readsWithout in values))
-  const hasNoSubjects = isRead || command.cluster === false || command.waitsOnlyFor?.length === 0
+  const changingArgument = findChangingArgument(command.args)
+  const isRead = command.risk === 'reads' || (changingArgument !== undefined && !(changingArgument in values))
+  const hasNoSubjects = isRead || command.scope !== 'cluster' || command.waitsFor?.only?.length === 0
   if (hasNoSubjects) return { changes: [], uses: [] }
 
   const givenNames = Object.keys(values).filter((name) => Object.hasOwn(command.args.shape, name))

@@ -75,8 +75,11 @@ function describeRequirements(entry: Entry, language: Language): string[] {
   const role = requester === 'student' || requester === 'teacher' ? members[requester] : requester
   const risk = interpolate(effects[findEffect(entry)], { risk: entry.command.risk })
 
-  const exceptions = (entry.command.somePlansNeed ?? []).map((need) => somePlansNeed[need])
-  return [interpolate(facts, { role, risk }), ...exceptions]
+  const sentences = [interpolate(facts, { role, risk })]
+  const { alsoNeeds = [] } = entry.command
+  if (alsoNeeds.includes('approval-for-some-plans')) sentences.push(somePlansNeed.approval)
+  if (alsoNeeds.includes('admin-for-some-plans')) sentences.push(somePlansNeed.admin)
+  return sentences
 }
 
 /** Returns placeholders for the positional arguments, such as `GUEST`, or `[GUEST]` if it is optional. */

@@ -6,6 +6,8 @@
  * because it needs approval, although it deletes nothing. And the training course's commands require no role, but only
  * students or teachers can use them.
  */
+
+import { approvalClasses } from '../../core/command.ts'
 import { type RequiredRole, roleToRequest } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 
@@ -22,8 +24,9 @@ export type Effect = 'reads' | 'ownCourse' | 'ownSettings' | 'changes' | 'confir
 
 /** Returns the effect that applies to every use of the command, assuming the default `approvals` in quorum.yaml. */
 export function findEffect(entry: Entry): Effect {
-  const { risk, approval } = entry.command
-  if (risk === 'destroys' || approval !== undefined) return 'approval'
+  const { risk } = entry.command
+  // By default, `endangers` is the only class that needs no approval.
+  if (approvalClasses(entry.command).some((approvalClass) => approvalClass !== 'endangers')) return 'approval'
   if (risk === 'endangers') return 'confirmation'
   if (risk === 'changes') return 'changes'
 

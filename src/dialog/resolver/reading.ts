@@ -2,9 +2,11 @@
  * Converts a `Request`, which has its values as the user phrased them, into a `Candidate` with an exact command line.
  *
  * Requests such as "give web and db 2 more cores" or "add pve3 to prod" have several guests or a relative value, which
- * the command's arguments don't accept. The command's `settle` hook computes the exact values. The conversation history
- * stores the original request, so that "same for files" computes a new total for that guest.
+ * the command's arguments don't accept. The command's `toExactArguments` computes the exact values. The conversation
+ * history stores the original request, so that "same for files" computes a new total for that guest.
  */
+
+import type { SentenceDefaults } from '../../core/command.ts'
 import type { Inventory, Request } from '../../core/conversation.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
@@ -22,6 +24,7 @@ export interface Candidate {
   values: Readonly<Record<string, string>>
   /** Further command lines to offer afterwards, if the command only handles one thing at a time. */
   next: string[]
+  defaults?: SentenceDefaults | undefined
   isChange: boolean
   /** Whether the sentence has no value for one of the phrase's slots or for a required argument. */
   isIncomplete: boolean
@@ -32,7 +35,7 @@ export interface Candidate {
 }
 
 export const isChange = ({ entry: { command } }: { entry: Entry }): boolean =>
-  command.risk !== 'reads' || command.phrases?.isChange === true
+  command.risk !== 'reads' || command.alsoNeeds?.includes('click-after-sentence') === true
 
 /** Returns whether we may open the command's form based on a guess. It must have arguments and not be destructive. */
 export const hasSafeForm = ({ entry: { command } }: Candidate): boolean =>
@@ -51,15 +54,14 @@ export function readRequest(request: Request, catalogue: Catalogue, inventory: I
     (phrasedValues.guest ?? phrasedValues.source)
       ?.split(',')
       .flatMap((name) => findGuestNamed(name, inventory) ?? []) ?? []
-  // `settle` computes exact values, such as the total for "2 more cores". It may also pick another command (`path`), or
+  // Compute exact values, such as the total for "2 more cores". The command may also pick another command (`path`), or
   // split the request into several lines (`next`).
-  const settled = catalogue.commandAt(request.path).phrases?.settle?.(phrasedValues, { inventory, guests }) ?? {
-    values: phrasedValues,
-  }
-  const entry = chooseEntry(catalogue.get(settled.path ?? request.path)!, guests[0]?.kind, catalogue)
+  const { toExactArguments } = catalogue.commandAt(request.path)
+  const exact = toExactArguments?.(phrasedValues, { inventory, guests }) ?? { values: phrasedValues }
+  const entry = chooseEntry(catalogue.get(exact.path ?? request.path)!, guests[0]?.kind, catalogue)
 
   const { shape } = entry.command.args
-  const values = Object.fromEntries(Object.entries(settled.values).filter(([name]) => name in shape))
+  const values = Object.fromEntries(Object.entries(exact.values).filter(([name]) => name in shape))
   // Move a list of guests into `vmids` or `guests`, whichever the command supports.
   const [first, ...others] = values.guest?.split(',') ?? []
   if (guests.length > 1 && 'vmids' in shape) {
@@ -68,9 +70,21 @@ export function readRequest(request: Request, catalogue: Catalogue, inventory: I
   } else if (others.length > 0 && 'guests' in shape) Object.assign(values, { guest: first, guests: others.join() })
 
   const at = request.at === undefined ? '' : ` at:${quoteArg(request.at)}`
-  const [line = '', ...next] = [values, ...(settled.next ?? [])].map((lineValues) => writeLine(entry, lineValues) + at)
+  const [line = '', ...next] = [values, ...(exact.next ?? [])].map((lineValues) => writeLine(entry, lineValues) + at)
   const isIncomplete = listMissingArguments({ values }, entry.command).length > 0
-  return { request, entry, line, values, next, isChange: isChange({ entry }), isIncomplete, unused: '', score: 1 }
+  const { defaults } = exact
+  return {
+    request,
+    entry,
+    line,
+    values,
+    next,
+    defaults,
+    isChange: isChange({ entry }),
+    isIncomplete,
+    unused: '',
+    score: 1,
+  }
 }
 
 /** Returns the `vm` or `ct` variant of a command, such as `ct start` for a container. Both share one implementation. */

@@ -196,12 +196,13 @@ function mayHoldBack({ kind, order: other }: PendingOrder, order: Order, service
 }
 
 /**
- * Returns whether the command's `waitsOnlyFor` and `overtakes` settings allow it to wait for this work. `overtakes`
- * doesn't apply to an order that is ahead in the queue, so a forced stop overrules a shutdown job but still waits for a
- * shutdown that is itself waiting.
+ * Returns whether the command's `waitsFor` allows it to wait for this work. `allBut` doesn't apply to an order that is
+ * ahead in the queue, so a forced stop overrules a shutdown job but still waits for a shutdown that is itself waiting.
  */
-const mayWaitFor = ({ waitsOnlyFor, overtakes = [] }: Command, { path, stage }: EarlierWork): boolean =>
-  waitsOnlyFor?.includes(path) ?? (stage === 'ahead' || !overtakes.includes(path))
+function mayWaitFor({ waitsFor }: Command, { path, stage }: EarlierWork): boolean {
+  if (waitsFor?.only) return waitsFor.only.includes(path)
+  return stage === 'ahead' || !waitsFor?.allBut.includes(path)
+}
 
 /**
  * Returns the items of `earlier` that conflict with the order over a guest, node, storage or other subject. Wildcard
@@ -223,7 +224,8 @@ export async function selectRelated(
   const namesGuests = listGuestReferences(command, order.values).length > 0 || changesSelection(typedSubjects)
   const isMembershipChanging = awaitable.some(({ subjects }) => subjects.changes.includes(members))
   const needsCluster =
-    command.waitsOnlyFor === undefined && (namesGuests || isMembershipChanging || typedSubjects.changes.includes('ha'))
+    command.waitsFor?.only === undefined &&
+    (namesGuests || isMembershipChanging || typedSubjects.changes.includes('ha'))
   const resources = needsCluster ? await readVisibleResources(order, services) : undefined
   const resolve = (subjects: Subjects): Subjects => (resources ? resolveSubjects(subjects, resources) : subjects)
 

@@ -53,7 +53,7 @@ export const isStopCommand = (path: string): boolean => / (?:stop|shutdown)$/.te
  */
 export function findComingJobId(order: Order, { catalogue }: DispatchServices): string | undefined {
   const command = catalogue.get(order.path)?.command
-  const isChange = command !== undefined && command.risk !== 'reads' && command.cluster !== false && !order.explain
+  const isChange = command !== undefined && command.risk !== 'reads' && command.scope === 'cluster' && !order.explain
   return isChange ? jobIdOf(order) : undefined
 }
 

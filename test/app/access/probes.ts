@@ -91,7 +91,7 @@ export const poolCommands = files.filter(({ command }) => command.pools !== unde
 const isRead = ({ command }: Entry): boolean => command.risk === 'reads' && command.role !== 'anyone'
 export const reads = files.filter(isRead)
 /** The commands that aren't tied to one cluster, and so must filter what they show by themselves. */
-const acrossClusters = files.filter(({ command }) => command.cluster === false && command.role !== 'anyone')
+const acrossClusters = files.filter(({ command }) => command.scope !== 'cluster' && command.role !== 'anyone')
 
 const examples = (commands: readonly Entry[], targets: Targets): Request[] =>
   commands.map((entry) => writeExample(entry, targets))

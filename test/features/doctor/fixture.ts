@@ -147,9 +147,7 @@ export async function expectMissingPrivilegeToBeFound(
   const affectedCommands = catalogue.entries.filter(
     (entry) =>
       entry.path === entry.file &&
-      permissionsOf(entry, catalogue).act.some(
-        (permission) => 'path' in permission && permission.privileges.includes(missing),
-      ),
+      permissionsOf(entry).act.some((permission) => 'path' in permission && permission.privileges.includes(missing)),
   )
   expect(failed.map(({ what }) => what)).toEqual(affectedCommands.map(({ path }) => path))
   for (const { found, next: lines } of failed) {

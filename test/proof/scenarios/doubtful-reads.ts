@@ -58,7 +58,7 @@ export const doubtfulReads: Scenario = {
   cases: async ({ short }) => (short ? ['troubled sample'] : clusters.map((cluster) => `${cluster} all`)),
   async run(name) {
     const [cluster = '', extent] = name.split(' ')
-    const examples = catalogue.entries.flatMap(({ command }) => (command.cluster === false ? [] : command.examples))
+    const examples = catalogue.entries.flatMap(({ command }) => (command.scope !== 'cluster' ? [] : command.examples))
     const lines = [...new Set(examples.filter(({ asks }) => !asks).map(({ input }) => input))]
     return tryLines(cluster, extent === 'all' ? lines : lines.filter((line) => isSampled(cluster, line)))
   },
