@@ -19,6 +19,16 @@ type Toy = ReturnType<typeof changedToy>
 
 const readError = async ({ message }: Toy, card: string) => (await message(card))?.error?.code
 
+test('a command gets no job for a worker that it has not declared', async () => {
+  const toy = changedToy(testRedis)
+  toy.changeCommand('toy change', { workers: [] })
+
+  const card = await toy.say('web:ana', 'toy change 100')
+
+  expect(await readError(toy, card)).toBe('internal')
+  expect(await toy.recordOf(card)).toBeUndefined()
+})
+
 async function confirmDestroy({ say, click }: Toy): Promise<string> {
   const card = await say('web:ana', 'toy destroy 100')
   await click('web:ana', card, 'confirm')

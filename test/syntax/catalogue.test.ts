@@ -44,6 +44,11 @@ describe('find', () => {
     }
   })
 
+  test('a group only borrows commands that exist', () => {
+    const borrowed = [...catalogue.groups.values()].flatMap(({ borrows = [] }) => borrows)
+    expect(borrowed.filter((path) => catalogue.get(path)?.file !== path)).toEqual([])
+  })
+
   test('ct start runs the file of vm start', () => {
     expect(find('ct start 101')).toMatchObject({ entry: { path: 'ct start', file: 'vm start' } })
   })
