@@ -36,14 +36,24 @@ import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/cl
 import type { NodeFacts } from '../../src/cluster/nodes/node-check.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { withSummary } from '../../src/core/cards/plan-summary.ts'
-import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
+import {
+  answer,
+  defineCommand,
+  type Explanation,
+  type Plan,
+  type PlanContext,
+  planJob,
+} from '../../src/core/command.ts'
+import type { Inventory } from '../../src/core/conversation.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
+import type { Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { refuseIfStillJoining } from '../../src/core/work/joining.ts'
 import { members } from '../../src/core/work/subjects.ts'
+import type { JobRequest } from '../../src/core/worker.ts'
 import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
 import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'
 import clusterJoin from '../../workers/cluster/cluster-join.ts'
@@ -65,7 +75,7 @@ type Context = PlanContext<z.output<typeof argsSchema>, typeof text.en>
 export default defineCommand({
   role: 'admin',
   risk: 'endangers',
-  // This is only shown in the help. The approval itself is enforced by `approval` in `planJoinByAddress`.
+  // This is only shown in the help. The approval itself is enforced by `approval` in `buildJoinPlan`.
   alsoNeeds: ['approval-for-some-plans'],
   // Make other joins, and commands that depend on the member list or on this host, wait until this join has finished.
   subjects: { changes: [members, 'member:{host}', 'guests-on:{host}'] },
@@ -76,14 +86,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
-  // Corosync accepts one new member at a time, so turn a request such as "join all nodes" into one command per host.
-  toExactArguments(values, { inventory }) {
-    const unjoined = inventory.listed?.host ?? []
-    const meansAll = values.host === 'all' || (values.host === undefined && unjoined.length === 1)
-    const [host, ...others] = meansAll ? unjoined : [...new Set(values.host?.split(','))]
-    if (host === undefined) return { values: {} }
-    return { values: { ...values, host }, next: others.map((other) => ({ host: other })) }
-  },
+  toExactArguments: splitByHost,
   async plan(context) {
     const { args, proxmox, services, signal } = context
     const host = spellNodeName(services.hosts, args.host)
@@ -101,11 +104,27 @@ export default defineCommand({
   },
 })
 
+/**
+ * Turns a request such as "join all nodes" into one command per host, because corosync accepts one new member at a
+ * time.
+ */
+function splitByHost(values: Readonly<Record<string, string>>, { inventory }: { inventory: Inventory }) {
+  const unjoinedHosts = inventory.listed?.host ?? []
+  const meansOnlyHost = values.host === undefined && unjoinedHosts.length === 1
+  const hosts = values.host === 'all' || meansOnlyHost ? unjoinedHosts : values.host?.split(',')
+
+  const [firstHost, ...laterHosts] = new Set(hosts)
+  if (firstHost === undefined) return { values: {} }
+  return { values: { ...values, host: firstHost }, next: laterHosts.map((host) => ({ host })) }
+}
+
+const listTypedLinks = ({ args }: Context): LinkAddresses => linkNames.map((name) => args[name])
+
 const findConfiguredHost = ({ services }: Context, host: string) => services.hosts.find(({ name }) => name === host)
 
 /** Plans the join of a host that is listed in quorum.yaml. Throws a `UserError` if the host isn't listed there. */
 async function planJoinByName(context: Context, host: string, viaOtherNodes: CallOptions): Promise<Plan> {
-  const { args, proxmox, cluster, translate, strings, services, signal, userError } = context
+  const { args, proxmox, cluster, strings, services, signal, userError } = context
   const { fingerprint, ...joinOptions } = args
 
   // Reject a name that could refer to two machines, or the job might log in as root on the wrong one. This hook is only
@@ -120,12 +139,12 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
   }
   if (fingerprint !== undefined) throw userError('fingerprint-of-listed-host', { host })
 
-  const [target, info, qdeviceWarnings] = await Promise.all([
+  const [target, info, voters] = await Promise.all([
     readTargetCluster(proxmox, viaOtherNodes),
     readJoinInfo(proxmox, undefined, viaOtherNodes),
-    warnOfQdevice(context, viaOtherNodes),
+    readVoters(proxmox, viaOtherNodes),
   ])
-  const typedLinks = linkNames.map((name) => args[name])
+  const typedLinks = listTypedLinks(context)
   services.refuseAmbiguousHost?.(target.member, 'member')
   // Throw now if the join is bound to fail, so that the user isn't asked to confirm it. For example, the cluster may
   // have no quorum, or a link address may be taken.
@@ -138,14 +157,15 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
   const measurements = isInCorosync ? undefined : await services.measureHosts(cluster, [host], signal)
   const addresses = planAddresses(host, target, typedLinks, measurements)
 
-  const { plan, summary } = describeJoin(context, { host, target, info, addresses })
-  const precheckNotice = translate('looks', { host })
-  const planned = planJob(clusterJoin.job({ ...joinOptions, host }), {
-    ...plan,
-    fields: [asDetail({ name: translate('endpoint'), value: configuredHost.endpoint }), ...plan.fields],
-    warnings: [precheckNotice, ...plan.warnings, ...qdeviceWarnings],
+  const job = clusterJoin.job({ ...joinOptions, host })
+  return buildJoinPlan(context, job, {
+    host,
+    identity: { kind: 'configured', endpoint: configuredHost.endpoint },
+    target,
+    info,
+    addresses,
+    hasQdevice: Boolean(voters.qdevice),
   })
-  return withSummary(planned, { ...summary, replacedWarnings: [precheckNotice] })
 }
 
 /**
@@ -153,36 +173,23 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
  * job's payload, so a confirmation or approval is only valid for that certificate.
  */
 async function planJoinByAddress(context: Context): Promise<Plan> {
-  const { args, translate } = context
+  const { args, proxmox, signal } = context
   const { fingerprint, ...joinOptions } = args
-  const links = linkNames.map((name) => args[name])
+  const links = listTypedLinks(context)
 
   const { newHost, target, info } = await inspectNewHost(context, { address: args.host, fingerprint, links })
-  const qdeviceWarnings = await warnOfQdevice(context, { signal: context.signal })
+  const voters = await readVoters(proxmox, { signal })
   const host = formatAddress(newHost.endpoint)
-  const addresses = planAddresses(host, target, links)
 
-  const { plan, summary, memberFingerprint } = describeJoin(context, { host, target, info, addresses })
-  const values = { host }
-  // Omit the existing member's fingerprint, so that the user can't compare the wrong one.
-  const otherFields = plan.fields.filter((field) => field !== memberFingerprint)
-
-  const planned = planJob(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
-    ...plan,
-    approval: 'access',
-    fields: [{ name: translate('hostFingerprint', values), value: newHost.fingerprint }, ...otherFields],
-    warnings: [translate('compare', values), translate('receives', values), ...plan.warnings, ...qdeviceWarnings],
+  const job = clusterJoinAddress.job({ ...joinOptions, ...newHost })
+  return buildJoinPlan(context, job, {
+    host,
+    identity: { kind: 'typed-address', fingerprint: newHost.fingerprint },
+    target,
+    info,
+    addresses: planAddresses(host, target, links),
+    hasQdevice: Boolean(voters.qdevice),
   })
-  return withSummary(planned, summary)
-}
-
-/**
- * Returns a warning if the cluster has a QDevice. The Proxmox manual says that it must be removed before a join, but
- * the API doesn't check for it.
- */
-async function warnOfQdevice({ proxmox, translate }: Context, options: CallOptions): Promise<string[]> {
-  const { qdevice } = await readVoters(proxmox, options)
-  return qdevice ? [translate('qdevice')] : []
 }
 
 /** Plans the repair of a member that has a vote but no certificate. The job only has to create the certificate. */
@@ -207,60 +214,110 @@ async function planRepair(context: Context, host: string, { cluster, by: member 
 
 interface Join {
   host: string
+  /** How we know the host: from quorum.yaml, or only from the certificate at an address that the user typed. */
+  identity: { kind: 'configured'; endpoint: string } | { kind: 'typed-address'; fingerprint: string }
   target: TargetCluster
   info: JoinInfo | undefined
   addresses: LinkAddresses
+  hasQdevice: boolean
 }
 
-/**
- * Builds the parts of the plan that joining by name and joining by address have in common.
- *
- * Users see the summary's `sentences` instead of its `replacedFields`. `explain` holds the equivalent manual steps,
- * which are shown for `--explain`.
- */
-function describeJoin({ args, translate }: Context, { host, target, info, addresses }: Join) {
-  const { name: cluster, member, members } = target
-  const memberInfo = info?.members.find(({ name }) => name === member)
-  const fingerprint = memberInfo?.fingerprint ?? ''
+/** Builds the plan for a join. Users first see the summary's sentences, in place of the details that it replaces. */
+function buildJoinPlan(context: Context, job: JobRequest, join: Join): Plan {
+  const { args, translate } = context
+  const { host, identity, target } = join
+  const newNodeCount = target.members.length + 1
+  const member = describeMember(join)
 
+  const memberField = asDetail({ name: translate('member'), value: `${member.name} (${member.shownAddress})` })
+  const fingerprintField = asDetail({
+    name: translate('fingerprint', { member: member.name }),
+    value: member.fingerprint,
+  })
+  const linksField = { name: translate('links'), value: describeAddresses(context, join) }
+  const nodesField = { name: translate('nodes'), value: `${target.members.length} → ${newNodeCount}` }
+  const checksFirstWarning = translate('looks', { host })
+
+  const fields: Field[] = []
+  const warnings: string[] = []
+  if (identity.kind === 'configured') {
+    fields.push(asDetail({ name: translate('endpoint'), value: identity.endpoint }), memberField, fingerprintField)
+    warnings.push(checksFirstWarning)
+  } else {
+    // Omit the existing member's fingerprint, so that the user can't compare the wrong one.
+    fields.push({ name: translate('hostFingerprint', { host }), value: identity.fingerprint }, memberField)
+    warnings.push(translate('compare', { host }), translate('receives', { host }))
+  }
+  fields.push(linksField, nodesField)
+  warnings.push(...listJoinWarnings(context, join))
+
+  const plan = planJob(job, {
+    title: translate('title', { host, cluster: target.name }),
+    node: member.name,
+    approval: identity.kind === 'typed-address' ? 'access' : undefined,
+    fields,
+    warnings,
+    explain: explainJoin(context, join),
+    // A confirmation stays valid as long as `state` doesn't change. Leave the member list out, or each join would
+    // invalidate the confirmations of the joins queued behind it.
+    state: { cluster: target.name },
+  })
+
+  const sentences = [translate('grows', { host, count: newNodeCount })]
+  if (args.lose) sentences.unshift(translate('mayLose', { host }))
+  return withSummary(plan, {
+    sentences,
+    replacedFields: [memberField, fingerprintField, nodesField],
+    replacedWarnings: [checksFirstWarning],
+  })
+}
+
+/** Describes the existing member that the host logs in to. What Proxmox didn't tell us is left blank. */
+function describeMember({ target, info }: Join) {
+  const listed = info?.members.find(({ name }) => name === target.member)
+  return {
+    name: target.member,
+    address: listed?.address,
+    shownAddress: listed?.address ?? listed?.links[0] ?? '',
+    fingerprint: listed?.fingerprint ?? '',
+  }
+}
+
+/** Lists the host's address on each link, or the link's network if the job has yet to choose the address. */
+function describeAddresses({ translate }: Context, { target, addresses }: Join): string {
   const shownLinks = target.links.map(
     ({ address, cidr }, index) => addresses[index] ?? translate('inNetwork', { range: cidr ?? address }),
   )
-  const shellAddresses = addresses.map((address) => address ?? 'ADDRESS')
-  const linkFlags = linkOptions(nameLinks(target, shellAddresses))
+  return describeLinks(nameLinks(target, shownLinks))
+}
 
-  // No warning names `member`. It is whichever node responds, so the job may use another, and a changed warning would
-  // make the job ask again.
-  const warnings: string[] = []
-  const typedLinks = linkNames.map((name) => args[name])
-  for (const routed of listRoutedLinks(target, typedLinks)) warnings.push(translate('routed', { ...routed, host }))
+/**
+ * Returns the warnings that apply however the host was specified. None of them names the existing member. It is
+ * whichever node responds, so the job may use another, and a changed warning would make the job ask again.
+ */
+function listJoinWarnings(context: Context, { host, target, hasQdevice }: Join): string[] {
+  const { args, translate } = context
+  const routedLinks = listRoutedLinks(target, listTypedLinks(context))
+
+  const warnings: string[] = routedLinks.map((link) => translate('routed', { ...link, host }))
   if (!args.lose) warnings.push(translate('loses', { host }))
   // A single-node cluster has no quorum between the moment corosync starts expecting a second vote and its arrival.
-  if (members.length === 1) warnings.push(translate('readOnly', { host }))
+  if (target.members.length === 1) warnings.push(translate('readOnly', { host }))
+  // The Proxmox manual says that a QDevice must be removed before a join, but the API doesn't check for it.
+  if (hasQdevice) warnings.push(translate('qdevice'))
+  return warnings
+}
 
-  const memberAddress = memberInfo?.address ?? memberInfo?.links[0] ?? ''
-  const joinsThrough = asDetail({ name: translate('member'), value: `${member} (${memberAddress})` })
-  const memberFingerprint = asDetail({ name: translate('fingerprint', { member }), value: fingerprint })
-  const links = { name: translate('links'), value: describeLinks(nameLinks(target, shownLinks)) }
-  const nodes = { name: translate('nodes'), value: `${members.length} → ${members.length + 1}` }
-
-  const sentences = [translate('grows', { host, count: members.length + 1 })]
-  if (args.lose) sentences.unshift(translate('mayLose', { host }))
-
-  const plan = {
-    title: translate('title', { host, cluster }),
-    node: member,
-    fields: [joinsThrough, memberFingerprint, links, nodes],
-    warnings,
-    explain: {
-      shell: [`pvecm add ${memberInfo?.address ?? member}${linkFlags} --fingerprint ${fingerprint}   # ${host}`],
-      clicks: [translate('clickInfo', { member }), translate('clickJoin', { host })],
-    },
-    // A confirmation stays valid as long as `state` doesn't change. Leave the member list out, or each join would
-    // invalidate the confirmations of the joins queued behind it.
-    state: { cluster },
+/** Returns the equivalent manual steps, which are shown for `--explain`. */
+function explainJoin({ translate }: Context, join: Join): Explanation {
+  const { host, target, addresses } = join
+  const member = describeMember(join)
+  const shellAddresses = addresses.map((address) => address ?? 'ADDRESS')
+  const linkFlags = linkOptions(nameLinks(target, shellAddresses))
+  return {
+    shell: [`pvecm add ${member.address ?? member.name}${linkFlags} --fingerprint ${member.fingerprint}   # ${host}`],
+    clicks: [translate('clickInfo', { member: member.name }), translate('clickJoin', { host })],
   }
-  return { plan, summary: { sentences, replacedFields: [joinsThrough, memberFingerprint, nodes] }, memberFingerprint }
 }
 
 /**

@@ -48,66 +48,66 @@ export default defineCommand({
   toExactArguments: completeSentence,
   async plan(context) {
     const { args, translate, strings, caller } = context
-    const { order, plan, otherNode, storages } = await planTypedDrill(args, context)
-    const { node, kind } = order
+    const { order: drill, plan: prediction, otherNode, storages } = await planTypedDrill(args, context)
+    const { node, kind } = drill
 
     // `planTypedDrill` doesn't throw on failed checks, because `drill plan` has to list them. We reject the run here.
-    const checkError = findCheckError(plan.checks, order, context)
+    const checkError = findCheckError(prediction.checks, drill, context)
     if (checkError) throw checkError
 
-    const fields = drillFields(plan, order, strings)
+    const fields = drillFields(prediction, drill, strings)
     // HA doesn't react to a lost storage, so a storage drill has no recovery time limit to show.
-    if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(plan.withinSeconds) })
+    if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(prediction.withinSeconds) })
 
     // The drill undoes the starts by `onboot`, so show them as a fact. A new warning would make the plan ask again.
-    const bootChecks = plan.checks.filter(({ code }) => code === 'onboot')
-    const otherChecks = plan.checks.filter(({ code }) => code !== 'onboot')
-    for (const value of describeChecks(bootChecks, 'warn', order, strings)) fields.push({ name: 'onboot', value })
+    const bootChecks = prediction.checks.filter(({ code }) => code === 'onboot')
+    const otherChecks = prediction.checks.filter(({ code }) => code !== 'onboot')
+    for (const value of describeChecks(bootChecks, 'warn', drill, strings)) fields.push({ name: 'onboot', value })
 
     // A `migrate` drill is an ordinary shutdown of a node whose shutdown policy is `migrate`.
     const fault = kind === 'migrate' ? 'shutdown' : kind
-    const job = planJob(drillWorker.job(order), {
-      title: translate(`title-${fault}`, { node, storage: order.storage ?? '' }),
+    const plan = planJob(drillWorker.job(drill), {
+      title: translate(`title-${fault}`, { node, storage: drill.storage ?? '' }),
       running: translate('running', { node }),
       // The job takes its timestamps from this node's clock, so use a node that stays up.
       node: otherNode,
       // The nodes and guests that other work must leave alone until the drill has finished.
-      drilled: listDrillTargets([plan]),
+      drilled: listDrillTargets([prediction]),
       fields,
-      warnings: describeChecks(otherChecks, 'warn', order, strings),
+      warnings: describeChecks(otherChecks, 'warn', drill, strings),
       explain: {
-        shell: shellCommands(order, storages),
+        shell: shellCommands(drill, storages),
         clicks: [translate(`click-${fault}`, { node })],
       },
       // The drill is replanned just before it starts, and needs a new approval if `state` has changed. An approval for
       // one of the `riskierStates` stays valid, because those are the same plan with a warning that no longer applies.
-      state: selectApprovedPart(plan),
-      riskierStates: listRiskierStates(plan),
+      state: selectApprovedPart(prediction),
+      riskierStates: listRiskierStates(prediction),
     })
-    return withSummary(job, summarizePlan(plan, fields, strings, caller.language))
+    return withSummary(plan, summarizePlan(prediction, fields, strings, caller.language))
   },
 })
 
 /**
  * Fills in the arguments that a free-text request such as "test the failover of web1" leaves out. The result is only a
- * suggestion that the user has to accept. This isn't called for exact commands.
+ * suggestion that the user has to accept, and the user's own values always take precedence.
  */
 function completeSentence(given: Readonly<Record<string, string>>, { inventory }: { inventory: Inventory }) {
-  // `of` specifies a guest whose node should be drilled. The user's own values are spread last, so they take
-  // precedence.
-  const host = inventory.guests.find(({ name }) => name === given.of)?.node
-  const values = host === undefined ? given : { node: host, ...given }
+  const values = { ...given }
+  // `of` specifies a guest whose node should be drilled.
+  const guest = inventory.guests.find(({ name }) => name === given.of)
+  if (guest) values.node ??= guest.node
 
   // Guests without HA stay down during the drill, so the plan is rejected unless `accept` lists them. Fill them in for
   // the user, but only for a clean shutdown and only if the list is short enough to read.
   const running = inventory.guests.filter(({ node, status }) => node === values.node && status === 'running')
   const withoutHa = running.filter(({ haState }) => haState === undefined)
-  const isShutdown = (values.kind ?? 'shutdown') === 'shutdown'
+  const isShutdown = values.kind === undefined || values.kind === 'shutdown'
   const isShortList = withoutHa.length > 0 && withoutHa.length <= maxGuestsToAccept
   if (!isShutdown || !isShortList) return { values }
 
-  const defaults: Record<string, string> = { accept: withoutHa.map(({ name }) => name).join() }
+  const suggested: Record<string, string> = { accept: withoutHa.map(({ name }) => name).join() }
   // A drill in which HA has no guests to move is rejected unless it specifies `expect:nothing`.
-  if (withoutHa.length === running.length) defaults.expect = 'nothing'
-  return { values: { ...defaults, ...values } }
+  if (withoutHa.length === running.length) suggested.expect = 'nothing'
+  return { values: { ...suggested, ...values } }
 }

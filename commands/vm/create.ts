@@ -30,6 +30,7 @@ import {
   warnOfWindowsImage,
 } from '../../src/cluster/guests/create/presets.ts'
 import { findImage, planFromImage } from '../../src/cluster/guests/create/provision.ts'
+import type { StoredImage } from '../../src/cluster/guests/create/stored-image.ts'
 import { findDrivers, type Iso, suggestPreset } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
 import { defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
@@ -62,6 +63,11 @@ const argsSchema = z.object({
  */
 const cloudInitArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
 
+type ArgumentName = keyof typeof argsSchema.shape
+
+/** Where the VM's operating system comes from. */
+type Source = { kind: 'template'; template: string } | { kind: 'image'; image: string } | { kind: 'empty-disk' }
+
 type Context = PlanContext<z.output<typeof argsSchema>, typeof text.en>
 
 export default defineCommand({
@@ -78,15 +84,7 @@ export default defineCommand({
   positionals: ['name'],
   // The optional arguments that the form shows right away. The rest are behind its "More" button.
   mainArguments: ['template', 'iso', 'memory', 'disk', 'cores', 'image'],
-  // Hide the form fields that `plan` would reject in combination with the values entered so far.
-  dependentArguments(values) {
-    if ('template' in values) return { required: [], hidden: ['image', 'iso', 'preset'] }
-    if ('image' in values) return { required: [], hidden: ['template', 'iso', 'preset'] }
-    if ('iso' in values) return { required: [], hidden: ['template', 'image', ...cloudInitArgs] }
-    // Once there is a name, mark `template` as hidden so that users who are limited to pools don't have to specify one.
-    // The form calls this without `name`, so it still offers a template.
-    return { required: [], hidden: 'name' in values ? ['template'] : [] }
-  },
+  dependentArguments: (values) => ({ required: [], hidden: listIrrelevantArguments(values) }),
   text,
   phrases,
   examples,
@@ -98,49 +96,71 @@ export default defineCommand({
   // In a pasted block of commands, don't create a duplicate if the requested VM already exists.
   describeExisting: (context, typed) => describeExistingGuest(context, typed, 'qemu'),
   async plan(context) {
-    const { args } = context
     const source = chooseSource(context)
-    // Return early for a clone. It inherits the template's hardware, so the preset's defaults mustn't be applied.
-    if (source.kind === 'template') return planFromTemplate(context, source.template, vmFromTemplate)
-
-    const defaults = presetDefaults[args.preset]
-    const image = source.kind === 'image' ? await findImage(context, source.image) : undefined
-    const storedImage = image?.kind === 'stored' ? image : undefined
-    // Choose the node and storage. An image file on a storage limits us to the nodes that have it, and the default disk
-    // must be large enough to hold it.
-    const planned = await planNewGuest(context, 'qemu', {
-      cores: args.cores ?? defaults.cores,
-      memory: args.memory ?? defaults.memoryMiB * MiB,
-      disk: args.disk ?? { bytes: Math.max(defaults.diskGiB * GiB, storedImage?.bytes ?? 0) },
-      iso: args.iso ?? defaults.iso,
-      nodes: storedImage?.nodes,
-    })
-    if (image) return planFromImage(context, planned, image, guestProvision)
-    return planEmptyVm(context, planned)
+    switch (source.kind) {
+      case 'template':
+        // A clone inherits the template's hardware, so the preset's defaults don't apply.
+        return planFromTemplate(context, source.template, vmFromTemplate)
+      case 'image': {
+        const image = await findImage(context, source.image)
+        const planned = await planHardware(context, image.kind === 'stored' ? image : undefined)
+        return planFromImage(context, planned, image, guestProvision)
+      }
+      case 'empty-disk':
+        return planEmptyVm(context, await planHardware(context))
+    }
   },
 })
+
+/** Returns the arguments that `plan` would reject in combination with the values entered so far. */
+function listIrrelevantArguments(values: Readonly<Record<string, string>>): ArgumentName[] {
+  if ('template' in values) return ['image', 'iso', 'preset']
+  if ('image' in values) return ['template', 'iso', 'preset']
+  if ('iso' in values) return ['template', 'image', ...cloudInitArgs]
+  // A name alone is a complete command, so users who are limited to pools mustn't be asked for a template. The form
+  // calls this without `name`, so it still offers one.
+  return 'name' in values ? ['template'] : []
+}
+
+/**
+ * Chooses the VM's size, node and storage, using the preset's defaults for omitted arguments.
+ * @param storedImage an image file on a storage. It limits us to the nodes that have it, and the default disk must be
+ *   large enough to hold it.
+ */
+function planHardware(context: Context, storedImage?: StoredImage): Promise<PlannedGuest> {
+  const { args } = context
+  const defaults = presetDefaults[args.preset]
+  const defaultDiskBytes = Math.max(defaults.diskGiB * GiB, storedImage?.bytes ?? 0)
+  return planNewGuest(context, 'qemu', {
+    cores: args.cores ?? defaults.cores,
+    memory: args.memory ?? defaults.memoryMiB * MiB,
+    disk: args.disk ?? { bytes: defaultDiskBytes },
+    iso: args.iso ?? defaults.iso,
+    nodes: storedImage?.nodes,
+  })
+}
 
 /**
  * Determines whether the VM is based on a template, a cloud image or an empty disk.
  * @throws UserError if the arguments belong to different sources, such as `template:` together with `iso:`
  */
-function chooseSource({ args, userError }: Context) {
+function chooseSource({ args, userError }: Context): Source {
   const { template, image } = args
   // `linux` is the default preset, so only the other presets indicate that the user wants to install a system.
   const wantsInstallation = args.iso !== undefined || args.preset !== 'linux'
 
   if (template !== undefined) {
     if (image !== undefined || wantsInstallation) throw userError('template-and-system')
-    return { kind: 'template', template } as const
+    return { kind: 'template', template }
   }
   if (image !== undefined) {
     if (wantsInstallation) throw userError('image-and-iso')
-    return { kind: 'image', image } as const
+    return { kind: 'image', image }
   }
 
   const cloudInitArg = cloudInitArgs.find((name) => args[name])
   if (cloudInitArg) throw userError('needs-image', { arg: cloudInitArg })
-  return { kind: 'empty-disk' } as const
+  return { kind: 'empty-disk' }
 }
 
 /** Plans a VM with an empty disk, adding the ISO image, Windows drivers and firmware to the common plan. */
@@ -162,11 +182,15 @@ async function planEmptyVm(context: Context, planned: PlannedGuest): Promise<Pla
   const shell = [`${createLine(args.vmid, spec)}   # ${node}`]
   if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
 
-  const driverWarnings = wantsDrivers(spec.preset) && !drivers ? [warnOfMissingDrivers(context, planned)] : []
-  return planJob(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
+  const driverWarnings: string[] = []
+  if (wantsDrivers(preset) && !drivers) driverWarnings.push(warnOfMissingDrivers(context, planned))
+  const warnings = plan.warnings.concat(collectWarnings(context, planned, spec, drivers), driverWarnings)
+
+  const job = vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start })
+  return planJob(job, {
     ...plan,
     fields,
-    warnings: [...plan.warnings, ...collectWarnings(context, planned, spec, drivers), ...driverWarnings],
+    warnings,
     // The worker repeats this warning with the new VMID.
     transientWarnings: driverWarnings,
     explain: { shell, clicks: listWizardClicks(context, node, spec) },

@@ -55,11 +55,13 @@ export default defineCommand({
   },
   async plan(context) {
     const name = parseRuleName(context.args.name)
+    // `ha set GUEST group:none` takes a guest out of its group, so no group may have that name.
     if (name.toLowerCase() === 'none') throw context.userError('ha-group-reserved')
 
     // Prefetch the data that `withFailoverCheck` needs at the end.
     readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)
+
     // Reject a name that an existing group or draft has. `planSavingGroup` is shared with `ha group set`, so it would
     // silently overwrite the group.
     const existing = findGroup(facts.groups, name)
@@ -71,9 +73,11 @@ export default defineCommand({
     }
     // Other kinds of rule, such as "keep these guests apart", share a namespace with groups. `rules` is only defined on
     // Proxmox VE 9.
-    if (facts.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })
+    const isRuleName = facts.snapshot.rules?.some(({ rule }) => rule === name)
+    if (isRuleName) throw new UserError('ha-name-taken', { rule: name })
 
     const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }
-    return withFailoverCheck(context, await planSavingGroup(haConfig, facts, emptyGroup, context.args))
+    const plan = await planSavingGroup(haConfig, facts, emptyGroup, context.args)
+    return withFailoverCheck(context, plan)
   },
 })

@@ -51,9 +51,11 @@ export default defineCommand({
     // Prefetch the data that `withFailoverCheck` needs at the end.
     readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)
-    // Throw if the group doesn't exist, so that a typo can't create a new one. `planSavingGroup` also throws if the
-    // group has guests and the command wouldn't change anything.
+
+    // Throw if the group doesn't exist, so that a typo can't create a new one.
     const group = requireGroup(facts.groups, context.args.name)
-    return withFailoverCheck(context, await planSavingGroup(haConfig, facts, group, context.args))
+    // This throws if the group has guests and the command wouldn't change anything.
+    const plan = await planSavingGroup(haConfig, facts, group, context.args)
+    return withFailoverCheck(context, plan)
   },
 })
