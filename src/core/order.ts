@@ -53,7 +53,7 @@ export interface Order {
 
   /** The name of the cluster to act on, or an empty string if the command doesn't need a cluster. */
   cluster: string
-  /** Set if the command affects the whole installation. See `Command.everything`. */
+  /** Set if the command affects the whole installation. See `Command.scope`. */
   everything?: true
   /** The guests and pools that the order acts on. Only looked up if some user's role is limited to pools. */
   within?: PoolScope

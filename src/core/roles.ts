@@ -8,6 +8,8 @@
  * One person can have an account on each chat platform. This matters for approvals, which must come from a second
  * person.
  */
+
+import type { Command } from './command.ts'
 import { isDirectMessage, webRecipientOf } from './direct-messages.ts'
 import type { Target } from './message.ts'
 
@@ -33,8 +35,8 @@ export const isRoleAtLeast = (held: Role | undefined, needed: RequiredRole): boo
   needed === 'anyone' || (held !== undefined && roles.indexOf(held) >= roles.indexOf(needed))
 
 /** Returns the lowest role that may request a command. The role needed to approve the command can be lower. */
-export const roleToRequest = (command: { role: RequiredRole; requesterRole?: Role }): RequiredRole =>
-  command.requesterRole ?? command.role
+export const roleToRequest = (command: Pick<Command, 'role' | 'alsoNeeds'>): RequiredRole =>
+  command.alsoNeeds?.includes('admin-requester') ? 'admin' : command.role
 
 /** In a `RoleScope`, says that a role in any one cluster or pool is enough. */
 export const any: unique symbol = Symbol('any')

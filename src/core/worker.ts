@@ -323,8 +323,11 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   permissions?: readonly Permission[]
   /** Returns whether this job needs root@pam. Define it if only some of the worker's jobs do. */
   needsRoot?(payload: z.output<S>): boolean
-  /** Returns whether this job waits for user input, such as a password. Such a job can't be scheduled with `at:`. */
-  needsPerson?(payload: z.output<S>): boolean
+  /**
+   * Whether the job waits for user input, such as a password: `true` if every job does, or else a function that decides
+   * for one job. Such a job can't be scheduled with `at:`.
+   */
+  needsPerson?: true | ((payload: z.output<S>) => boolean)
   /** Set if cancelling must not stop its Proxmox tasks, because interrupting them does more harm than finishing. */
   unstoppable?: true
   /**

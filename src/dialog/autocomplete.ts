@@ -3,7 +3,7 @@ import { isRoleAtLeast, roleToRequest } from '../core/roles.ts'
 import { chooseCluster } from '../orders/choose-cluster.ts'
 import type { DispatchServices } from '../orders/events.ts'
 import { readLocale } from '../orders/read-order.ts'
-import { toRoleScope } from '../orders/rights.ts'
+import { toCommandScope } from '../orders/rights.ts'
 import { openValueSources } from '../orders/value-sources.ts'
 import type { Entry } from '../syntax/catalogue.ts'
 import { type Completion, complete } from '../syntax/complete.ts'
@@ -24,7 +24,7 @@ export async function autocomplete(
     language,
     limit: maxCompletions,
     async may({ command }) {
-      const scope = toRoleScope({ ...command, cluster: impliedCluster ?? '' }, channel)
+      const scope = toCommandScope(command, impliedCluster, channel)
       const { role } = await services.access.rightsOf(identity, command, scope)
       return isRoleAtLeast(role, roleToRequest(command))
     },

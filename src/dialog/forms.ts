@@ -137,7 +137,7 @@ export class Forms {
 
     const command = this.#services.catalogue.commandAt(order.path)
     const schema = findArg(command.args, field)
-    if (!schema || command.cluster === false) return []
+    if (!schema || command.scope !== 'cluster') return []
 
     const sources = await openValueSources(command, order.cluster, { identity, target }, this.#services)
     if (!sources) return []

@@ -62,8 +62,10 @@ export async function refuseUnlessItCanWait(order: Order, plan: Plan, services: 
   if (asksForRootPassword || needsPerson(plan.job)) throw new UserError('at-needs-person', { bare })
 }
 
-const needsPerson = ({ worker, payload }: JobRequest): boolean =>
-  worker.needsPerson?.(payload) === true || (worker.parts?.(payload).some(needsPerson) ?? false)
+function needsPerson({ worker, payload }: JobRequest): boolean {
+  if (worker.needsPerson === true || worker.needsPerson?.(payload)) return true
+  return worker.parts?.(payload).some(needsPerson) ?? false
+}
 
 /** Returns the order's command line without `at:`, which error messages show as `{bare}`. */
 function formatLineWithoutTime({ path, values, cluster }: Order, { catalogue, clusters }: DispatchServices): string {

@@ -28,6 +28,7 @@ import { steadyNow } from '../core/time.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { refuseIfStillJoining } from '../core/work/joining.ts'
 import type { Interruption, JobRequest } from '../core/worker.ts'
+import { requireDeclaredWorker } from '../syntax/command-permissions.ts'
 import { planLineOfBlock } from '../syntax/met-goal.ts'
 import { convertArguments } from '../syntax/parse.ts'
 import { planHash } from './agreed-plan.ts'
@@ -74,6 +75,8 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
       return client ? planOnCluster(call, client) : { plan: await callCommand(call), hiddenLists: [] }
     })
 
+    if (plan.kind === 'run') requireDeclaredWorker(order.path, plan.job.worker, services.catalogue)
+
     // `amendPlan` is only set in a student's lab, where it adds what the change would cost in the exam.
     if (plan.kind !== 'answer' && services.amendPlan) plan = services.amendPlan(plan, order, command)
     if (plan.kind === 'run') plan = warnOfOwnGuest(plan, order, services)
@@ -99,7 +102,7 @@ async function openForPlan(
 ): Promise<{ rights: Rights; proxmox: ProxmoxPort | undefined }> {
   const clusters = getPlanClusters(services)
   const otherGuests = command.pools === 'shown' ? 'omitted' : 'nameless'
-  if (command.cluster !== false) return openCluster(order, services, clusters, otherGuests)
+  if (command.scope === 'cluster') return openCluster(order, services, clusters, otherGuests)
 
   // A command such as `help` also works without a role, and then gets no client.
   const rights = await requesterRights(order, services)

@@ -43,7 +43,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   const chosenCluster = await chooseCluster(namedCluster, typed, services)
   // An order without a cluster stores an empty name. `everything` requires a role on the whole installation.
   const scope: Pick<Order, 'cluster' | 'everything'> = { cluster: chosenCluster ?? '' }
-  if (command.everything) scope.everything = true
+  if (command.scope === 'installation') scope.everything = true
 
   // Check the user's role. A role that is limited to pools is checked later, once we know which guests are affected.
   const place = toRoleScope(scope, target)
@@ -52,7 +52,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   if (pools === undefined) await requireRoleOutsidePools(role, request, services)
 
   // Ask for the cluster only after the role check, so that a user without any role is rejected instead of prompted.
-  const needsCluster = command.cluster !== false
+  const needsCluster = command.scope === 'cluster'
   if (needsCluster && chosenCluster === undefined) throw await askForCluster(typed, services)
 
   // In an incident's thread, some commands default to that incident if they have no arguments. Store its ID in the

@@ -4,7 +4,7 @@
  * The cluster may have changed while the job was queued. For example, another job may already have started the VM that
  * this job was going to start, in which case this job finishes with a message saying so. If the plan has changed and
  * needs confirmation, we ask the users again. If it needs different locks, we queue a new job. Otherwise the job runs
- * with the new plan. Scheduled jobs follow the stricter rules in due.ts, and commands with `isPlannedOnce` aren't
+ * with the new plan. Scheduled jobs follow the stricter rules in due.ts, and commands on a local file aren't
  * replanned.
  *
  * Replanning can be repeated after a crash, as long as the job hasn't stored a step. The ID of a replacement job is
@@ -13,6 +13,7 @@
 
 import { type Answer, approvalClasses, type ChangePlan, type RunPlan } from '../core/command.ts'
 import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
+import { takesLocalFile } from '../core/values/args.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import { askToConfirm, type ConfirmOptions } from './approvals.ts'
 import { carryOutPlan, listRootShellLines, readPlanClock } from './carry-out.ts'
@@ -57,7 +58,7 @@ export async function replan(
 ): Promise<Replanned> {
   const services = { ...allServices, work: withoutJob(allServices.work, job.id) }
   const entry = services.catalogue.get(job.path)
-  if (job.plan === undefined || !entry || entry.command.isPlannedOnce) return { kind: 'go', job }
+  if (job.plan === undefined || !entry || takesLocalFile(entry.command.args)) return { kind: 'go', job }
 
   // If a scheduled job already asked for confirmation before a crash, only the user's answer may run it.
   if (hasDueTime(job) && (await hasAsked(job, services))) {

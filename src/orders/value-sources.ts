@@ -9,7 +9,7 @@ import type { Speaker } from '../core/direct-messages.ts'
 import { isRoleAtLeast, type RoleScope, roleToRequest } from '../core/roles.ts'
 import type { ValueSources } from '../syntax/completion-values.ts'
 import type { DispatchServices } from './events.ts'
-import { toRoleScope } from './rights.ts'
+import { toCommandScope, toRoleScope } from './rights.ts'
 
 export type ValueServices = Pick<DispatchServices, 'access' | 'clusters' | 'hosts' | 'drafts'> & {
   jobs: Pick<DispatchServices['jobs'], 'list'>
@@ -27,7 +27,7 @@ export async function openValueSources(
   services: ValueServices,
 ): Promise<ValueSources | undefined> {
   const { access, clusters, jobs, incidents } = services
-  const rights = await access.rightsOf(identity, command, toRoleScope({ ...command, cluster: cluster ?? '' }, target))
+  const rights = await access.rightsOf(identity, command, toCommandScope(command, cluster, target))
   if (!isRoleAtLeast(rights.role, roleToRequest(command))) return undefined
 
   async function keepVisible<Item>(items: Item[], scopeOf: (item: Item) => RoleScope): Promise<Item[]> {
@@ -37,7 +37,7 @@ export async function openValueSources(
 
   const sources: ValueSources = {
     cluster: rights.cluster,
-    proxmox: command.cluster === false ? undefined : clusters.open(rights),
+    proxmox: command.scope !== 'cluster' ? undefined : clusters.open(rights),
     listJobs: (filter) =>
       jobs.list({ ...filter, isVisible: (job) => access.may(identity, 'viewer', toRoleScope(job, target)) }),
     listIncidents: async (filter) =>

@@ -26,6 +26,8 @@ const maxButtonCount = 4
 export default defineWorker({
   /** `node` is where the user should run the command, `voteCount` the new number, and `offline` the dead nodes. */
   payload: z.object({ node: z.string(), voteCount: z.int(), offline: z.array(z.string()) }),
+  // A user has to run the shell command.
+  needsPerson: true,
   permissions: [readPermissions.cluster],
   interruptible: true,
   // Don't use the `cluster` lock, because a failover drill whose node hasn't come back holds it for hours.

@@ -41,6 +41,8 @@ export default defineWorker({
     /** Whether the requester has accepted losing the data that exists only on this host. */
     lose: z.boolean(),
   }),
+  // The job may prompt the user for a password.
+  needsPerson: true,
   permissions: [{ path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
   // Cancelling a join halfway leaves a member without a vote, which can cost the cluster its quorum.

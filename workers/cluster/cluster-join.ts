@@ -36,6 +36,8 @@ export default defineWorker({
      */
     more: z.boolean().optional(),
   }),
+  // The job may prompt the user for a password.
+  needsPerson: true,
   // Proxmox only accepts a join from root@pam, never from an API token. `context.root` throws unless the worker
   // declares a `rootOnly` permission.
   permissions: [{ rootOnly: 'POST /cluster/config/join' }, { path: '/', privileges: ['Sys.Audit'] }],

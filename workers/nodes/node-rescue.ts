@@ -35,6 +35,8 @@ export default defineWorker({
     target: z.string(),
     guests: z.array(z.object({ vmid: z.int(), kind: z.enum(['qemu', 'lxc']) })),
   }),
+  // The user has to run the `mv` commands.
+  needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.storages],
   interruptible: true,
   locks: ({ guests }) => guests.map(({ vmid }) => `guest:${vmid}`),

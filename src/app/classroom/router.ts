@@ -74,7 +74,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   function needsMissingCluster(line: string): boolean {
     if (services.clusterNames.length > 0) return false
     const entry = guessCommand(line, services.catalogue)
-    return entry !== undefined && entry.command.cluster !== false
+    return entry !== undefined && entry.command.scope === 'cluster'
   }
 
   const isClassLine = (line: string): boolean =>

@@ -109,7 +109,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
       const allowed = await checkAllowed(request)
       if (!allowed) return undefined
 
-      const lacksCluster = allowed.sources.cluster === undefined && allowed.entry.command.cluster !== false
+      const lacksCluster = allowed.sources.cluster === undefined && allowed.entry.command.scope === 'cluster'
       if (lacksCluster) return undefined
 
       const language = await ports.languageOf(request.identity, request.locales)

@@ -175,7 +175,7 @@ function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIAp
     const usage = shared.map((name) => `${name}:…`).join(' ')
     options.push({ type: OptionType.String, ...buildNameAndDescription('more', { en: usage, es: usage }) })
   }
-  if (entry.command.cluster !== false && clusters.length > 1) {
+  if (entry.command.scope === 'cluster' && clusters.length > 1) {
     // Use autocomplete, because as choices the cluster names would count toward the limit in every subcommand.
     options.push({
       type: OptionType.String,

@@ -53,7 +53,7 @@ export function findWantedAccess(input: string, path: string, catalogue: Catalog
   // Collect what these commands need, and split it by whether `path` can cover it. For a change, leave out what Quorum
   // only reads to plan it. Otherwise a look at the storages would turn `vm start` on a pool into the role PVEAdmin.
   const permissions = entries.flatMap((entry): readonly Permission[] => {
-    const { read, act } = permissionsOf(entry, catalogue)
+    const { read, act } = permissionsOf(entry)
     return act.length > 0 ? act : read
   })
   const allPermissions = privilegesByPath(permissions, major)

@@ -140,7 +140,7 @@ const listCommands = (catalogue: Catalogue) => catalogue.entries.filter(({ path,
 function listPrivilegeRows(catalogue: Catalogue): string[][] {
   const commandsByPrivilege = new Map<string, string[]>()
   for (const entry of listCommands(catalogue)) {
-    for (const { path, privileges } of privilegesByPath(permissionsOf(entry, catalogue).act, newestMajor)) {
+    for (const { path, privileges } of privilegesByPath(permissionsOf(entry).act, newestMajor)) {
       for (const privilege of privileges) {
         const key = `${privilege} ${path}`
         commandsByPrivilege.set(key, [...(commandsByPrivilege.get(key) ?? []), entry.path])
@@ -158,7 +158,7 @@ function listPrivilegeRows(catalogue: Catalogue): string[][] {
 
 const listRootCalls = (catalogue: Catalogue): string[] =>
   listCommands(catalogue).flatMap((entry) =>
-    permissionsOf(entry, catalogue).act.flatMap((permission) =>
+    permissionsOf(entry).act.flatMap((permission) =>
       'rootOnly' in permission ? [`\`${permission.rootOnly}\`: ${entry.path}`] : [],
     ),
   )

@@ -15,8 +15,6 @@ import type { JobRequest } from '../../core/worker.ts'
 import { type GuestFacts, getConfirmedState, getPlanEssentials, guestTitle, readGuest, refuseLocked } from './guest.ts'
 
 export const guestCommandDefaults = {
-  // Offer each `vm …` command as `ct …` too.
-  also: ['ct'],
   role: 'operator',
   risk: 'changes',
   // A user whose role is limited to pools can use the command if the `guest` argument is in one of those pools.

@@ -23,7 +23,7 @@ export type PowerAction = keyof typeof stateAfter
 /**
  * Actions that we only allow for VMs. Proxmox can't reset containers, and its support for pausing them is experimental.
  */
-export const vmOnlyActions: readonly PowerAction[] = ['reset', 'suspend', 'resume']
+const vmOnlyActions: readonly PowerAction[] = ['reset', 'suspend', 'resume']
 
 /**
  * Throws a `UserError` if Proxmox would reject the action, or would return OK and do nothing. `withMetGoal` marks the

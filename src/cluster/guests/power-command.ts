@@ -12,9 +12,9 @@
 
 import { z } from 'zod'
 import {
-  type Aliases,
   type Command,
   type CommonPlanContext,
+  type DeclaredWorker,
   defineCommand,
   type Example,
   type Phrases,
@@ -44,7 +44,7 @@ import {
   hasAgent,
   readGuest,
 } from './guest.ts'
-import { type PowerAction, refuseImpossible, stateAfter, vmOnlyActions } from './power-actions.ts'
+import { type PowerAction, refuseImpossible, stateAfter } from './power-actions.ts'
 import { powerEn, powerError, powerEs } from './power-texts.ts'
 import { judgeState, readCondition } from './read-condition.ts'
 import {
@@ -70,7 +70,8 @@ interface PowerPayload {
 
 type PowerWorker = Pick<Worker, 'permissions'> & { job(order: PowerPayload): JobRequest }
 
-type PowerStrings = Translation<typeof powerEn.strings> & Required<Omit<PowerText, 'summary' | 'act' | 'args'>>
+type PowerStrings = Translation<typeof powerEn.strings> &
+  Required<Omit<PowerText, 'summary' | 'act' | 'aliases' | 'args'>>
 
 type PowerContext = CommonPlanContext<SelectionArgs & { timeout?: number | undefined; force?: boolean | undefined }> & {
   translate: Translate<PowerStrings>
@@ -79,6 +80,7 @@ type PowerContext = CommonPlanContext<SelectionArgs & { timeout?: number | undef
 interface PowerText {
   summary: string
   act: string
+  aliases: readonly string[]
   args?: { timeout: string; force?: string }
   /** The title of the planned action, such as "Start VM 100 (web1)". */
   title: Template<'guest'>
@@ -101,15 +103,10 @@ type WithKnownPlaceholders<En> = {
 
 interface PowerCommand {
   action: PowerAction
-  aliases: Aliases
   risk: Risk
-  /**
-   * The commands whose jobs this one doesn't wait for, because it overrides them or helps them finish. For example,
-   * `vm stop` overtakes `vm shutdown`.
-   */
-  overtakes?: readonly string[]
+  waitsFor?: NonNullable<Command['waitsFor']>
   /** The `guest-bulk` worker. Set it if the command also accepts a tag, node or pool instead of a single guest. */
-  bulk?: Parameters<typeof planBulkJob>[2]
+  bulk?: DeclaredWorker & Parameters<typeof planBulkJob>[2]
   args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }
   text: Readonly<Record<Language, PowerText>>
   phrases: Phrases
@@ -132,12 +129,12 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
   const { pools, dependentArguments } = bulkCommandDefaults
   const scope = bulk ? { pools, dependentArguments } : { pools: ['guest'] as const }
 
-  const definedCommand = defineCommand({
+  return defineCommand({
     ...definition,
     ...scope,
     role: 'operator',
     permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
-    workers: [worker],
+    workers: bulk ? [worker, bulk] : [worker],
     args: z.object({ ...guestArgs, ...actionArgs }),
     positionals: ['guest'],
     text: {
@@ -181,8 +178,6 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
       return withStartGuard(context, facts, [start], plan)
     },
   })
-  if (!vmOnlyActions.includes(action)) definedCommand.also = ['ct']
-  return definedCommand
 }
 
 /**
@@ -316,13 +311,14 @@ function buildShellLine(
 
 /** Combines one command's texts with those that all power commands share, in the shape that `defineCommand` takes. */
 function mergeSharedTexts(
-  { summary, act, args, ...strings }: PowerText,
+  { summary, act, aliases, args, ...strings }: PowerText,
   shared: Translation<typeof powerEn>,
   selection: object | undefined,
 ) {
   return {
     summary,
     act,
+    aliases,
     args: { guest: shared.guest, ...selection, ...args } as Record<keyof SelectionArgs | 'timeout' | 'force', string>,
     strings: { ...shared.strings, ...strings } as PowerStrings,
     errors: shared.errors,

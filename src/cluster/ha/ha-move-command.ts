@@ -13,8 +13,8 @@
 
 import { z } from 'zod'
 import {
-  type Aliases,
   type Command,
+  type DeclaredWorker,
   defineCommand,
   type Example,
   type Phrases,
@@ -67,6 +67,7 @@ interface MovePayload {
 interface MoveText {
   summary: string
   act: string
+  aliases: readonly string[]
   title: Template<'guest' | 'node'>
   running: Template<'guest' | 'node'>
   /** A warning that explains the effect of the move on a VM. */
@@ -77,7 +78,6 @@ interface MoveText {
 
 interface MoveCommandDefinition {
   how: MovePayload['how']
-  aliases: Aliases
   text: Bilingual<MoveText>
   /** Free-text phrases that also trigger this command. */
   phrases: Phrases
@@ -85,7 +85,7 @@ interface MoveCommandDefinition {
 }
 
 /** The `ha-move` worker. It is passed in because files in `src/` may not import workers. */
-interface MoveWorker {
+interface MoveWorker extends DeclaredWorker {
   job(payload: MovePayload): JobRequest
 }
 
@@ -93,15 +93,15 @@ type ManagedGuest = ReturnType<typeof findManaged>
 
 /** Builds `ha migrate` or `ha relocate` from its texts and its kind of move. */
 export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinition): Command {
-  const { how, aliases, text, phrases, examples } = definition
+  const { how, text, phrases, examples } = definition
 
   return defineCommand({
-    aliases,
     role: 'operator',
     risk: 'changes',
     // The move depends on the HA configuration, so it takes turns with jobs that change it.
     subjects: { uses: ['ha'] },
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+    workers: [worker],
     args: z.object({ guest: arg.guest(), node: arg.node() }),
     positionals: ['guest', 'node'],
     text: {
@@ -353,11 +353,11 @@ function refuseByRules(
  * Merges a command's texts with the shared ones. The type omits `vm`, as `translate` only takes keys that both have.
  */
 function addSharedText(
-  { summary, act, ...strings }: Omit<MoveText, 'vm'>,
+  { summary, act, aliases, ...strings }: Omit<MoveText, 'vm'>,
   shared: typeof sharedText.en,
   errors: typeof haMoveErrors.en,
 ) {
-  return { summary, act, args: shared.args, strings: { ...shared.strings, ...strings }, errors }
+  return { summary, act, aliases, args: shared.args, strings: { ...shared.strings, ...strings }, errors }
 }
 
 /** The errors of both commands. `vm migrate` includes them too, because it delegates to `ha migrate` for HA guests. */

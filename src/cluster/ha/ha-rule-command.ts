@@ -8,7 +8,14 @@
  * We reject a rule that contradicts other rules. Nothing is changed here: the `ha-config` worker makes the change.
  */
 import { z } from 'zod'
-import { type Aliases, type Command, defineCommand, type Example, type Phrases, planJob } from '../../core/command.ts'
+import {
+  type Command,
+  type DeclaredWorker,
+  defineCommand,
+  type Example,
+  type Phrases,
+  planJob,
+} from '../../core/command.ts'
 import { createErrorFactory, UserError } from '../../core/errors.ts'
 import { type Bilingual, defineTexts } from '../../core/language.ts'
 import { readPermissions } from '../../core/permissions.ts'
@@ -35,7 +42,6 @@ type RuleKind = 'together' | 'apart'
 
 interface RuleCommandDefinition {
   kind: RuleKind
-  aliases: Aliases
   text: Bilingual<RuleText>
   /** Free-text phrases that also trigger this command. */
   phrases: Phrases
@@ -45,6 +51,7 @@ interface RuleCommandDefinition {
 interface RuleText {
   summary: string
   act: string
+  aliases: readonly string[]
   title: Template<'sids'>
   /** The title to show while the job is running. */
   running: Template<'rule'>
@@ -53,23 +60,23 @@ interface RuleText {
 }
 
 /** The `ha-config` worker. It is passed in because files in `src/` may not import workers. */
-interface ConfigWorker {
+interface ConfigWorker extends DeclaredWorker {
   job(payload: { changes: HaChange[] }): JobRequest
 }
 
 const maxDefaultNameLength = 60
 
 export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefinition): Command {
-  const { kind, aliases, text, phrases, examples } = definition
+  const { kind, text, phrases, examples } = definition
 
   return defineCommand({
-    aliases,
     role: 'operator',
     risk: 'changes',
     // Take turns with jobs that change this rule (if the user named it) or HA, or that move guests off any node, since
     // HA may send the guests anywhere.
     subjects: { changes: ['group:{name?}'], uses: ['ha', anyNode] },
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+    workers: [worker],
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
     positionals: ['guests'],
     text: { en: addSharedText(text.en, sharedText.en), es: addSharedText(text.es, sharedText.es) },
@@ -153,8 +160,8 @@ function refuseIfManagerKnowsTooFewNodes({ manager, nodes }: HaSnapshot, guestCo
   }
 }
 
-function addSharedText({ summary, act, ...strings }: RuleText, { args, errors }: typeof sharedText.en) {
-  return { summary, act, args, strings, errors }
+function addSharedText({ summary, act, aliases, ...strings }: RuleText, { args, errors }: typeof sharedText.en) {
+  return { summary, act, aliases, args, strings, errors }
 }
 
 const sharedText = defineTexts({

@@ -13,7 +13,14 @@
 import { z } from 'zod'
 import { asDetail } from '../../core/cards/marks.ts'
 import { withSummary } from '../../core/cards/plan-summary.ts'
-import { type Aliases, type Command, defineCommand, type Phrases, planJob } from '../../core/command.ts'
+import {
+  type Command,
+  type DeclaredWorker,
+  defineCommand,
+  type Example,
+  type Phrases,
+  planJob,
+} from '../../core/command.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { findNode, readResources } from '../../core/guests/find.ts'
@@ -46,10 +53,9 @@ type Action = 'shutdown' | 'reboot'
 
 /** The words in which the two commands differ. */
 interface Wording {
-  aliases: Aliases
+  text: Record<Language, { summary: string; act: string; aliases: readonly string[] }>
   phrases: Phrases
-  summary: Record<Language, string>
-  act: Record<Language, string>
+  examples: readonly Example[]
 }
 
 /**
@@ -80,40 +86,35 @@ const listGuests = (guests: readonly { name: string; sid: string }[]): string =>
  * @param worker The `node-power` worker.
  */
 export function nodePowerCommand(
-  worker: { job(order: { node: string; action: Action; lone: boolean }): JobRequest },
+  worker: DeclaredWorker & { job(order: { node: string; action: Action; lone: boolean }): JobRequest },
   action: Action,
-  { aliases, phrases, summary, act }: Wording,
+  { text, phrases, examples }: Wording,
 ): Command {
   const errors = action === 'shutdown' ? shutdownErrors : lossErrors
 
   return defineCommand({
-    aliases,
     role: 'admin',
     risk: 'endangers',
     // Declares that this changes the node and its guests, which decides what other work it has to wait for.
     subjects: wholeNode,
     permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
+    workers: [worker],
     args: z.object({ node: arg.node() }),
     positionals: ['node'],
     text: {
       en: {
-        summary: summary.en,
-        act: act.en,
+        ...text.en,
         args: { node: 'The node' },
         errors: { ...errors.en, ...nodeGuardTexts.en.errors },
       },
       es: {
-        summary: summary.es,
-        act: act.es,
+        ...text.es,
         args: { node: 'El nodo' },
         errors: { ...errors.es, ...nodeGuardTexts.es.errors },
       },
     },
     phrases,
-    examples: [
-      { input: `node ${action} pve3`, plans: 'node-power' },
-      { input: `node ${action} pve9`, refuses: 'unknown-node' },
-    ],
+    examples,
     async plan({ args, proxmox, cluster, strings, services, caller, signal }) {
       const { power } = strings.hosts
       // Start the requests that the prediction needs now, so that they run while we look up the node.

@@ -5,7 +5,8 @@
 import type { Command } from '../command.ts'
 import type { Audience } from '../message.ts'
 import type { Order } from '../order.ts'
-import { isRoleAtLeast, type RequiredRole, type Role, roleToRequest } from '../roles.ts'
+import { isRoleAtLeast, roleToRequest } from '../roles.ts'
+import { findChangingArgument } from '../values/args.ts'
 
 /** Returns the audience of the cards about an order or its job. */
 export function audienceOf(order: Pick<Order, 'requester' | 'cluster' | 'everything' | 'within'>): Audience {
@@ -19,14 +20,14 @@ export function audienceOf(order: Pick<Order, 'requester' | 'cluster' | 'everyth
 }
 
 /** Returns whether a viewer is refused this command. */
-export const needsMoreThanViewer = (command: { role: RequiredRole; requesterRole?: Role }): boolean =>
+export const needsMoreThanViewer = (command: Pick<Command, 'role' | 'alsoNeeds'>): boolean =>
   !isRoleAtLeast('viewer', roleToRequest(command))
 
 /**
  * Returns whether a command's answers go only to the asker. An operator's command that is only for changes doesn't
  * qualify, because its answers, such as "already running", show nothing that a viewer couldn't read.
  */
-export function answersPrivately(command: Pick<Command, 'role' | 'requesterRole' | 'risk' | 'readsWithout'>): boolean {
-  const canRead = command.risk === 'reads' || command.readsWithout !== undefined
+export function answersPrivately(command: Pick<Command, 'role' | 'alsoNeeds' | 'risk' | 'args'>): boolean {
+  const canRead = command.risk === 'reads' || findChangingArgument(command.args) !== undefined
   return canRead ? needsMoreThanViewer(command) : roleToRequest(command) === 'admin'
 }

@@ -14,7 +14,7 @@ import type { Conversation } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import type { ReadLine } from '../../orders/read-order.ts'
-import { toRoleScope } from '../../orders/rights.ts'
+import { toCommandScope } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import type { OwnErrors } from '../../syntax/error-message.ts'
 import { fixButtons } from '../../syntax/labels/fix-buttons.ts'
@@ -76,7 +76,7 @@ export async function withHintButtons(
 }
 
 const mayNameGuest = ({ entry, values }: Suggestion): boolean =>
-  entry.command.cluster !== false && Object.keys(values).some((name) => name !== 'cluster')
+  entry.command.scope === 'cluster' && Object.keys(values).some((name) => name !== 'cluster')
 
 /**
  * Returns the cluster for a button, or `undefined` on failure. The error must be shown even if it loses its buttons.
@@ -90,10 +90,10 @@ async function canRun(
   { identity, target }: Conversation,
   { access }: DispatchServices,
 ): Promise<boolean> {
-  if (command.cluster !== false && cluster === undefined) return false
+  if (command.scope === 'cluster' && cluster === undefined) return false
   if (command.role === 'anyone') return true
 
-  const place = toRoleScope({ ...command, cluster: cluster ?? '' }, target)
+  const place = toCommandScope(command, cluster, target)
   const rights = await bestEffort(access.rightsOf(identity, command, place), 'only a button is lost')
   return isRoleAtLeast(rights?.role, roleToRequest(command))
 }

@@ -269,7 +269,7 @@ function placeName(word: Word, before: Candidate, { words }: Sentence, manner: M
   // First, find the argument that is waiting for this word: `name` after "called", or else one that is missing.
   const isNamed =
     words.some((word) => hasTerm(word, 'called', 'name', 'rename')) || unplaced?.includes(values.name ?? '')
-  const missing = manner.isOpen && !command.phrases?.defaults ? listMissingArguments(before, command) : []
+  const missing = manner.isOpen && !before.defaults ? listMissingArguments(before, command) : []
   const wanted = (isNamed ? ['name'] : missing).find((name) => command.args.shape[name]?.safeParse(text).success)
   // Even a word that we know, such as "test" or "backup", can be a name if the message says little else.
   const mayBeName =

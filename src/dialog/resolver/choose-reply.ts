@@ -92,7 +92,7 @@ export function chooseReply(line: InterpretedLine, first: Candidate): ReplyKind 
 
   if (verdict === 'sure') {
     // `--explain` is safe to run immediately, except for commands that do their work while planning.
-    const mayExplain = first.isChange && !first.entry.command.phrases?.isChange
+    const mayExplain = first.isChange && !first.entry.command.alsoNeeds?.includes('click-after-sentence')
     if (line.isExplained && mayExplain) return 'explain'
     if (line.isAcknowledgement && first.entry.path === 'incident ack') return 'acknowledge'
   }

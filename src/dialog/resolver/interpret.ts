@@ -458,7 +458,14 @@ function explainHow(match: Match, context: MatchContext): Decision {
   const { catalogue, sentence } = context
   const change = toCandidate(match, context)
   const line = `help ${change.entry.path}`
-  const explanation = { ...change, entry: catalogue.get('help')!, line, isChange: false, isIncomplete: false }
+  const explanation = {
+    ...change,
+    entry: catalogue.get('help')!,
+    line,
+    defaults: undefined,
+    isChange: false,
+    isIncomplete: false,
+  }
   const isExact = sentence.doubts.length === 0 && change.unused === ''
   return { verdict: 'sure', candidates: isExact ? [explanation, change] : [explanation] }
 }

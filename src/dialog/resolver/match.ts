@@ -154,8 +154,9 @@ function standsFor(word: Word, term: Term, { entry }: Pattern): boolean {
   if (word.term === term) return true
   if (term === 'new') return word.term === 'need' && entry.path.endsWith(' create')
   if (term === 'past') return word.form === 'past'
-  // `also` is set if the command has a `ct` variant.
-  return term === 'vm' && word.term === 'container' && entry.command.also !== undefined
+  // `backup run` takes containers too, although it has no `ct` variant.
+  const takesContainers = entry.isInSeveralGroups === true || entry.path === 'backup run'
+  return term === 'vm' && word.term === 'container' && takesContainers
 }
 
 const isTarget = ({ thing, term }: Word): boolean => term === 'value' && (thing?.kind === 'node' || !!thing?.guest)

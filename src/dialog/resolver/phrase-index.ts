@@ -9,7 +9,7 @@
 import type { Phrase } from '../../core/command.ts'
 import { type Language, languages } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
+import { type Catalogue, type Entry, listAliases } from '../../syntax/catalogue.ts'
 import { Lexicon, type Term } from './lexicon.ts'
 import { isSilent } from './weights.ts'
 import { readPhrase, type Word } from './words.ts'
@@ -115,7 +115,7 @@ export class PhraseIndex {
 
   #learnAliases({ path, group, command }: Entry, catalogue: Catalogue): void {
     const aliasesByWord = [
-      [path.split(' ').at(-1)!, command.aliases],
+      [path.split(' ').at(-1)!, listAliases(command)],
       [group ?? '', catalogue.groups.get(group ?? '')?.aliases],
     ] as const
 

@@ -124,11 +124,11 @@ function buildFallbackTitle({ entry, values }: Candidate, language: Language, ca
 }
 
 /**
- * Adds the default values that the command's phrases define. A candidate without any values is left as it is, since the
+ * Adds the command's default values for sentences. A candidate without any values is left as it is, since the
  * user will get the form and can choose everything there.
  */
 function withDefaults(candidate: Candidate, { said, locale, services }: InexactLine): Candidate {
-  const defaults = candidate.entry.command.phrases?.defaults?.({ atMs: said.at ?? services.now(), tz: locale.tz }) ?? {}
+  const defaults = candidate.defaults?.({ atMs: said.at ?? services.now(), tz: locale.tz }) ?? {}
   const missing = Object.entries(defaults).filter(([name]) => !(name in candidate.values))
   if (Object.keys(candidate.values).length === 0) return candidate
 
@@ -144,6 +144,6 @@ function withDefaults(candidate: Candidate, { said, locale, services }: InexactL
  */
 function isSafeToPlan({ entry: { command }, values: { host, url } }: Candidate): boolean {
   const hasAddress = [host, url].some((value) => /[.:]/.test(value ?? ''))
-  const actsWhilePlanning = command.risk === 'reads' && command.cluster === false
+  const actsWhilePlanning = command.risk === 'reads' && command.scope !== 'cluster'
   return !hasAddress && !actsWhilePlanning
 }

@@ -77,9 +77,9 @@ export async function findEarlierJob(
 function mayWaitFor(other: OwnOrder, record: JobRecord, command: Command): boolean {
   if (other.id === record.id) return false
 
-  // A command waits for all others, unless it lists the only ones that it waits for (`waitsOnlyFor`) or ones that it
-  // skips (`overtakes`). For example, `vm stop` overtakes `vm shutdown`.
-  const isAwaitedCommand = command.waitsOnlyFor?.includes(other.path) ?? !command.overtakes?.includes(other.path)
+  // A command waits for all others, unless its `waitsFor` limits that. `vm stop` doesn't wait for `vm shutdown`.
+  const { only, allBut } = command.waitsFor ?? {}
+  const isAwaitedCommand = only?.includes(other.path) ?? !allBut?.includes(other.path)
   if (!isAwaitedCommand) return false
   return blocksOnSharedSubjects(other, record) || coversManyGuests(other)
 }

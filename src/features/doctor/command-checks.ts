@@ -53,7 +53,7 @@ const worstFirst = ['fail', 'warn', 'unknown'] as const
 /** Combines all of a command's privilege problems into one row, which gets the worst of their verdicts. */
 function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports, translate: DoctorTexts): CheckResult {
   const { path: what } = entry
-  const permissions = permissionsOf(entry, catalogue)
+  const permissions = permissionsOf(entry)
   const problems = tokenKinds.flatMap((kind) =>
     findMissingPrivileges(kind, permissions[kind], catalogue, reports, translate),
   )

@@ -233,7 +233,7 @@ async function examineUps(
 }
 
 const needsRoot = (catalogue: Catalogue): boolean =>
-  catalogue.entries.some((entry) => permissionsOf(entry, catalogue).act.some((permission) => 'rootOnly' in permission))
+  catalogue.entries.some((entry) => permissionsOf(entry).act.some((permission) => 'rootOnly' in permission))
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 

@@ -27,7 +27,7 @@ import type { CardClicks, Click, DispatchServices, TypedLine } from '../events.t
 import { canMention } from '../notify.ts'
 import { readLine, readOrder } from '../read-order.ts'
 import { formatFormLine } from '../request.ts'
-import { toRoleScope } from '../rights.ts'
+import { toCommandScope } from '../rights.ts'
 import { executeLine, executeOrder } from './execute.ts'
 import { askLabels, findRolePage, type RolePage, toAskAction, type Wish } from './page-for-role.ts'
 import { reserveRequest } from './request-slots.ts'
@@ -133,7 +133,7 @@ async function buildRoleRequest(
   const { command } = entry
   const given = assignArguments(rest, command)
   const cluster = await chooseCluster(given.cluster, attempt, services)
-  if (cluster === undefined && command.cluster !== false) return undefined
+  if (cluster === undefined && command.scope === 'cluster') return undefined
 
   // The request may be posted elsewhere, so spell out the incident and cluster that the thread and channel implied.
   const words = [line]
@@ -183,7 +183,7 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
   const { line, role, cluster = '' } = wish
   const { command } = readLine(line, catalogue).entry
   const listHolders = (target: Target): string[] =>
-    access.whoMay(role, toRoleScope({ ...command, cluster }, target), asker.identity)
+    access.whoMay(role, toCommandScope(command, cluster, target), asker.identity)
 
   // A user without a role writes in no channel, so we don't post their request anywhere.
   if ((await access.grantsOf(asker.identity)).length === 0) return undefined
@@ -205,7 +205,7 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
   for (const account of access.people.flatMap(({ name }) => pages.reachOf(name).accounts)) {
     if (access.samePerson(account, asker.identity)) continue
     const target = directTargetOf(account)
-    const hasRole = await access.may(account, role, toRoleScope({ ...command, cluster }, target))
+    const hasRole = await access.may(account, role, toCommandScope(command, cluster, target))
     if (hasRole) return { kind: 'direct', target, accounts: [account] }
   }
   return undefined

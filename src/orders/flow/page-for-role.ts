@@ -13,7 +13,7 @@ import { isComplete } from '../../syntax/repair-hint.ts'
 import type { Conversation } from '../alerts.ts'
 import type { DispatchServices } from '../events.ts'
 import { readLine, tryReadLine } from '../read-order.ts'
-import { toRoleScope } from '../rights.ts'
+import { toCommandScope } from '../rights.ts'
 
 export const askLabels = defineTexts({
   en: {
@@ -104,7 +104,7 @@ async function findHolder(
 
   const holdsRole = async (account: Identity): Promise<boolean> => {
     for (const channel of [asker.target, account, ...channels.posts(cluster)]) {
-      if (await access.may(account, role, toRoleScope({ ...command, cluster }, channel))) return true
+      if (await access.may(account, role, toCommandScope(command, cluster, channel))) return true
     }
     return false
   }
@@ -145,7 +145,7 @@ async function createPageButton(step: Action, order: Order, services: DispatchSe
   const command = tryReadLine(step.line, catalogue)?.entry.command
   const role = command && roles.find((candidate) => candidate === roleToRequest(command))
   if (!role || !isComplete(step.line, catalogue)) return undefined
-  if (await access.may(identity, role, toRoleScope({ ...command, cluster }, target))) return undefined
+  if (await access.may(identity, role, toCommandScope(command, cluster, target))) return undefined
 
   const needsCluster = clusterNames.length > 1 && !/\bcluster:/.test(step.line)
   const line = needsCluster ? `${step.line} cluster:${cluster}` : step.line

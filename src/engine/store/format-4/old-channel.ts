@@ -23,7 +23,7 @@ export interface WebChatContext extends StoreContext {
     /** The accounts of the configured people. */
     accounts: readonly Identity[]
     /** Returns the commands that a typed text stands for. */
-    commandsIn(text: string): Pick<Command, 'role' | 'requesterRole' | 'cluster'>[]
+    commandsIn(text: string): Pick<Command, 'role' | 'alsoNeeds' | 'scope'>[]
     isPrivateLine(text: string): boolean
   }
 }
@@ -122,7 +122,7 @@ export class OldChannel {
     const order = await this.#readOrder(entry)
     const commands = order ? this.#context.webChat.commandsIn(order.path) : this.#listCommands(id)
     // A command that needs no cluster, such as `job list`, stored the channel's cluster but can show any other.
-    const isAboutOneCluster = commands.length > 0 && commands.every(({ cluster }) => cluster !== false)
+    const isAboutOneCluster = commands.length > 0 && commands.every(({ scope }) => scope === 'cluster')
 
     if (order) {
       const asker = typedBy ?? order.requester

@@ -6,7 +6,7 @@
  * failure would spoil their grade and a repair would do their work for them.
  */
 import { z } from 'zod'
-import { type Command, defineCommand, planAction } from '../../../core/command.ts'
+import { type Command, defineCommand, type Example, planAction } from '../../../core/command.ts'
 import type { Language } from '../../../core/language.ts'
 import { commandButton, type Field, optionalField } from '../../../core/message.ts'
 import type { Template } from '../../../core/placeholders.ts'
@@ -21,12 +21,13 @@ interface SwitchCommand {
   verb: 'cut' | 'restore'
   /** The verb of the reverse command, which the result message offers as a button. */
   opposite: 'cut' | 'restore'
-  spanishVerb: string
+  examples: readonly Example[]
   text: Record<
     Language,
     {
       summary: Template<never>
       act: Template<never>
+      aliases: readonly string[]
       'plan-power': Template<'node' | 'count'>
       'plan-network': Template<'node' | 'count'>
       power: Template<'node'>
@@ -37,14 +38,16 @@ interface SwitchCommand {
 }
 
 /** Defines a command that switches one node's power or network off or on in every student's cluster. */
-export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: SwitchCommand): Command {
+export function defineSwitchCommand({ verb, opposite, text, examples }: SwitchCommand): Command {
+  const { aliases: aliasesEn, ...en } = text.en
+  const { aliases: aliasesEs, ...es } = text.es
+
   return defineCommand({
-    aliases: { es: [spanishVerb] },
     // Teachers aren't a role. `requireTeacher` checks the caller in `plan` instead.
     role: 'anyone',
     // `endangers` makes the teacher confirm a cut, while a restore runs right away.
     risk: verb === 'cut' ? 'endangers' : 'changes',
-    cluster: false,
+    scope: 'no-cluster',
     args: z.object({
       node: arg.choice(['pve1', 'pve2', 'pve3']),
       what: arg.choice(['power', 'network']).prefault('power'),
@@ -52,11 +55,12 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
     positionals: ['node', 'what'],
     text: {
       en: {
-        summary: text.en.summary,
-        act: text.en.act,
+        summary: en.summary,
+        act: en.act,
+        aliases: aliasesEn,
         args: { node: 'Node of the practice clusters', what: 'power or network' },
         strings: {
-          ...text.en,
+          ...en,
           lessons: 'Open lessons (students)',
           leftOut: 'Left out, because they are in a challenge or an exam',
           interrupts: 'A lesson that needs {node} cannot be passed until the student has brought the node back.',
@@ -66,11 +70,12 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
         errors: teacherErrors.en,
       },
       es: {
-        summary: text.es.summary,
-        act: text.es.act,
+        summary: es.summary,
+        act: es.act,
+        aliases: aliasesEs,
         args: { node: 'Nodo de los clústeres de práctica', what: 'power (energía) o network (red)' },
         strings: {
-          ...text.es,
+          ...es,
           lessons: 'Lecciones abiertas (estudiantes)',
           leftOut: 'No se incluyen, porque están en un reto o un examen',
           interrupts: 'Una lección que necesite {node} no se puede aprobar hasta que el estudiante recupere el nodo.',
@@ -80,10 +85,7 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
         errors: teacherErrors.es,
       },
     },
-    examples: [
-      { input: `class ${verb} pve1`, refuses: 'no-class' },
-      { input: `class ${verb} pve2 network`, refuses: 'no-class' },
-    ],
+    examples,
     async plan({ args: { node, what }, caller, translate, services }) {
       const teaching = await requireTeacher(services, caller)
       const students = teaching.students()
