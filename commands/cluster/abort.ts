@@ -10,7 +10,6 @@ import { defineCommand, planAction } from '../../src/core/command.ts'
 import { examples, phrases, text } from './abort.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['abortar'] },
   role: 'operator',
   risk: 'changes',
   args: z.object({}),

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Join a host to the cluster',
     act: 'Join [a host]',
+    aliases: [],
     args: {
       host: 'Its address, such as 10.0.0.4, or the name of a host that `cluster info` lists',
       ...forEachLink(
@@ -56,6 +57,7 @@ export const text = defineTexts({
   es: {
     summary: 'Unir un equipo al clúster',
     act: 'Unir [un equipo]',
+    aliases: ['unir'],
     args: {
       host: 'Su dirección, como 10.0.0.4, o el nombre de un equipo que muestra `cluster info`',
       ...forEachLink(
@@ -120,14 +122,6 @@ export const phrases: Phrases = {
   fillers: {
     en: '{node}, part, ready, both, become, pending, back, go, next, out, start',
     es: 'parte, forme, entre, dentro, sea, sean, formen',
-  },
-  // Corosync accepts one new member at a time, so turn a request such as "join all nodes" into one command per host.
-  settle(values, { inventory }) {
-    const unjoined = inventory.listed?.host ?? []
-    const meansAll = values.host === 'all' || (values.host === undefined && unjoined.length === 1)
-    const [host, ...others] = meansAll ? unjoined : [...new Set(values.host?.split(','))]
-    if (host === undefined) return { values: {} }
-    return { values: { ...values, host }, next: others.map((other) => ({ host: other })) }
   },
 }
 

@@ -1,6 +1,5 @@
 /** The texts, phrases and examples of `ha add`. */
 import { failbackErrors } from '../../src/cluster/ha/own-failback.ts'
-import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
 import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
@@ -8,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Add a VM or container to HA',
     act: 'Add [a guest] to HA',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       guests: 'Up to 10 further guests: db1,mail',
@@ -34,6 +34,7 @@ export const text = defineTexts({
   es: {
     summary: 'Agregar una VM o un contenedor a HA',
     act: 'Agregar [un guest] a HA',
+    aliases: ['agregar'],
     args: {
       guest: 'Nombre o VMID',
       guests: 'Hasta 10 guests más: db1,mail',
@@ -83,7 +84,6 @@ export const phrases: Phrases = {
     en: 'manage, managed, management, resource, back, belong, go, goes, use, part, both, keep, up, automatically, another, node',
     es: 'bajo, dentro, quede, va, suyo, sola',
   },
-  settle: settleJoiningGroup,
 }
 
 export const examples: Example[] = [

@@ -1,6 +1,5 @@
 /** The texts, phrases and examples of `ha set`. */
 import { failbackErrors } from '../../src/cluster/ha/own-failback.ts'
-import { settleLeavingGroup } from '../../src/cluster/ha/settle-request.ts'
 import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
@@ -8,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Change the HA settings of a guest, or clear its HA state "error"',
     act: 'Change HA of [a guest]',
+    aliases: [],
     args: {
       guest: 'Name or VMID',
       state: 'started, stopped (recovered but not started), disabled, ignored',
@@ -28,6 +28,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cambiar los ajustes de HA de un guest, o quitar su estado «error» de HA',
     act: 'Cambiar HA de [un guest]',
+    aliases: ['ajustar'],
     args: {
       guest: 'Nombre o VMID',
       state: 'started, stopped (se recupera, pero no se inicia), disabled, ignored',
@@ -57,7 +58,6 @@ export const phrases: Phrases = {
   ],
   es: [['que {guest} prefiera {node}', 'prefer:{node}']],
   fillers: { en: 'keep, ha', es: 'siga, mantenla' },
-  settle: settleLeavingGroup,
 }
 
 export const examples: Example[] = [

@@ -25,6 +25,7 @@ import {
 } from '../../src/cluster/ha/changes.ts'
 import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
+import { chooseCommandToLeave } from '../../src/cluster/ha/exact-arguments.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { withHaStartGuard } from '../../src/cluster/ha/guard-starts.ts'
@@ -39,14 +40,14 @@ import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './set.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
-  // Wait for earlier work on HA or on any node's guests, since the guest may move to any node. `overtakes` makes an
+  // Wait for earlier work on HA or on any node's guests, since the guest may move to any node. `waitsFor` makes an
   // exception for `node reboot`, which this command doesn't wait for.
   subjects: { uses: ['ha', anyNode] },
-  overtakes: ['node reboot'],
+  waitsFor: { allBut: ['node reboot'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [haConfig],
   args: z.object({
     guest: arg.guest(),
     state: arg.choice(['started', 'stopped', 'disabled', 'ignored']).optional(),
@@ -62,6 +63,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  toExactArguments: chooseCommandToLeave,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, signal } = context
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Answer the question that ends a lesson',
     act: 'Answer [the question]',
+    aliases: [],
     args: {
       letter: 'Your answer',
       lesson: 'Number of the lesson. Default: the open one',
@@ -16,6 +17,7 @@ export const text = defineTexts({
   es: {
     summary: 'Responder la pregunta que cierra una lección',
     act: 'Responder [la pregunta]',
+    aliases: ['responder', 'respuesta'],
     args: {
       letter: 'Tu respuesta',
       lesson: 'Número de la lección. Por defecto: la abierta',
@@ -25,6 +27,6 @@ export const text = defineTexts({
 })
 
 // Answering changes the student's progress, so `isChange` makes a free-text request wait for a click.
-export const phrases: Phrases = { en: ['the answer of the lesson'], es: ['respuesta de la lección'], isChange: true }
+export const phrases: Phrases = { en: ['the answer of the lesson'], es: ['respuesta de la lección'] }
 
 export const examples: Example[] = [{ input: 'learn answer b', refuses: 'course-off' }]

@@ -26,10 +26,10 @@ import { requireStudent } from '../../src/features/course/progress.ts'
 import { examples, phrases, text } from './report.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reportar', 'informar'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  alsoNeeds: ['click-after-sentence'],
+  scope: 'no-cluster',
   args: z.object({ cause: arg.choice([...causes, 'none']), name: arg.text({ longest: 63 }) }),
   positionals: ['cause', 'name'],
   text,

@@ -14,10 +14,10 @@ import { isDisconnected } from '../../src/features/course/run-check.ts'
 import { examples, phrases, text } from './restore.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['reconectar', 'enchufar'] },
   role: 'anyone',
   risk: 'reads',
-  cluster: false,
+  alsoNeeds: ['click-after-sentence'],
+  scope: 'no-cluster',
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
   text,

@@ -1,12 +1,13 @@
-/** The texts and phrases of `node prepare`. */
+/** The texts, phrases and examples of `node prepare`. */
 import { installEn, installEs } from '../../src/cluster/nodes/install/texts.ts'
-import type { Phrases } from '../../src/core/command.ts'
+import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
 export const text = defineTexts({
   en: {
     summary: 'Let a host install Proxmox VE unattended',
     act: 'Prepare [a host]',
+    aliases: [],
     args: {
       host: 'Name under `hosts:` in quorum.yaml',
       open: 'How long the host may fetch its answer file; off: no longer',
@@ -56,6 +57,7 @@ export const text = defineTexts({
   es: {
     summary: 'Dejar que un equipo instale Proxmox VE sin atención',
     act: 'Preparar [un equipo]',
+    aliases: ['preparar'],
     args: {
       host: 'Nombre bajo `hosts:` en quorum.yaml',
       open: 'Cuánto tiempo puede descargar su archivo de respuestas; off: ya no puede',
@@ -108,3 +110,14 @@ export const phrases: Phrases = {
   en: ['install proxmox on a (new|) (node|server)', 'unattended install'],
   es: ['instalar proxmox en un servidor nuevo'],
 }
+
+export const examples: Example[] = [
+  { input: 'node prepare pve4', answers: true },
+  { input: 'node prepare pve4 open:30m mailto:admin@lab.test', answers: true },
+  { input: 'node prepare pve4 open:30m', refuses: 'install-missing' },
+  { input: 'node prepare pve4 open:30m mailto:admin@lab.test cidr:10.0.0.4/24', refuses: 'install-missing' },
+  { input: 'node prepare pve4 open:30m mailto:nobody', refuses: 'install-setting' },
+  { input: 'node prepare pve4 open:off', answers: true },
+  { input: 'node prepare raid1 open:30m', refuses: 'partial-wwn' },
+  { input: 'node prepare nobody open:30m', refuses: 'not-installable' },
+]

@@ -27,6 +27,7 @@ import type { Rights } from '../core/roles.ts'
 import { steadyNow } from '../core/time.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { refuseIfStillJoining } from '../core/work/joining.ts'
+import { requireDeclaredWorker } from '../syntax/command-permissions.ts'
 import { planLineOfBlock } from '../syntax/met-goal.ts'
 import { convertArguments } from '../syntax/parse.ts'
 import { planHash } from './agreed-plan.ts'
@@ -63,6 +64,7 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
   // Inside `readingOnce`, identical Proxmox requests are only sent once and share the response.
   return readingOnce(allServices, async (services) => {
     const plan = await aroundPlan(order, services, (current) => askCommandForPlan(current, services))
+    if (plan.kind === 'run') requireDeclaredWorker(order.path, plan.job.worker, services.catalogue)
 
     // Throw if the plan needs a higher role than the requester has, or if it's scheduled but isn't an unattended job.
     if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
@@ -99,7 +101,7 @@ async function openForPlan(
 ): Promise<{ rights: Rights; proxmox: ProxmoxPort | undefined }> {
   const clusters = getPlanClusters(services)
   const otherGuests = command.pools === 'shown' ? 'omitted' : 'nameless'
-  if (command.cluster !== false) return openCluster(order, services, clusters, otherGuests)
+  if (command.scope === 'cluster') return openCluster(order, services, clusters, otherGuests)
 
   // A command such as `help` also works without a role, and then gets no client.
   const rights = await requesterRights(order, services)

@@ -52,7 +52,7 @@ export async function buildOrder({ typed, parsed }: Line, locale: Locale, servic
     tz: locale.tz,
   }
   // `everything` requires a role on the whole installation.
-  if (entry.command.everything) order.everything = true
+  if (entry.command.scope === 'installation') order.everything = true
   if (typed.thread !== undefined) order.thread = typed.thread
   // When a user pastes several commands at once, each one waits for those before it.
   if (typed.follows) order.follows = typed.follows.map((event) => answerCardKey({ event }, services))
@@ -60,7 +60,7 @@ export async function buildOrder({ typed, parsed }: Line, locale: Locale, servic
 
   // Ask for the cluster only after the role check, so that a user without any role is rejected instead of prompted.
   await requireRoleToRequest(order, entry, services)
-  const needsCluster = entry.command.cluster !== false
+  const needsCluster = entry.command.scope === 'cluster'
   if (needsCluster && cluster === undefined) throw await askForCluster(typed, services)
 
   const incident = await findImpliedIncident(entry.command, given.values, typed, services)
@@ -99,7 +99,7 @@ export async function findImpliedIncident(
   conversation: Conversation,
   { alerts }: DispatchServices,
 ): Promise<string | undefined> {
-  const takesIncident = 'incident' in command.args.shape && command.cluster !== false
+  const takesIncident = 'incident' in command.args.shape && command.scope === 'cluster'
   const hasArguments = Object.keys(values).length > 0
   return takesIncident && !hasArguments ? alerts?.incidentOfThread(conversation) : undefined
 }

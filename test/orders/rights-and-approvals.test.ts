@@ -19,6 +19,16 @@ type Toy = ReturnType<typeof changedToy>
 
 const readError = async ({ message }: Toy, card: string) => (await message(card))?.error?.code
 
+test('a command gets no job for a worker that it has not declared', async () => {
+  const toy = changedToy(testRedis)
+  toy.changeCommand('toy change', { workers: [] })
+
+  const card = await toy.say('web:ana', 'toy change 100')
+
+  expect(await readError(toy, card)).toBe('internal')
+  expect(await toy.recordOf(card)).toBeUndefined()
+})
+
 async function confirmDestroy({ say, click }: Toy): Promise<string> {
   const card = await say('web:ana', 'toy destroy 100')
   await click('web:ana', card, 'confirm')
@@ -40,7 +50,7 @@ describe('a role', () => {
   ])('that is limited to %s', async (_, limits, isForEverything, code) => {
     const toy = changedToy(testRedis)
     toy.grants.push({ role: 'operator', who: ['web:eva'], ...limits })
-    if (isForEverything) toy.changeCommand('toy change', { everything: true })
+    if (isForEverything) toy.changeCommand('toy change', { scope: 'installation' })
 
     const card = await toy.say('web:eva', 'toy change 100')
 
@@ -50,7 +60,7 @@ describe('a role', () => {
 
   test.each([
     ['its plan', (toy: Toy) => toy.changePlans('toy change', { role: 'admin' })],
-    ['its requester', (toy: Toy) => toy.changeCommand('toy change', { requesterRole: 'admin' })],
+    ['its requester', (toy: Toy) => toy.changeCommand('toy change', { alsoNeeds: ['admin-requester'] })],
   ])("that a command asks of %s counts, although the command's own is lower", async (_, requireAdmin) => {
     const toy = changedToy(testRedis)
     requireAdmin(toy)

@@ -7,6 +7,7 @@ export const text = defineTexts({
   en: {
     summary: 'Test backups regularly: restore, boot and delete a copy of one guest at a time',
     act: 'Schedule restore tests',
+    aliases: [],
     args: {
       guests: 'all, or names or VMIDs with commas',
       when: 'When: every sunday 03:00, every day 05:00, or cron',
@@ -43,6 +44,7 @@ export const text = defineTexts({
   es: {
     summary: 'Probar respaldos con regularidad: restaurar, arrancar y eliminar una copia a la vez',
     act: 'Programar pruebas',
+    aliases: ['programar'],
     args: {
       guests: 'todos, o nombres o VMID con comas',
       when: 'Cuándo: cada domingo 03:00, todos los días 05:00, o cron',
@@ -83,7 +85,6 @@ export const phrases: Phrases = {
     ['(weekly restore tests|test the backups weekly|test the backups every week)', 'when:every_sunday_03:00'],
   ],
   es: ['programar pruebas de restauración', ['probar los respaldos cada semana', 'when:cada_domingo_03:00']],
-  defaults: () => ({ guests: 'all' }),
 }
 
 export const examples: Example[] = [

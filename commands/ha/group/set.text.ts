@@ -1,5 +1,4 @@
 /** The texts, phrases and examples of `ha group set`. */
-import { settleNodes } from '../../../src/cluster/ha/settle-request.ts'
 import type { Example, Phrases } from '../../../src/core/command.ts'
 import { defineTexts } from '../../../src/core/language.ts'
 
@@ -7,6 +6,7 @@ export const text = defineTexts({
   en: {
     summary: 'Change an HA group, or add guests to it',
     act: 'Change an HA group',
+    aliases: [],
     args: {
       name: 'Name of the group',
       nodes: 'Nodes, with a priority if you like; the highest wins: pve1:2,pve2:1',
@@ -18,6 +18,7 @@ export const text = defineTexts({
   es: {
     summary: 'Cambiar un grupo de HA, o agregarle guests',
     act: 'Cambiar un grupo de HA',
+    aliases: ['ajustar'],
     args: {
       name: 'Nombre del grupo',
       nodes: 'Nodos, con prioridad si quieres; gana la más alta: pve1:2,pve2:1',
@@ -43,9 +44,6 @@ export const phrases: Phrases = {
     en: 'use, run, nodes, span, cover, contain, part, update, out, able',
     es: 'tenga, quede, quedar, parte, sea',
   },
-  // Expand free text such as "add pve3 to web" into the group's complete new node list. Otherwise the group would
-  // lose its other nodes.
-  settle: settleNodes,
 }
 
 export const examples: Example[] = [

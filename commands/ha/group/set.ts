@@ -9,6 +9,7 @@
  */
 import { z } from 'zod'
 import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
+import { toCompleteNodeList } from '../../../src/cluster/ha/exact-arguments.ts'
 import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
 import { parseGroupNodes, planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
@@ -20,12 +21,12 @@ import haConfig from '../../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './set.text.ts'
 
 export default defineCommand({
-  aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
   // This can also move guests that the command doesn't mention, so make every later command that depends on HA wait.
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  workers: [haConfig],
   args: z.object({
     name: arg.text({ names: 'group' }),
     // `lists` makes the form offer the cluster's nodes or guests as a list to select from.
@@ -40,6 +41,9 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  // Expand free text such as "add pve3 to web" into the group's complete new node list. Otherwise the group would
+  // lose its other nodes.
+  toExactArguments: toCompleteNodeList,
   checkValues({ args }) {
     if (args.nodes !== undefined) parseGroupNodes(args.nodes)
   },
@@ -47,9 +51,11 @@ export default defineCommand({
     // Prefetch the data that `withFailoverCheck` needs at the end.
     readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)
-    // Throw if the group doesn't exist, so that a typo can't create a new one. `planSavingGroup` also throws if the
-    // group has guests and the command wouldn't change anything.
+
+    // Throw if the group doesn't exist, so that a typo can't create a new one.
     const group = requireGroup(facts.groups, context.args.name)
-    return withFailoverCheck(context, await planSavingGroup(haConfig, facts, group, context.args))
+    // This throws if the group has guests and the command wouldn't change anything.
+    const plan = await planSavingGroup(haConfig, facts, group, context.args)
+    return withFailoverCheck(context, plan)
   },
 })

@@ -77,7 +77,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
     if (!entry) return false
 
     // `quorum class` runs without any real cluster.
-    const needsMissingCluster = entry.command.cluster !== false && services.clusterNames.length === 0
+    const needsMissingCluster = entry.command.scope === 'cluster' && services.clusterNames.length === 0
     return needsMissingCluster || courseGroups.some((group) => group === groupOf(entry))
   }
 
