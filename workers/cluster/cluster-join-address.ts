@@ -18,86 +18,87 @@ import { readNewName } from '../../src/cluster/nodes/membership/join-facts.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { openNewHostAccess } from '../../src/cluster/nodes/membership/new-host-access.ts'
 import { explainRejoin } from '../../src/cluster/nodes/membership/reinstalled-node.ts'
-import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
 import { type SharedErrorCode, UserError } from '../../src/core/errors.ts'
 import type { Secret } from '../../src/core/secret.ts'
 import { defineStep } from '../../src/core/steps.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import { CertificateMismatch } from '../../src/proxmox/errors/errors.ts'
 import { isProxmoxVe } from '../../src/proxmox/http/login.ts'
-import clusterJoin from './cluster-join.ts'
+import clusterJoin, { listJoinLeftovers } from './cluster-join.ts'
+import { text } from './cluster-join-address.text.ts'
 
 /** The step that stores the name of the host at the given address. */
-const identifyHost = defineStep('identify').returning<string>()
+const identifyStep = defineStep('identify').returning<string>()
 
-const { en, es } = clusterJoin.text
-const wrongPasswordEn = { says: clusterErrorsEn['root-password'].says, hint: 'cluster join {address}' } as const
-const wrongPasswordEs = { ...wrongPasswordEn, says: clusterErrorsEs['root-password'].says }
+const AddressPayload = NewHost.extend({
+  // `link0`, `link1` and so on: the host's address on each of corosync's networks.
+  ...forEachLink(() => z.string().optional()),
+  /** Whether the requester has accepted losing the data that exists only on this host. */
+  lose: z.boolean(),
+})
+
+type Context = RunContext<z.output<typeof AddressPayload>, typeof text.en>
 
 export default defineWorker({
-  payload: NewHost.extend({
-    // `link0`, `link1` and so on: the host's address on each of corosync's networks.
-    ...forEachLink(() => z.string().optional()),
-    /** Whether the requester has accepted losing the data that exists only on this host. */
-    lose: z.boolean(),
-  }),
+  payload: AddressPayload,
   permissions: [{ path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
   // Cancelling a join halfway leaves a member without a vote, which can cost the cluster its quorum.
   onCancel: 'finish-task',
-  text: {
-    en: {
-      ...en,
-      steps: { identify: 'Log in on the new host', ...en.steps },
-      errors: { 'root-password': wrongPasswordEn, 'entered-root-password': wrongPasswordEn },
-    },
-    es: {
-      ...es,
-      steps: { identify: 'Iniciar sesión en el equipo nuevo', ...es.steps },
-      errors: { 'root-password': wrongPasswordEs, 'entered-root-password': wrongPasswordEs },
-    },
-  },
+  text,
   steps: ['identify', 'cluster', 'host', 'password', 'join', 'vote', 'complete', 'repair', 'repaired'],
   async run(context) {
-    const { payload, proxmox, job, step } = context
-    const { endpoint, fingerprint } = payload
-    const address = formatAddress(endpoint)
-    // `identify` saves the password here so that we only ask once. Returning it from the step would store it in Redis.
-    let password: Secret | undefined
+    const { payload, proxmox } = context
 
     try {
-      const name = await step.run(identifyHost, identify)
+      const host = await identifyHost(context)
       // Replace `context.root`, which would use configured passwords, with logins that only use entered ones.
-      const root = openNewHostAccess(payload, proxmox, { name, password })
-      return await clusterJoin.run({ ...context, root, payload: { ...payload, host: name } })
+      const root = openNewHostAccess(payload, proxmox, host)
+      return await clusterJoin.run({ ...context, root, payload: { ...payload, host: host.name } })
     } catch (error) {
       // If the name belongs to an existing member, the host may be a reinstalled node that needs different advice.
       if (error instanceof UserError && error.code === 'join-name-in-use') {
-        throw await explainRejoin(proxmox, error, { node: String(error.values.node), nameOrAddress: address })
+        const nameOrAddress = formatAddress(payload.endpoint)
+        throw await explainRejoin(proxmox, error, { node: String(error.values.node), nameOrAddress })
       }
-      throw rewordError(error, endpoint)
-    }
-
-    /** Asks the user for the host's root password, logs in, and returns the host's node name. */
-    async function identify(): Promise<string> {
-      // Before asking for a password, check that the address runs Proxmox and has the approved certificate.
-      const isProxmox = await isProxmoxVe({ endpoint, tls: { fingerprints: [fingerprint] } })
-      if (!isProxmox) throw new UserError('join-not-proxmox', { address })
-
-      const root = openNewHostAccess(payload, proxmox)
-      const login = { host: address }
-      password = await readRootPassword({ ...context, root }, 'identify', login)
-      const member = ipOf(proxmox.webUrl)
-      const client = await logInAsRoot(root, login, password, { member })
-      return readNewName(client, { name: job.cluster, proxmox }, payload).finally(() => client.close())
+      throw rewordError(error, payload.endpoint)
     }
   },
   async leftovers(context) {
-    const host = context.results.get(identifyHost)
-    if (host === undefined) return []
-    return clusterJoin.leftovers!({ ...context, payload: { ...context.payload, host } })
+    const host = context.results.get(identifyStep)
+    return host === undefined ? [] : listJoinLeftovers(context, host)
   },
 })
+
+/** Returns the host's node name, and its root password unless an earlier attempt has already stored the name. */
+async function identifyHost(context: Context): Promise<{ name: string; password: Secret | undefined }> {
+  // Keep the password so that we only ask once. Returning it from the step would store it in Redis.
+  let password: Secret | undefined
+  const name = await context.step.run(identifyStep, async () => {
+    password = await askForHostPassword(context)
+    return readHostName(context, password)
+  })
+  return { name, password }
+}
+
+/** Asks the user for the host's root password, if the address runs Proxmox and has the approved certificate. */
+async function askForHostPassword({ payload, proxmox, strings, step }: Context): Promise<Secret> {
+  const { endpoint, fingerprint } = payload
+  const address = formatAddress(endpoint)
+
+  const isProxmox = await isProxmoxVe({ endpoint, tls: { fingerprints: [fingerprint] } })
+  if (!isProxmox) throw new UserError('join-not-proxmox', { address })
+
+  const root = openNewHostAccess(payload, proxmox)
+  return readRootPassword({ root, strings, step }, 'identify', { host: address })
+}
+
+async function readHostName({ payload, proxmox, job }: Context, password: Secret): Promise<string> {
+  const root = openNewHostAccess(payload, proxmox)
+  const login = { host: formatAddress(payload.endpoint) }
+  const client = await logInAsRoot(root, login, password, { member: ipOf(proxmox.webUrl) })
+  return readNewName(client, { name: job.cluster, proxmox }, payload).finally(() => client.close())
+}
 
 /**
  * The errors that suggest running `cluster join {host}`. An unlisted host can only be joined by its address, so we

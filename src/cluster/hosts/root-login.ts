@@ -12,6 +12,7 @@ import { bestEffort } from '../../core/observed.ts'
 import type { Values } from '../../core/placeholders.ts'
 import type { ProxmoxRootPort, Strings } from '../../core/ports.ts'
 import type { Secret } from '../../core/secret.ts'
+import type { StepRunner } from '../../core/step-runner.ts'
 import type { ProxmoxWriter } from '../../proxmox/port.ts'
 
 type LoginTarget = Parameters<ProxmoxRootPort['open']>[0]
@@ -22,7 +23,7 @@ type RootLogins = Pick<ProxmoxRootPort, 'open' | 'password'>
 interface Context {
   root: RootLogins
   strings: Strings
-  secret(step: string, ask: { purpose: string; label: string }): Promise<Secret>
+  step: Pick<StepRunner, 'askForSecret'>
 }
 
 /**
@@ -40,12 +41,12 @@ export const createLoginsByEnteredPassword = (proxmox: ProxmoxWriter): RootLogin
 
 /** Returns the host's configured root password or, if there is none, asks the user to enter it. */
 export async function readRootPassword(
-  { root, strings, secret }: Context,
-  step: string,
+  { root, strings, step }: Context,
+  stepName: string,
   place: LoginTarget,
 ): Promise<Secret> {
   const label = interpolate(strings.hosts.rootPassword, { host: place.host })
-  return root.password(place) ?? secret(step, { purpose: 'root-password', label })
+  return root.password(place) ?? step.askForSecret(stepName, { purpose: 'root-password', label })
 }
 
 /**

@@ -113,7 +113,7 @@ test('a join succeeds with warnings if its task fails at the very end and the st
     if (call.path === '/nodes/pve3/storage') throw new PveFault(500, 'got timeout')
     return intercept!(call, carryOut)
   }
-  async function startTaskOnce(_step: string, { send }: TaskRequest) {
+  async function startTask(_step: string, { send }: TaskRequest) {
     const upid = await send()
     await cluster.clock.advance(20)
     await until(() => site.node('pve3').tasks[0]?.exitstatus === 'OK', 'the end of the join')
@@ -122,7 +122,7 @@ test('a join succeeds with warnings if its task fails at the very end and the st
     return upid
   }
 
-  const { warnings } = await site.join('cluster join pve3', { startTaskOnce })
+  const { warnings } = await site.join('cluster join pve3', { step: { startTask } })
 
   expect(warnings).toEqual([
     'The storages of pve3 could not be checked. See: `storage list`',
@@ -137,7 +137,7 @@ describe('a resumed job that cannot log in to the host again', () => {
     ['fails otherwise', false, 'root-password'],
   ])('%s', async (_, isListed, code) => {
     const job = await site.order('cluster join pve3')
-    const runStep = async (step: string, work: () => Promise<unknown>) =>
+    const run = async (step: string, work: () => Promise<unknown>) =>
       step === 'host' ? { links: ['172.16.1.105'] } : work()
     // The job adds the links to its card just before it logs in to the host.
     async function addCardFields([field]: Field[]) {
@@ -146,7 +146,7 @@ describe('a resumed job that cannot log in to the host again', () => {
       site.node('pve3').shadow.clear()
     }
 
-    expect((await site.run(job, { runStep, addCardFields })).error?.code).toBe(code)
+    expect((await site.run(job, { step: { run }, addCardFields })).error?.code).toBe(code)
     expect(site.joinRequests).toEqual([])
   })
 })
@@ -214,12 +214,12 @@ test('a host that shows another certificate once its password is entered does no
   onTestFinished(() => host.close())
   host.actAs('pve4')
   const otherCertificate = await makeHostCertificate('pve4')
-  const secret = async () => {
+  const askForSecret = async () => {
     host.showCertificate(otherCertificate)
     return site.hosts[2]!.password
   }
 
-  const { error } = await site.join(`cluster join ${host.address}`, { secret })
+  const { error } = await site.join(`cluster join ${host.address}`, { step: { askForSecret } })
 
   expect(error?.code).toBe('join-certificate-changed')
   expect(host.requests.join()).not.toContain(passwordOf('pve3'))

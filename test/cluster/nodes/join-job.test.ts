@@ -133,7 +133,7 @@ describe('a join', () => {
 
     const end = await site.join('cluster join pve3', {
       expectChanges: async (changes: unknown, limit: unknown) => void announced.push(changes, limit, site.joinRequests),
-      startTaskOnce: (_: string, effect: TaskRequest) => effects.push(effect) && effect.send(),
+      step: { startTask: (_: string, effect: TaskRequest) => effects.push(effect) && effect.send() },
     })
 
     expect(site.joinRequests).toEqual([
@@ -239,15 +239,15 @@ describe('a join', () => {
     const [job, secondJob] = [await site.order('cluster join pve3'), await site.order('cluster join pve3')]
     const results = new Map<string, unknown>()
     const crash = new Error('killed')
-    const runStep = async (step: string, work: () => Promise<unknown>) => {
+    const run = async (step: string, work: () => Promise<unknown>) => {
       if (!results.has(step)) results.set(step, await work())
       return results.get(step)
     }
-    await expect(site.run(job, { runStep, pollUntil: () => Promise.reject(crash) })).rejects.toBe(crash)
+    await expect(site.run(job, { step: { run }, pollUntil: () => Promise.reject(crash) })).rejects.toBe(crash)
     // Corosync lists the host after two seconds, and it votes after ten.
     await site.sim.cluster.clock.advance(2)
 
-    const resumed = await site.run(job, { runStep })
+    const resumed = await site.run(job, { step: { run } })
     const second = await site.run(secondJob)
 
     expect(resumed).toMatchObject({ values: { host: 'pve3' }, warnings: [] })
@@ -268,11 +268,13 @@ test.each(['name', 'address'])('the log of a join by %s is still read after the 
 
   await site.join(`cluster join ${by === 'name' ? 'pve3' : site.addressOf('pve3')}`, {
     saveTaskLog: async (_upid: string, lines: string[]) => void savedLines.push(...lines),
-    async startTaskOnce(_step: string, { send }: TaskRequest) {
-      const upid = await send()
-      await site.sim.cluster.clock.advance(20)
-      await until(hasNewCertificate, 'the new certificate')
-      return upid
+    step: {
+      async startTask(_step: string, { send }: TaskRequest) {
+        const upid = await send()
+        await site.sim.cluster.clock.advance(20)
+        await until(hasNewCertificate, 'the new certificate')
+        return upid
+      },
     },
   })
 

@@ -23,6 +23,7 @@ import { toMessageError } from '../../../src/syntax/error-message.ts'
 import clusterJoin from '../../../workers/cluster/cluster-join.ts'
 import { runJob } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../../commands/fixtures/harness.ts'
+import { fakeSteps } from '../../fixtures/fake-steps.ts'
 import { startTestSim } from '../../simulator/test-sim.ts'
 
 export const passwordOf = (name: string): string => `password-of-${name}`
@@ -42,6 +43,9 @@ function shortenRetryPause() {
 
 /** How a job has ended, with what it has put on its card. It has an `error` if it has failed. */
 type JobEnd = Partial<Outcome> & { error?: MessageError; cardFields: Field[] }
+
+/** Replaces members of the worker's context. `step` replaces only the methods that it lists. */
+type Overrides = Record<string, unknown> & { step?: Parameters<typeof fakeSteps>[0] }
 
 export class JoinSite {
   sim!: RunningSim
@@ -170,21 +174,21 @@ export class JoinSite {
   }
 
   /** Types a line, confirms it and runs its job. */
-  join = async (line: string, overrides: object = {}): Promise<JobEnd> => this.run(await this.order(line), overrides)
+  join = async (line: string, overrides: Overrides = {}): Promise<JobEnd> => this.run(await this.order(line), overrides)
 
-  /** @param overrides replaces members of the worker's context */
-  async run(job: Enqueued, overrides: object = {}): Promise<JobEnd> {
+  async run(job: Enqueued, overrides: Overrides = {}): Promise<JobEnd> {
     const cardFields: Field[] = []
+    const askForSecret = async (_step: string, { label }: { label: string }) => {
+      this.questions.push(label)
+      return new Secret(this.answers.shift()!)
+    }
     const context = {
       root: this.openRoot(),
       translate: translateJoinText,
       pollUntil: this.#pollUntil,
       addCardFields: async (fields: Field[]) => void cardFields.push(...fields),
-      secret: async (_step: string, { label }: { label: string }) => {
-        this.questions.push(label)
-        return new Secret(this.answers.shift()!)
-      },
       ...overrides,
+      step: fakeSteps({ askForSecret, ...overrides.step }),
     }
 
     const timers = shortenRetryPause()

@@ -11,8 +11,10 @@
  */
 import { UserError } from '../../../core/errors.ts'
 import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
-import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
-import { bestEffort, describeReason, observe } from '../../../core/observed.ts'
+import { hasFailed } from '../../../core/evidence/task-exit.ts'
+import { bestEffort, describeReason, type Observed, observe } from '../../../core/observed.ts'
+import type { Secret } from '../../../core/secret.ts'
+import type { Verified } from '../../../core/step-runner.ts'
 import { requireSameCluster } from '../../../proxmox/cluster-identity.ts'
 import type { Task } from '../../../proxmox/port.ts'
 import { logInAsRoot, readFailure } from '../../hosts/root-login.ts'
@@ -27,229 +29,263 @@ const pollIntervalMs = 1000
 /** How long we wait for a task to be listed, or for a responding API to present its new certificate. */
 const appearTimeoutMs = 60_000
 /**
- * How long we wait for pveproxy's old workers to exit. A join reloads pveproxy, and they keep running for 5 s after the
- * new ones start (PVE/Daemon.pm).
+ * How long we wait for pveproxy's old processes to exit. A join reloads pveproxy, and they keep running for 5 s after
+ * the new ones start (PVE/Daemon.pm).
  */
-const oldWorkersMs = 6000
+const oldProcessesMs = 6000
 
-/**
- * Waits until another member sees the node's vote. We can't ask the node itself, because the join replaces its API
- * tokens.
- * @throws UserError with the reason if the Proxmox task fails, or `join-no-vote` on timeout.
- */
-export async function waitForVote(context: JoinContext, names: JoinNames, task: JoinTask | undefined) {
-  const { payload, proxmox, pollUntil } = context
-  let log: readonly string[] = []
-  let unreadReason: string | undefined
-
-  const checkVote = async () => {
-    const failure = task && (await readFailure(task.client, task.upid))
-    if (task) log = await saveLog(context, task, log)
-
-    // Check the vote after the task, because the vote may arrive just before the task fails.
-    const reading = await observe(readMembership(proxmox, payload.host))
-    unreadReason = reading.isKnown ? undefined : describeReason(reading.reason, context.job.language)
-    const membership = reading.isKnown ? reading.value : undefined
-    if (isMember(membership) && membership.quorate) return membership
-
-    if (failure !== undefined) throw explainFailure(failure, log, membership, names)
-    return undefined
-  }
-
-  const membership = await pollUntil(checkVote, { intervalMs: pollIntervalMs, timeoutMs: voteTimeoutMs })
-  if (membership) return membership
-
-  throw new UserError('join-no-vote', { ...names, seconds: voteTimeoutMs / 1000 }, { raw: unreadReason })
-}
-
-/**
- * Saves the task's log with the job and returns the latest lines. The cluster can't read that log if the join fails.
- */
-async function saveLog(
-  { saveTaskLog }: JoinContext,
-  { client, upid }: JoinTask,
-  savedLines: readonly string[],
-): Promise<readonly string[]> {
-  const log = await bestEffort(
-    client.taskLog(upid, { start: 0, limit: 0 }, { wait: 'probe' }),
-    'the log only adds detail',
-  )
-  if (!log || log.lines.length === savedLines.length) return savedLines
-
-  await saveTaskLog(upid, log.lines)
-  return log.lines
-}
-
-function explainFailure(
-  failure: string,
-  log: readonly string[],
-  membership: NodeMembership | undefined,
-  names: JoinNames,
-): UserError {
-  const messages = [failure, ...findJoinReasons(log)]
-  const raw = messages.join('; ')
-  // If corosync already lists the host, the join failed halfway and has to be undone by hand.
-  if (membership?.listed) return new UserError('join-half-done', names, { raw })
-
-  // Use `unchecked`, because the available values depend on which pattern matched Proxmox's message.
-  const { code, values } = explainJoinFailure(messages)
-  return UserError.unchecked(code, { ...names, place: names.member, ...values }, { raw })
-}
-
-/** The state of a node that has a vote, but may not be fully usable yet. */
-export interface JoinedNode {
+/** How usable the API of a node with a vote is. Jobs store this, so renaming a key needs a migration. */
+export interface ApiState {
   /** The certificate fingerprint that the other members have for the node. */
   fingerprint?: string
-  /** Whether the node's API responds when proxied through another member, which verifies its certificate. */
+  /** Whether the API responds when proxied through another member, which verifies its certificate. */
   answers: boolean
   /** Whether the node presents that same certificate at its own address. */
   shown: boolean
-  /** Whether a task that restarts the node's API may still be running. */
+  /** Whether a task that restarts the API may still be running. */
   isRestarting?: boolean
   /** The error of the Proxmox task, if it failed. */
-  failure?: string
+  failure?: string | undefined
 }
 
 /** The types of task that restart the node's API: the join itself, and the repair in `createCertificate`. */
-type RestartingTask = 'clusterjoin' | 'srvrestart'
+type RestartType = 'clusterjoin' | 'srvrestart'
+
+/** The state of the API, and that of the task that restarts it. */
+interface Restart {
+  api: ApiState
+  isTaskRunning: boolean
+}
+
+/** A host that has been told to join, or that is already a member. */
+export class JoinedNode {
+  readonly #context: JoinContext
+  readonly #names: JoinNames
+  readonly #host: string
+  /** Undefined if the host was added before this attempt of the job. */
+  readonly #task: JoinTask | undefined
+  #savedLog: readonly string[] = []
+
+  constructor(context: JoinContext, names: JoinNames, task: JoinTask | undefined) {
+    this.#context = context
+    this.#names = names
+    this.#host = names.host
+    this.#task = task
+  }
+
+  /**
+   * Waits until another member sees the node's vote. We can't ask the node itself, because the join replaces its API
+   * tokens.
+   * @throws UserError with the reason if the Proxmox task fails, or `join-no-vote` on timeout
+   */
+  async waitForVote(): Promise<NodeMembership> {
+    const { failure, reading } = await this.#poll(
+      () => this.#readVote(),
+      (vote) => hasVote(vote.reading) || vote.failure !== undefined,
+      voteTimeoutMs,
+    )
+    if (hasVote(reading)) return reading.value
+    if (failure !== undefined) throw this.#explainFailure(failure, reading)
+
+    const raw = reading.isKnown ? undefined : describeReason(reading.reason, this.#context.job.language)
+    throw new UserError('join-no-vote', { ...this.#names, seconds: voteTimeoutMs / 1000 }, { raw })
+  }
+
+  /** Waits for the API of a node that has just joined. Returns its state even if it never becomes usable. */
+  async waitForApiAfterJoin(): Promise<ApiState> {
+    const api = await this.#waitForRestart('clusterjoin', hasRestartEnded)
+    if (!api.answers) return api
+
+    // Sleep until pveproxy's old processes are gone. They still present the previous certificate, which would make the
+    // next command fail with status 596. Polling can't prove they are gone, since any request may hit a new one.
+    await this.#context.pollUntil(async () => undefined, { intervalMs: pollIntervalMs, timeoutMs: oldProcessesMs })
+    return this.#waitForCertificate(api)
+  }
+
+  /** Waits for the API of a node that joined before this job. Returns its state even if it never becomes usable. */
+  waitForMemberApi(): Promise<ApiState> {
+    // If the API is down and the join task has ended, nothing is about to create the certificate, so don't wait for it.
+    const isWaitFutile = ({ api, isTaskRunning }: Restart) => !api.answers && !isTaskRunning
+    return this.#waitForRestart('clusterjoin', (restart) => hasRestartEnded(restart) || isWaitFutile(restart))
+  }
+
+  /**
+   * Restarts pveproxy on the node, which makes it create the missing certificate, and waits for the restart to finish.
+   * @param joinFailure the error of the join task, if it failed
+   * @throws UserError `join-without-certificate`, with shell commands for a manual repair, if that doesn't help
+   */
+  async createCertificate(joinFailure: string | undefined): Promise<Verified<ApiState>> {
+    const { step } = this.#context
+    const missingCertificateError = new UserError('join-without-certificate', this.#names, { raw: joinFailure })
+
+    const restartProxy = this.#findWayToRestartProxy()
+    if (!restartProxy) throw missingCertificateError
+
+    try {
+      await step.change('repair', {
+        call: `POST /nodes/${this.#host}/services/pveproxy/restart`,
+        id: this.#host,
+        isDone: async () => (await this.#readApi()).answers || isRunning(await this.#findTask('srvrestart')),
+        send: restartProxy,
+        appearTimeoutMs,
+      })
+    } catch (error) {
+      throw error instanceof UserError ? missingCertificateError : error
+    }
+
+    const api = await step.verify('repaired', () => this.#waitForApiAfterRepair())
+    if (!api.fingerprint) throw missingCertificateError
+    return api
+  }
+
+  /** Reads the join task before the vote, because the vote may arrive just before the task fails. */
+  async #readVote(): Promise<{ failure: string | undefined; reading: Observed<NodeMembership | undefined> }> {
+    const task = this.#task
+    const failure = task ? await readFailure(task.client, task.upid) : undefined
+    if (task) await this.#saveLog(task)
+
+    return { failure, reading: await observe(readMembership(this.#context.proxmox, this.#host)) }
+  }
+
+  /** Saves the task's log with the job, because the cluster can't read that log if the join fails. */
+  async #saveLog({ client, upid }: JoinTask): Promise<void> {
+    const request = client.taskLog(upid, { start: 0, limit: 0 }, { wait: 'probe' })
+    const log = await bestEffort(request, 'the log only adds detail')
+    if (!log || log.lines.length === this.#savedLog.length) return
+
+    await this.#context.saveTaskLog(upid, log.lines)
+    this.#savedLog = log.lines
+  }
+
+  #explainFailure(failure: string, membership: Observed<NodeMembership | undefined>): UserError {
+    const names = this.#names
+    const messages = [failure, ...findJoinReasons(this.#savedLog)]
+    const raw = messages.join('; ')
+    // If corosync already lists the host, the join failed halfway and has to be undone by hand.
+    if (membership.isKnown && membership.value?.listed) return new UserError('join-half-done', names, { raw })
+
+    // Use `unchecked`, because the available values depend on which pattern matched Proxmox's message.
+    const { code, values } = explainJoinFailure(messages)
+    return UserError.unchecked(code, { ...names, place: names.member, ...values }, { raw })
+  }
+
+  /** Returns `undefined` if we have no root access, which takes the join task's client or a configured password. */
+  #findWayToRestartProxy(): (() => Promise<unknown>) | undefined {
+    const client = this.#task?.client
+    if (client) return () => client.restartService(this.#host, 'pveproxy')
+
+    const password = this.#context.root.password({ host: this.#host })
+    if (password) return () => this.#logInAndRestartProxy(password)
+
+    return undefined
+  }
+
+  async #logInAndRestartProxy(password: Secret): Promise<void> {
+    const { root, proxmox } = this.#context
+    const client = await logInAsRoot(root, { host: this.#host }, password, this.#names)
+    try {
+      await requireSameCluster(client, proxmox, this.#host)
+      await client.restartService(this.#host, 'pveproxy')
+    } finally {
+      await client.close()
+    }
+  }
+
+  async #waitForApiAfterRepair(): Promise<ApiState> {
+    const api = await this.#waitForRestart('srvrestart', hasRestartEnded)
+    return api.answers ? this.#waitForCertificate(api) : api
+  }
+
+  /** Waits for a task that restarts the API. A slow start gets as much time as a boot. */
+  async #waitForRestart(type: RestartType, isFinal: (restart: Restart) => boolean): Promise<ApiState> {
+    const { api } = await this.#poll(() => this.#readRestart(type), isFinal, bootLimitMs)
+    return api
+  }
+
+  /** Waits until the node presents the certificate that the other members have for it. */
+  async #waitForCertificate(api: ApiState): Promise<ApiState> {
+    const { fingerprint } = api
+    if (api.shown || fingerprint === undefined) return api
+
+    const presentsCertificate = () => this.#context.root.shows(this.#host, fingerprint)
+    return { ...api, shown: await this.#poll(presentsCertificate, (isShown) => isShown, appearTimeoutMs) }
+  }
+
+  /** Reads the tasks before the API, so that a response is known to come from the restarted API. */
+  async #readRestart(type: RestartType): Promise<Restart> {
+    const task = await this.#findTask(type)
+    const isRestarting = await this.#mayBeRestarting()
+    const api = await this.#readApi()
+
+    if (task && hasFailed(task)) return { api: { ...api, failure: task.exit }, isTaskRunning: false }
+    return { api: { ...api, isRestarting }, isTaskRunning: isRunning(task) }
+  }
+
+  async #readApi(): Promise<ApiState> {
+    const { proxmox, root } = this.#context
+    const viaOtherNodes = { avoid: [this.#host] }
+
+    const info = await observe(readJoinInfo(proxmox, undefined, viaOtherNodes))
+    const member = info.isKnown ? info.value?.members.find(({ name }) => name === this.#host) : undefined
+    if (!member?.fingerprint) return { answers: false, shown: false }
+
+    const [version, shown] = await Promise.all([
+      observe(proxmox.nodeVersion(this.#host, viaOtherNodes)),
+      root.shows(this.#host, member.fingerprint),
+    ])
+    return { fingerprint: member.fingerprint, answers: version.isKnown, shown }
+  }
+
+  /** Returns this job's task that restarts the API, if it is listed yet. The other members list it after a delay. */
+  async #findTask(type: RestartType): Promise<Task | undefined> {
+    const { proxmox, job } = this.#context
+    const request = proxmox.clusterTasks({ avoid: [this.#host] })
+    const tasks = await bestEffort(request, 'the vote and the API prove the join', [])
+
+    // Ignore tasks that started before this job was requested, because they belong to earlier jobs. The host's
+    // clock may be ahead, which makes an earlier task look recent, so take the newest.
+    const earliestStart = job.ordered.at - maxClockDifferenceSeconds
+    return tasks
+      .filter((task) => task.node === this.#host && task.type === type && restartsApi(task))
+      .toSorted((a, b) => b.starttime - a.starttime)
+      .find((task) => task.starttime >= earliestStart)
+  }
+
+  /**
+   * Returns whether a task that restarts the API is running, or we can't tell. This uses the node's own task list,
+   * because the cluster-wide one lags.
+   */
+  async #mayBeRestarting(): Promise<boolean> {
+    const tasks = await observe(this.#context.proxmox.tasks(this.#host, { source: 'active' }, { avoid: [this.#host] }))
+    return !tasks.isKnown || tasks.value.some((task) => restartsApi(task) && task.endtime === undefined)
+  }
+
+  /** Calls `read` until its result is final, and returns that result. On timeout, returns the current result. */
+  async #poll<T>(read: () => Promise<T>, isFinal: (result: T) => boolean, timeoutMs: number): Promise<T> {
+    const readIfFinal = async (): Promise<T | undefined> => {
+      const result = await read()
+      return isFinal(result) ? result : undefined
+    }
+    const finalResult = await this.#context.pollUntil(readIfFinal, { intervalMs: pollIntervalMs, timeoutMs })
+    return finalResult ?? read()
+  }
+}
+
+/** Returns whether the node is known to have a vote. It only counts if the cluster has quorum. */
+function hasVote(reading: Observed<NodeMembership | undefined>): reading is { isKnown: true; value: NodeMembership } {
+  return reading.isKnown && isMember(reading.value) && reading.value.quorate
+}
 
 /**
- * Waits for the node to become usable, and returns its last known state even on timeout:
- *
- * 1. Wait until the task has finished and the API responds, or until the task fails. A response alone isn't enough,
- *    because the API also responds just before it is restarted. A slow start gets as much time as a boot.
- * 2. After a join, wait for pveproxy's old workers to exit.
- * 3. Wait until the node presents its new certificate.
- *
- * With `wasMember` (the node joined before this job), only the first phase runs.
+ * Returns whether the task has failed, or has finished and the API responds. A response alone isn't enough, because the
+ * API also responds just before it is restarted.
  */
-export async function waitUntilComplete(
-  context: JoinContext,
-  type: RestartingTask,
-  { wasMember = false } = {},
-): Promise<JoinedNode> {
-  const { payload, root, pollUntil } = context
-  let node: JoinedNode = { answers: false, shown: false }
-
-  const checkComplete = async (): Promise<'ended' | undefined> => {
-    // Check the node after its tasks, so that a response is known to come from the restarted API.
-    const exit = await readTaskStatus(context, type)
-    const isRestarting = await mayBeRestarting(context)
-    node = { ...(await readJoinedNode(context)), isRestarting }
-
-    const hasEnded = exit !== undefined && exit !== 'running'
-    if (hasEnded && !hasSucceeded({ exit })) {
-      node = { ...node, failure: exit, isRestarting: false }
-      return 'ended'
-    }
-    // If the node joined earlier, no task is about to create its certificate, so there is no point in waiting.
-    if (wasMember && !node.answers && exit !== 'running') return 'ended'
-    return node.answers && !isRestarting && exit !== 'running' ? 'ended' : undefined
-  }
-  await pollUntil(checkComplete, { intervalMs: pollIntervalMs, timeoutMs: bootLimitMs })
-
-  const { fingerprint, answers, shown } = node
-  if (fingerprint === undefined || !answers || wasMember) return node
-
-  // Sleep until the old workers are gone. They still present the previous certificate, which would make the next
-  // command fail with status 596. Polling can't prove they are gone, since any request may happen to hit a new one.
-  if (type === 'clusterjoin')
-    await pollUntil(async () => undefined, { intervalMs: pollIntervalMs, timeoutMs: oldWorkersMs })
-  if (shown) return node
-
-  const checkShown = async (): Promise<'shown' | undefined> =>
-    // `root.shows` connects to the host and checks whether it presents the certificate with this fingerprint.
-    (await root.shows(payload.host, fingerprint)) ? 'shown' : undefined
-  const polling = { intervalMs: pollIntervalMs, timeoutMs: appearTimeoutMs }
-  return { ...node, shown: (await pollUntil(checkShown, polling)) === 'shown' }
+function hasRestartEnded({ api, isTaskRunning }: Restart): boolean {
+  if (api.failure !== undefined) return true
+  return api.answers && !api.isRestarting && !isTaskRunning
 }
+
+const isRunning = (task: Task | undefined): boolean => task !== undefined && task.exit === undefined
 
 const restartsApi = ({ type, id }: Task): boolean =>
   type === 'clusterjoin' || (type === 'srvrestart' && id === 'pveproxy')
-
-/**
- * Returns whether a task that restarts the API is running, or we can't tell. This uses the node's own task list,
- * because the cluster-wide one lags.
- */
-async function mayBeRestarting({ payload: { host }, proxmox }: JoinContext): Promise<boolean> {
-  const tasks = await observe(proxmox.tasks(host, { source: 'active' }, { avoid: [host] }))
-  return !tasks.isKnown || tasks.value.some((task) => restartsApi(task) && task.endtime === undefined)
-}
-
-async function readJoinedNode({ payload: { host }, proxmox, root }: JoinContext): Promise<JoinedNode> {
-  const viaOtherNodes = { avoid: [host] }
-  const info = await observe(readJoinInfo(proxmox, undefined, viaOtherNodes))
-  const fingerprint = info.isKnown && info.value?.members.find(({ name }) => name === host)?.fingerprint
-  if (!fingerprint) return { answers: false, shown: false }
-
-  const [version, showsCertificate] = await Promise.all([
-    observe(proxmox.nodeVersion(host, viaOtherNodes)),
-    root.shows(host, fingerprint),
-  ])
-  return { fingerprint, answers: version.isKnown, shown: showsCertificate }
-}
-
-/** Returns the task's exit status, `running`, or `undefined` if it isn't found. Other members list it after a delay. */
-async function readTaskStatus(
-  { payload: { host }, proxmox, job }: JoinContext,
-  type: RestartingTask,
-): Promise<string | undefined> {
-  const tasks = await bestEffort(proxmox.clusterTasks({ avoid: [host] }), 'the vote and the API prove the join')
-
-  // Ignore tasks that started before this job was requested, because they belong to earlier jobs. The host's
-  // clock may be ahead, which makes an earlier task look recent, so take the newest.
-  const earliestStart = job.ordered.at - maxClockDifferenceSeconds
-  const task = tasks
-    ?.toSorted((a, b) => b.starttime - a.starttime)
-    .find(
-      (listed) =>
-        listed.node === host && listed.type === type && restartsApi(listed) && listed.starttime >= earliestStart,
-    )
-  return task && (task.exit ?? 'running')
-}
-
-/**
- * Restarts pveproxy on the node, which makes it create the missing certificate, and waits for the restart to finish.
- * @throws UserError `join-without-certificate`, with shell commands for a manual repair, if that doesn't help.
- */
-export async function createCertificate(
-  context: JoinContext,
-  names: JoinNames,
-  { task, failure }: { task: JoinTask | undefined; failure: string | undefined },
-): Promise<JoinedNode> {
-  const { step, root } = context
-  const { host } = names
-  const missingCertificateError = new UserError('join-without-certificate', names, { raw: failure })
-
-  // We need root access, either through the join task's client or with a configured password.
-  const password = root.password({ host })
-  if (!task && !password) throw missingCertificateError
-
-  async function restartProxy(): Promise<void> {
-    const client = task?.client ?? (await logInAsRoot(root, { host }, password!, names))
-    try {
-      if (!task) await requireSameCluster(client, context.proxmox, host)
-      await client.restartService(host, 'pveproxy')
-    } finally {
-      // Only close a client that we opened here. The worker closes the one that belongs to the join task.
-      if (!task) await client.close()
-    }
-  }
-
-  try {
-    await step.change('repair', {
-      call: `POST /nodes/${host}/services/pveproxy/restart`,
-      id: host,
-      isDone: async () =>
-        (await readJoinedNode(context)).answers || (await readTaskStatus(context, 'srvrestart')) === 'running',
-      send: restartProxy,
-      appearTimeoutMs,
-    })
-  } catch (error) {
-    throw error instanceof UserError ? missingCertificateError : error
-  }
-
-  const node = await step.run('repaired', () => waitUntilComplete(context, 'srvrestart'))
-  if (!node.fingerprint) throw missingCertificateError
-  return node
-}

@@ -15,6 +15,7 @@ import { UserError } from '../../../core/errors.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../../core/expected.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { Template } from '../../../core/placeholders.ts'
+import type { Secret } from '../../../core/secret.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
 import { checkClockSkew, readJoiningHost, readMembership } from './join-facts.ts'
@@ -25,6 +26,7 @@ import { describeLostStorage, type LostStorage } from './join-storages.ts'
 import { describeLinks, type Links, linkNames } from './links.ts'
 import { explainRejoin } from './reinstalled-node.ts'
 
+/** The context of the `cluster-join` worker, with the parts of its payload and texts that are used here. */
 export type JoinContext = RunContext<
   Links & { host: string; lose: boolean },
   {
@@ -54,123 +56,171 @@ export interface JoinTask {
   client: RootClient
 }
 
-/** What the finished job has to tell the user about the host. */
-interface HostNotes {
+export interface StartedJoin {
+  /** Undefined if the host had already been added, for example by an earlier attempt. */
+  task: JoinTask | undefined
+  /** The nodes that the cluster had before the join. */
+  earlierMembers: string[]
+  lostStorages: LostStorage[]
+  warnings: string[]
+}
+
+/** The stored result of checking the host. It is empty if the host turns out to be a member that was offline. */
+interface HostCheck {
+  /** The host's address on each of corosync's networks. */
+  links?: string[]
   lostStorages?: LostStorage[]
   warnings?: string[]
 }
 
-/**
- * Checks that the host can join, and starts the join. Returns no `task` if the host has already been added, for example
- * by an earlier attempt.
- * @throws UserError if the host can't join. Nothing has been changed in that case.
- */
-export async function startJoin(
-  context: JoinContext,
-  cluster: TargetCluster,
-  names: JoinNames,
-): Promise<HostNotes & { task?: JoinTask }> {
-  const { payload, proxmox, root, job, step, addCardFields, translate } = context
-  const { host } = payload
-  const isInCorosync = async () => (await readMembership(proxmox, host))?.listed === true
+/** Starts the join of one host. Disposing it closes the root login to the host, which is also the task's `client`. */
+export class JoinStarter implements AsyncDisposable {
+  readonly #context: JoinContext
+  readonly #names: JoinNames
+  #hostClient: RootClient | undefined
 
-  // Log in lazily, because a resumed job skips its finished steps and may first need the client at a later point.
-  let hostClient: RootClient | undefined
-  const logInToHost = async (): Promise<RootClient> => {
-    hostClient ??= await logInAsRoot(root, { host }, await readRootPassword(context, 'host', { host }), names)
-    return hostClient
+  constructor(context: JoinContext, names: JoinNames) {
+    this.#context = context
+    this.#names = names
   }
 
-  try {
+  /**
+   * Checks that the host can join, and starts the join.
+   * @throws UserError if the host can't join. Nothing has been changed in that case.
+   */
+  async start(cluster: TargetCluster): Promise<StartedJoin> {
+    await this.#refuseSecondFactor()
+
+    const checkHost = () => this.#checkHost(cluster).catch((error: unknown) => this.#rethrowWithAdvice(error))
+    const { links, lostStorages = [], warnings = [] } = await this.#context.step.run('host', checkHost)
+
+    const mustJoin = links && !(await this.#isInCorosync())
+    const task = mustJoin ? await this.#startTask(nameLinks(cluster, links)) : undefined
+    return { task, earlierMembers: cluster.members, lostStorages, warnings }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#hostClient?.close()
+  }
+
+  /** Throws if the cluster's root account has a second factor, since the host logs in with only a password. */
+  async #refuseSecondFactor(): Promise<void> {
+    const { proxmox } = this.#context
     const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')
-    if (hasSecondFactor) throw new UserError('root-second-factor', { ...names, place: cluster.name })
+    if (hasSecondFactor) throw new UserError('root-second-factor', { ...this.#names, place: this.#names.cluster })
+  }
 
-    const { links: addresses, ...notes } = await step.run('host', async () =>
-      checkHost(context, cluster, await logInToHost()),
-    )
-    // `addresses` is `null` if the host is already a member.
-    if (addresses === null || (await isInCorosync())) return notes
-    const links = nameLinks(cluster, addresses)
+  /**
+   * Validates the host and chooses its link addresses.
+   * @throws UserError if the host can't join
+   */
+  async #checkHost(cluster: TargetCluster): Promise<HostCheck> {
+    const { payload, proxmox, translate } = this.#context
+    const { host, lose } = payload
+    const client = await this.#logInToHost()
+    const facts = await readJoiningHost(client)
 
-    const memberLogin = { host: cluster.member, cluster: job.cluster }
-    const password = await readRootPassword(context, 'password', memberLogin)
-    // Log in to the member, which tests its password before the host relies on it, and read its address.
-    const { node, hostname, fingerprint } = await step.run('password', async () => {
-      const memberClient = await logInAsRoot(root, memberLogin, password, names)
-      return readMember(memberClient, cluster.member).finally(() => memberClient.close())
-    })
+    const isAlreadyMember = facts.cluster === cluster.name && cluster.members.includes(host)
+    if (isAlreadyMember) return {}
+
+    refuseUnfitHost(facts, cluster, { name: host, lose })
+    const seconds = await checkClockSkew({ name: host, proxmox: client }, { name: cluster.member, proxmox })
+
+    const warnings: string[] = []
+    if (facts.version !== cluster.version) {
+      warnings.push(translate('otherVersion', { host, its: facts.version, theirs: cluster.version }))
+    }
+    if (seconds > maxClockDifferenceSeconds) warnings.push(translate('otherClock', { host, seconds }))
+
+    const typedLinks = linkNames.map((name) => payload[name])
+    const links = chooseLinks(facts, cluster, typedLinks)
+    if (!lose) return { links, warnings }
+
+    // The user has accepted losing the host's own storages. Note how to add each of them again.
+    const hostOnlyStorages = (await client.storageConfig()).filter(({ storage }) => !cluster.storages.includes(storage))
+    return { links, warnings, lostStorages: hostOnlyStorages.map((section) => describeLostStorage(host, section)) }
+  }
+
+  /** Rethrows the error. If the host's name is taken, it may be a reinstalled Ceph node, for which we add advice. */
+  async #rethrowWithAdvice(error: unknown): Promise<never> {
+    const isNameTaken = error instanceof UserError && error.code === 'join-name-taken'
+    if (!isNameTaken) throw error
+
+    const { host } = this.#names
+    throw await explainRejoin(this.#context.proxmox, error, { node: host, nameOrAddress: host })
+  }
+
+  /** Tells the host to join. Returns `undefined` if it turns out to be joining already. */
+  async #startTask(links: Links): Promise<JoinTask | undefined> {
+    const { job, step, addCardFields, expectChanges, translate } = this.#context
+    const { host, member } = this.#names
+
+    const password = await readRootPassword(this.#context, 'password', { host: member, cluster: job.cluster })
+    const { node, hostname, fingerprint } = await step.run('password', () => this.#readMember(password))
     await addCardFields([
       { name: translate('links'), value: describeLinks(links) },
       { name: translate('fingerprint', { node }), value: fingerprint },
     ])
 
-    const client = await logInToHost().catch(async (error) => {
-      // A host rejects every password while it is joining, so a failed login may mean that the join is underway.
-      if (await isInCorosync()) return undefined
-      throw error
-    })
-    if (!client) return notes
+    const client = await this.#logInUnlessJoining()
+    if (!client) return undefined
 
     // Announce the membership change, so that it doesn't raise an alert.
-    await context.expectChanges(membershipChanges(host), { forMs: membershipTimeoutMs })
+    await expectChanges(membershipChanges(host), { forMs: membershipTimeoutMs })
     const upid = await step.startTask('join', {
       node: host,
       types: ['clusterjoin'],
       by: client,
       send: () => client.joinCluster({ hostname, fingerprint, password, links }),
     })
-    return { task: { upid, client }, ...notes }
-  } catch (error) {
-    await hostClient?.close()
-    // The name may be taken because this is a reinstalled Ceph node, for which we have specific advice.
-    if (error instanceof UserError && error.code === 'join-name-taken') {
-      throw await explainRejoin(proxmox, error, { node: host, nameOrAddress: host })
-    }
-    throw error
+    return { upid, client }
   }
-}
 
-/**
- * Validates the host and chooses its link addresses. `links` is `null` if it is already a member that was offline.
- * @throws UserError if the host can't join.
- */
-async function checkHost(
-  { payload, proxmox, translate }: JoinContext,
-  cluster: TargetCluster,
-  client: RootClient,
-): Promise<HostNotes & { links: string[] | null }> {
-  const { host, lose } = payload
-  const facts = await readJoiningHost(client)
+  /**
+   * Returns the name, address and certificate fingerprint of the member that the host will connect to. Logging in to
+   * the member also tests its password before the host relies on it.
+   */
+  async #readMember(password: Secret): Promise<{ node: string; hostname: string; fingerprint: string }> {
+    const { root, job } = this.#context
+    const client = await logInAsRoot(root, { host: this.#names.member, cluster: job.cluster }, password, this.#names)
 
-  const isAlreadyMember = facts.cluster === cluster.name && cluster.members.includes(host)
-  if (isAlreadyMember) return { links: null }
+    try {
+      const { members } = await client.clusterStatus()
+      const node = members.find(({ local }) => local)?.name ?? this.#names.member
 
-  refuseUnfitHost(facts, cluster, { name: host, lose })
-  const seconds = await checkClockSkew({ name: host, proxmox: client }, { name: cluster.member, proxmox })
+      const info = await readJoinInfo(client, node)
+      const member = info?.members.find(({ name }) => name === node)
+      const hostname = member?.address ?? member?.links[0]
+      if (!member?.fingerprint || hostname === undefined) throw new UserError('no-own-cluster', { node })
 
-  const warnings: string[] = []
-  if (facts.version !== cluster.version)
-    warnings.push(translate('otherVersion', { host, its: facts.version, theirs: cluster.version }))
-  if (seconds > maxClockDifferenceSeconds) warnings.push(translate('otherClock', { host, seconds }))
+      return { node, hostname, fingerprint: member.fingerprint }
+    } finally {
+      await client.close()
+    }
+  }
 
-  const typedLinks = linkNames.map((name) => payload[name])
-  const links = chooseLinks(facts, cluster, typedLinks)
-  // `lose` means that the user accepts losing the host's own storages. Note how to add each of them again.
-  if (!lose) return { links, warnings }
+  /** Logs in on first use, because a resumed job skips its finished steps and may only need the client later. */
+  async #logInToHost(): Promise<RootClient> {
+    if (this.#hostClient) return this.#hostClient
 
-  const hostOnlyStorages = (await client.storageConfig()).filter(({ storage }) => !cluster.storages.includes(storage))
-  return { links, warnings, lostStorages: hostOnlyStorages.map((section) => describeLostStorage(host, section)) }
-}
+    const login = { host: this.#names.host }
+    const password = await readRootPassword(this.#context, 'host', login)
+    this.#hostClient = await logInAsRoot(this.#context.root, login, password, this.#names)
+    return this.#hostClient
+  }
 
-/** Returns the name, address and certificate fingerprint of the member that the host will connect to. */
-async function readMember(client: RootClient, expectedName: string) {
-  const { members } = await client.clusterStatus()
-  const node = members.find(({ local }) => local)?.name ?? expectedName
+  /** Logs in to the host. Returns `undefined` if that fails during a join, in which a host rejects every password. */
+  async #logInUnlessJoining(): Promise<RootClient | undefined> {
+    try {
+      return await this.#logInToHost()
+    } catch (error) {
+      if (await this.#isInCorosync()) return undefined
+      throw error
+    }
+  }
 
-  const info = await readJoinInfo(client, node)
-  const member = info?.members.find(({ name }) => name === node)
-  const hostname = member?.address ?? member?.links[0]
-  if (!member?.fingerprint || hostname === undefined) throw new UserError('no-own-cluster', { node })
-
-  return { node, hostname, fingerprint: member.fingerprint }
+  async #isInCorosync(): Promise<boolean> {
+    const membership = await readMembership(this.#context.proxmox, this.#names.host)
+    return membership?.listed === true
+  }
 }
