@@ -4,6 +4,17 @@
  *
  * We read a UPS through Network UPS Tools (NUT). An optional "UPS rule" in quorum.yaml shuts the cluster down before
  * the battery runs out, and starts it again when mains power returns.
+ *
+ * The rest of this folder:
+ *
+ * - `nut/` reads the UPS. `status.ts` parses one reply, and `judge.ts` evaluates it against the earlier replies.
+ * - `ups/` decides when to shut down and when to start. Every worker process runs its monitor. The IDs of cards and
+ *   jobs are derived from the outage, so each is created only once. `outage-reporter.ts` turns the outage into an
+ *   incident, in a loop of its own, so that the shutdown doesn't wait for it.
+ * - `answers/` has what replies say during an outage, and the words that abort the shutdown.
+ * - `shutdown/` and `start/` implement the two jobs. They share one record with the UPS rule (`shutdown-record.ts`).
+ * - `expected-events.ts` says which events open no incident, and `outage-follower.ts` does so between and after the
+ *   jobs.
  */
 
 import type { OwnPlaceSources } from '../../cluster/hosts/own-place.ts'

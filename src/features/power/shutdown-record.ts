@@ -3,7 +3,7 @@
  *
  * Apart from HA guests, Proxmox doesn't remember which guests were running: a booting node just starts those with the
  * `onboot` option. The record therefore lists the guests that were running and those that were off, and what the
- * shutdown changed in HA and Ceph.
+ * shutdown changed in HA and Ceph. Each change is stored here before it is made.
  *
  * A start removes each entry once it has restored it, so until the phase is `started`, the record describes the
  * remaining work.
@@ -19,6 +19,9 @@ import type { Target } from '../../core/message.ts'
  * - `down`: the nodes have been told to shut down.
  * - `starting`: a start is running, or ended with work left to do.
  * - `started`: there is nothing left to restore.
+ *
+ * A start may also follow a shutdown that ended in `stopping`. A shutdown may also follow a start that ended in
+ * `starting`, and then keeps the list of guests to start.
  */
 export type ShutdownPhase = 'stopping' | 'down' | 'starting' | 'started'
 
