@@ -32,14 +32,17 @@ import {
 import { type ChosenDisk, describeDisk } from '../../src/cluster/ceph/setup/disks.ts'
 import { createOsdPermission } from '../../src/cluster/ceph/setup/osds.ts'
 import type { Field } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatSize } from '../../src/core/values/args.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import { text } from './ceph-osd-replace.text.ts'
 
+const ReplacePayload = Replacement.extend({ hasRoot: z.boolean() })
+
+type Context = RunContext<z.output<typeof ReplacePayload>, typeof text.en>
+
 export default defineWorker({
-  payload: Replacement.extend({ hasRoot: z.boolean() }),
+  payload: ReplacePayload,
   permissions: [
     createOsdPermission,
     readPermissions.guests,
@@ -57,45 +60,19 @@ export default defineWorker({
   text,
   steps: ['addFirst', 'out', 'drain', 'stop', 'destroy', 'insert', 'osd', 'place', 'recover'],
   async run(context) {
-    const { payload, step, translate, postInThread, addCardFields } = context
-    const { osdId, node, method, oldDisk, newDisk } = payload
-    // The note that the old disk can be taken out. It is only shown once the old OSD has been destroyed.
-    const oldDiskFields: Field[] = []
-    if (oldDisk !== 'not-detected')
-      oldDiskFields.push({ name: translate('oldDisk'), value: translate('takeOut', { disk: describeDisk(oldDisk) }) })
+    const { payload, step, addCardFields } = context
+    const { osdId, node, method } = payload
 
-    if (method === 'add-first') await addNewDisk('addFirst')
+    if (method === 'add-first') await addNewDisk(context, 'addFirst')
     await markOut(context)
     if (method !== 'fewer-copies') await step.run('drain', () => waitUntilDrained(context))
     await step.run('stop', () => stopOsd(context))
     await destroyOsd(context)
-    await addCardFields(oldDiskFields)
-    if (method !== 'add-first') await addNewDisk('osd')
-    const redundancy = await step.run('recover', () => waitUntilWhole(context))
-    return { verified: known(redundancy), values: { osdId, node } }
+    await addCardFields(describeOldDisk(context))
+    if (method !== 'add-first') await addNewDisk(context, 'osd')
 
-    /** Creates an OSD on the new disk, first waiting for the user to insert the disk if necessary. */
-    async function addNewDisk(stepName: 'addFirst' | 'osd'): Promise<void> {
-      const disk = newDisk === 'to-be-inserted' ? await step.run('insert', askForDisk) : newDisk
-      await addCardFields([{ name: translate('newDisk'), value: describeDisk(disk) }])
-      await addOsd(context, stepName, disk)
-    }
-
-    /** Asks the user in the job's thread to insert the new disk, and returns the disk once it is detected. */
-    async function askForDisk(): Promise<ChosenDisk> {
-      let text = translate('swapHow', { size: formatSize(payload.minSizeBytes) })
-      if (payload.deviceClass) text += ` ${translate('swapClass', { deviceClass: payload.deviceClass.name })}`
-      await postInThread(swapCardName, {
-        title: translate('swap', { osdId, node }),
-        state: 'waiting',
-        text,
-        fields: oldDiskFields,
-      })
-
-      const disk = await waitForNewDisk(context)
-      await postInThread(swapCardName, { title: translate('found', { node, disk: describeDisk(disk) }), state: 'ok' })
-      return disk
-    }
+    const redundancy = await step.verify('recover', () => waitUntilWhole(context))
+    return step.finish(redundancy, { values: { osdId, node } })
   },
   async cleanUp(context, upids, results) {
     const hasBegun = results.has('out') || context.job.mayHaveActed
@@ -115,3 +92,38 @@ export default defineWorker({
     return results.has('addFirst') ? [oldOsdLine, translate('added'), redundancy] : [oldOsdLine, redundancy]
   },
 })
+
+/** Returns the note that the old disk can be taken out. Only show it once the old OSD has been destroyed. */
+function describeOldDisk({ payload: { oldDisk }, translate }: Context): Field[] {
+  if (oldDisk === 'not-detected') return []
+  return [{ name: translate('oldDisk'), value: translate('takeOut', { disk: describeDisk(oldDisk) }) }]
+}
+
+/** Creates an OSD on the new disk, first waiting for the user to insert the disk if necessary. */
+async function addNewDisk(context: Context, stepName: 'addFirst' | 'osd'): Promise<void> {
+  const { payload, step, addCardFields, translate } = context
+  const { newDisk } = payload
+
+  const disk = newDisk === 'to-be-inserted' ? await step.run('insert', () => askForDisk(context)) : newDisk
+  await addCardFields([{ name: translate('newDisk'), value: describeDisk(disk) }])
+  await addOsd(context, stepName, disk)
+}
+
+/** Asks the user in the job's thread to insert the new disk, and returns the disk once it is detected. */
+async function askForDisk(context: Context): Promise<ChosenDisk> {
+  const { payload, postInThread, translate } = context
+  const { osdId, node, minSizeBytes, deviceClass } = payload
+
+  const sentences = [translate('swapHow', { size: formatSize(minSizeBytes) })]
+  if (deviceClass) sentences.push(translate('swapClass', { deviceClass: deviceClass.name }))
+  await postInThread(swapCardName, {
+    title: translate('swap', { osdId, node }),
+    state: 'waiting',
+    text: sentences.join(' '),
+    fields: describeOldDisk(context),
+  })
+
+  const disk = await waitForNewDisk(context)
+  await postInThread(swapCardName, { title: translate('found', { node, disk: describeDisk(disk) }), state: 'ok' })
+  return disk
+}

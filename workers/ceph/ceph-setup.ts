@@ -14,7 +14,7 @@ import { listCountedChecks } from '../../src/cluster/ceph/problems.ts'
 import { setupCommand } from '../../src/cluster/ceph/setup/arguments.ts'
 import { describeKeptOsds } from '../../src/cluster/ceph/setup/assess.ts'
 import { ChosenDisk, describeDisk, isSameDisk } from '../../src/cluster/ceph/setup/disks.ts'
-import { planLayout, SetupRequest } from '../../src/cluster/ceph/setup/layout.ts'
+import { type Layout, planLayout, SetupRequest } from '../../src/cluster/ceph/setup/layout.ts'
 import { createOsd, createOsdPermission, wipeDisk } from '../../src/cluster/ceph/setup/osds.ts'
 import { chooseInstallOptions, installCeph } from '../../src/cluster/ceph/setup/packages.ts'
 import { chooseRelease } from '../../src/cluster/ceph/setup/release.ts'
@@ -30,29 +30,33 @@ import { readStatus, startTimeoutMs, waitForCeph } from '../../src/cluster/ceph/
 import { terminalPermission } from '../../src/cluster/hosts/packages/install-packages.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known, observe } from '../../src/core/observed.ts'
+import { observe } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import { text } from './ceph-setup.text.ts'
 
 /** The Ceph health events that are normal during a setup and shouldn't raise an alert. */
 const setupEvents = ['ceph.unhealthy', 'ceph.unavailable', 'ceph.degraded', 'ceph.mon-down', 'ceph.osd-down']
 const setupTimeoutMs = 3600_000
 
+const SetupPayload = z.object({
+  request: SetupRequest,
+  /**
+   * The disks that the user agreed to use. A blueprint can't see the disks of hosts that haven't joined yet, so it
+   * passes `any-empty` to allow every empty disk.
+   */
+  confirmedDisks: z.union([z.array(ChosenDisk), z.literal('any-empty')]),
+  /** The Ceph release that the user agreed to. If omitted, as for hosts that haven't joined yet, the job chooses. */
+  confirmedRelease: z.string().optional(),
+  /** Whether the job can log in as root. If not, it needs the user's help with the steps that require root. */
+  hasRoot: z.boolean(),
+})
+
+type Context = RunContext<z.output<typeof SetupPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    request: SetupRequest,
-    /**
-     * The disks that the user agreed to use. A blueprint can't see the disks of hosts that haven't joined yet, so it
-     * passes `any-empty` to allow every empty disk.
-     */
-    confirmedDisks: z.union([z.array(ChosenDisk), z.literal('any-empty')]),
-    /** The Ceph release that the user agreed to. If omitted, as for hosts that haven't joined yet, the job chooses. */
-    confirmedRelease: z.string().optional(),
-    /** Whether the job can log in as root. If not, it needs the user's help with the steps that require root. */
-    hasRoot: z.boolean(),
-  }),
+  payload: SetupPayload,
   permissions: [
     terminalPermission,
     createOsdPermission,
@@ -63,8 +67,7 @@ export default defineWorker({
   ],
   needsRoot: ({ hasRoot }) => hasRoot,
   needsPerson: ({ hasRoot }) => !hasRoot,
-  // A cancel ends the job's waits until it has requested the pool. It never stops a running Proxmox task
-  // (`unstoppable`).
+  // A cancel ends the job's waits until it has requested the pool. It never stops a Proxmox task (`onCancel`).
   interruptible: { until: 'pool' },
   // Lock the nodes too, so that no other job reboots one while we install its packages and create its OSDs.
   locks({ confirmedDisks }) {
@@ -75,34 +78,19 @@ export default defineWorker({
   text,
   steps: ['check', 'install', 'init', 'monitor', 'manager', 'wipe', 'osd', 'pool', 'verify'],
   async run(context) {
-    const { payload, proxmox, job, step, translate, signal } = context
-    const { request, confirmedDisks, confirmedRelease } = payload
-    // Work out what is missing, and check that it only uses confirmed disks. `keptOsds` holds warnings about existing
-    // OSDs that are down, and is absent if an earlier release stored this step.
-    const {
-      layout,
-      installOptions,
-      keptOsds = [],
-    } = await step.run('check', async () => {
-      const survey = await readSurvey(proxmox, job.cluster, request.nodes, signal)
-      const layout = planLayout(survey, request)
-      const unconfirmedDisk = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
-      if (unconfirmedDisk)
-        throw new UserError('ceph-disk-changed', { node: unconfirmedDisk.node, disk: describeDisk(unconfirmedDisk) })
+    const { payload, step } = context
 
-      const release = await chooseRelease(proxmox, survey, confirmedRelease ?? request.release)
-      const installOptions = await chooseInstallOptions(proxmox, layout.installNodes, release)
-      return { layout, installOptions, keptOsds: describeKeptOsds(survey, context.strings.cephSetup) }
-    })
-    const { storage, disks } = layout
+    // `keptOsds` holds warnings about OSDs that are down, and is absent if an earlier release stored this step.
+    const { layout, installOptions, keptOsds = [] } = await step.run('check', () => findMissingParts(context))
+    const { disks } = layout
 
-    await installCeph(context, layout.installNodes, installOptions, setupCommand(request))
+    await installCeph(context, layout.installNodes, installOptions, setupCommand(payload.request))
 
     // A new Ceph cluster is unhealthy until it has its OSDs, so don't raise alerts for that.
     if (layout.monitorNodes.length > 0) await context.expectChanges([{ kinds: setupEvents }], { forMs: setupTimeoutMs })
     if (layout.needsInit) await initCeph(context, layout)
 
-    // Create the missing parts. `index + 1` is the step's iteration, which stores each item's progress separately.
+    // Create the missing parts. `index + 1` is the step's key, which stores each item's progress separately.
     for (const [index, node] of layout.monitorNodes.entries()) await createMonitor(context, node, index + 1)
     for (const [index, node] of layout.managerNodes.entries()) await createManager(context, node, index + 1)
 
@@ -113,22 +101,7 @@ export default defineWorker({
     if (layout.storageStep === 'create-pool') await createPool(context, layout)
     if (layout.storageStep === 'add-storage') await addStorage(context, layout)
 
-    return step.run('verify', async () => {
-      const { fields, warnings } = await checkEveryNode(storage, context)
-      const status = await waitForCeph(context, startTimeoutMs, () => readStatus(proxmox, layout.firstNode))
-      if (!status) throw new UserError('ceph-not-answering')
-
-      const checks = listCountedChecks(status).map(({ message }) => message)
-
-      if (status.upOsdCount < status.osdCount) warnings.push(...keptOsds)
-      if (checks.length > 0) warnings.push(translate('reports', { checks: checks.join('; ') }))
-      return {
-        verified: known(status.health),
-        values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount },
-        fields,
-        warnings,
-      }
-    })
+    return step.verify('verify', () => describeCeph(context, layout, keptOsds))
   },
   /** Describes how far a failed setup got: which nodes have Ceph, and how many monitors and OSDs exist. */
   async leftovers({ proxmox, results, translate }) {
@@ -155,6 +128,46 @@ export default defineWorker({
     return lines
   },
 })
+
+/** Works out what is missing, and throws if that would use a disk that the user hasn't confirmed. */
+async function findMissingParts(context: Context) {
+  const { proxmox, job, signal } = context
+  const { request, confirmedDisks, confirmedRelease } = context.payload
+
+  const survey = await readSurvey(proxmox, job.cluster, request.nodes, signal)
+  const layout = planLayout(survey, request)
+  const unconfirmedDisk = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
+  if (unconfirmedDisk)
+    throw new UserError('ceph-disk-changed', { node: unconfirmedDisk.node, disk: describeDisk(unconfirmedDisk) })
+
+  const release = await chooseRelease(proxmox, survey, confirmedRelease ?? request.release)
+  const installOptions = await chooseInstallOptions(proxmox, layout.installNodes, release)
+  return { layout, installOptions, keptOsds: describeKeptOsds(survey, context.strings.cephSetup) }
+}
+
+/** Checks that every node can use the storage, and reports Ceph's health. */
+async function describeCeph(
+  context: Context,
+  layout: Layout,
+  keptOsds: readonly string[],
+): Promise<OutcomeWith<'storage' | 'upCount' | 'osdCount'>> {
+  const { proxmox, translate } = context
+  const { storage } = layout
+
+  const { fields, warnings } = await checkEveryNode(storage, context)
+  const status = await waitForCeph(context, startTimeoutMs, () => readStatus(proxmox, layout.firstNode))
+  if (!status) throw new UserError('ceph-not-answering')
+
+  const checks = listCountedChecks(status).map(({ message }) => message)
+
+  if (status.upOsdCount < status.osdCount) warnings.push(...keptOsds)
+  if (checks.length > 0) warnings.push(translate('reports', { checks: checks.join('; ') }))
+  return {
+    values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount },
+    fields,
+    warnings,
+  }
+}
 
 /** Returns whether the user has agreed to use this disk in its current state. */
 function isConfirmed(disk: ChosenDisk, confirmed: ChosenDisk[] | 'any-empty'): boolean {

@@ -15,6 +15,7 @@ import { z } from 'zod'
 import {
   createLoginsByEnteredPassword,
   logInAsRoot,
+  type RootClient,
   readFailure,
   readRootPassword,
 } from '../../src/cluster/hosts/root-login.ts'
@@ -24,28 +25,32 @@ import { UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../src/core/evidence/task-exit.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
-import { bestEffort, known, type Observed, observe, unobserved } from '../../src/core/observed.ts'
+import { bestEffort, type Observed, observe, UnreadResult, unobserved } from '../../src/core/observed.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
 import { text } from './cluster-create.text.ts'
 
 /** How long to wait for quorum. The API rejects our tokens until corosync and pmxcfs have restarted. */
 const quorumTimeoutMs = 120_000
 
+const CreatePayload = z.object({
+  name: z.string(),
+  /** The name of the host that becomes the cluster's first node. */
+  first: z.string(),
+  /** The host's IP address for corosync's first network link. `link1` is for a second, redundant link. */
+  link0: z.string().optional(),
+  link1: z.string().optional(),
+  /** Set if more hosts will join right after this job, which suppresses the warning about having only one node. */
+  more: z.boolean().optional(),
+  /** Set if the requester enters root's password (outside the chat) instead of using a configured one. */
+  asksForPassword: z.literal(true).optional(),
+})
+
+type Context = RunContext<z.output<typeof CreatePayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    name: z.string(),
-    /** The name of the host that becomes the cluster's first node. */
-    first: z.string(),
-    /** The host's IP address for corosync's first network link. `link1` is for a second, redundant link. */
-    link0: z.string().optional(),
-    link1: z.string().optional(),
-    /** Set if more hosts will join right after this job, which suppresses the warning about having only one node. */
-    more: z.boolean().optional(),
-    /** Set if the requester enters root's password (outside the chat) instead of using a configured one. */
-    asksForPassword: z.literal(true).optional(),
-  }),
+  payload: CreatePayload,
   permissions: [{ rootOnly: 'POST /cluster/config' }, { path: '/', privileges: ['Sys.Audit'] }],
   needsRoot: ({ asksForPassword }) => !asksForPassword,
   needsPerson: ({ asksForPassword }) => asksForPassword === true,
@@ -53,41 +58,15 @@ export default defineWorker({
   onCancel: 'finish-task',
   text,
   steps: ['look', 'password', 'create', 'quorum'],
-  async run({
-    payload,
-    proxmox,
-    root: configuredRoot,
-    strings,
-    job,
-    step,
-
-    secret,
-    pollUntil,
-    translate,
-    expectChanges,
-    userError,
-  }) {
+  async run(context) {
+    const { payload, proxmox, step, translate, expectChanges } = context
     const { name, first, link0, link1 } = payload
 
     const hostCheck = await step.run('look', () => checkHost(proxmox, payload))
     // Fall back to the payload's links if an earlier release stored this step, whose result was just `true`.
     const links = hostCheck.links ?? { link0, link1 }
 
-    // Log in as root, with the configured password or one that the user enters.
-    const root = payload.asksForPassword ? createLoginsByEnteredPassword(proxmox) : configuredRoot
-    const login = { host: first, cluster: job.cluster }
-    const password = await readRootPassword({ root, strings, secret }, 'password', login)
-    const rootClient = await logInAsRoot(root, login, password).catch((error: unknown) => {
-      const wasMistyped = error instanceof UserError && error.code === 'entered-root-password'
-      if (!wasMistyped) throw error
-
-      // The standard error suggests `job retry`, which doesn't work for a job that needed confirmation. Suggest the
-      // full `cluster create` command instead.
-      const typedLinks = Object.entries({ link0, link1 }).flatMap(([link, ip]) => (ip ? `${link}:${ip}` : []))
-      const nameAndLinks = [name, ...typedLinks].join(' ')
-      throw userError('create-mistyped-password', { place: first, nameAndLinks })
-    })
-
+    const rootClient = await logIn(context)
     try {
       await expectChanges(membershipChanges(first), { forMs: membershipTimeoutMs })
       const upid = await step.startTask('create', {
@@ -98,38 +77,10 @@ export default defineWorker({
         send: () => rootClient.createCluster({ clustername: name, ...links }),
       })
 
-      let status: Observed<ClusterStatus> | undefined
-      // Returns `true` once the new cluster has quorum, or `undefined` to keep polling. Throws if the task has failed.
-      const checkQuorum = async () => {
-        status = await observe(proxmox.clusterStatus())
-        const cluster = status.isKnown ? status.value.cluster : undefined
-        if (cluster?.quorate && cluster.name === name) return true
-
-        const failure = await readFailure(rootClient, upid)
-        if (failure !== undefined) throw userError('create-failed', { name, first }, { raw: failure })
-        return undefined
-      }
-
-      return await step.run('quorum', async () => {
-        const isQuorate = await pollUntil(checkQuorum, { intervalMs: 1000, timeoutMs: quorumTimeoutMs })
-        // If the last poll got no response, we can't tell whether the cluster was created, so report it as unverified.
-        if (status?.isKnown === false) return { verified: status }
-        if (!isQuorate) throw userError('create-no-quorum', { name, first, seconds: quorumTimeoutMs / 1000 })
-
-        // The host has quorum. Now wait for the task to finish, and check its exit status.
-        const readExit = async (): Promise<string | undefined> => {
-          const task = await observe(proxmox.task(upid))
-          return task.isKnown ? task.value.exit : undefined
-        }
-        const exit = await pollUntil(readExit, { intervalMs: 1000, timeoutMs: bootLimitMs })
-        if (exit === undefined) return { verified: unobserved('no-answer') }
-        if (!hasSucceeded({ exit })) throw userError('create-failed', { name, first }, { raw: exit })
-
-        return {
-          verified: known({ isQuorate }),
-          values: { name, first },
-          warnings: payload.more ? [] : [translate('alone')],
-        }
+      return await step.verify('quorum', async () => {
+        await waitForQuorum(context, rootClient, upid)
+        await waitForTaskEnd(context, upid)
+        return { values: { name, first }, warnings: payload.more ? [] : [translate('alone')] }
       })
     } finally {
       await rootClient.close()
@@ -166,4 +117,60 @@ async function checkHost(
   if (hasSecondFactor) throw new UserError('second-factor-in-job', { place: first })
 
   return { links: completeLinks(payload, { name: first, ip: localNode?.ip }) }
+}
+
+/** Logs in as root, with the configured password or one that the user enters. */
+async function logIn(context: Context): Promise<RootClient> {
+  const { payload, proxmox, job, strings, step, userError } = context
+  const { name, first, link0, link1 } = payload
+
+  const root = payload.asksForPassword ? createLoginsByEnteredPassword(proxmox) : context.root
+  const login = { host: first, cluster: job.cluster }
+  const password = await readRootPassword({ root, strings, step }, 'password', login)
+
+  return logInAsRoot(root, login, password).catch((error: unknown) => {
+    const wasMistyped = error instanceof UserError && error.code === 'entered-root-password'
+    if (!wasMistyped) throw error
+
+    // The standard error suggests `job retry`, which doesn't work for a job that needed confirmation. Suggest the full
+    // `cluster create` command instead.
+    const typedLinks = Object.entries({ link0, link1 }).flatMap(([link, ip]) => (ip ? `${link}:${ip}` : []))
+    const nameAndLinks = [name, ...typedLinks].join(' ')
+    throw userError('create-mistyped-password', { place: first, nameAndLinks })
+  })
+}
+
+/** Waits until the new cluster has quorum. Throws if the task fails before that. */
+async function waitForQuorum(context: Context, rootClient: RootClient, upid: string): Promise<void> {
+  const { payload, proxmox, pollUntil, userError } = context
+  const { name, first } = payload
+
+  let status: Observed<ClusterStatus> | undefined
+  const checkQuorum = async () => {
+    status = await observe(proxmox.clusterStatus())
+    const cluster = status.isKnown ? status.value.cluster : undefined
+    if (cluster?.quorate && cluster.name === name) return true
+
+    const failure = await readFailure(rootClient, upid)
+    if (failure !== undefined) throw userError('create-failed', { name, first }, { raw: failure })
+    return undefined
+  }
+  const isQuorate = await pollUntil(checkQuorum, { intervalMs: 1000, timeoutMs: quorumTimeoutMs })
+
+  // If the last poll got no response, we can't tell whether the cluster was created.
+  if (status?.isKnown === false) throw new UnreadResult(status)
+  if (!isQuorate) throw userError('create-no-quorum', { name, first, seconds: quorumTimeoutMs / 1000 })
+}
+
+/** Waits for the task to finish, and checks its exit status. */
+async function waitForTaskEnd({ payload, proxmox, pollUntil, userError }: Context, upid: string): Promise<void> {
+  const readExit = async (): Promise<string | undefined> => {
+    const task = await observe(proxmox.task(upid))
+    return task.isKnown ? task.value.exit : undefined
+  }
+  const exit = await pollUntil(readExit, { intervalMs: 1000, timeoutMs: bootLimitMs })
+
+  if (exit === undefined) throw new UnreadResult(unobserved('no-answer'))
+  if (!hasSucceeded({ exit }))
+    throw userError('create-failed', { name: payload.name, first: payload.first }, { raw: exit })
 }

@@ -15,34 +15,25 @@ import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-logi
 import { isMarkedByDrain, releaseFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
-import { bestEffort, known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { bestEffort } from '../../src/core/observed.ts'
+import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import { text } from './cluster-remove.text.ts'
 
 /** How long to wait for the node to disappear from the member list. */
 const goneTimeoutMs = 30_000
 
+const RemovePayload = z.object({ node: z.string(), replication: z.literal('delete').optional() })
+
+type Context = RunContext<z.output<typeof RemovePayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({ node: z.string(), replication: z.literal('delete').optional() }),
+  payload: RemovePayload,
   permissions: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster', 'ha'],
   text,
   steps: ['look', 'password', 'replication', 'failback', 'remove', 'check'],
-  async run({
-    payload,
-    proxmox,
-    root,
-    strings,
-    job,
-    step,
-
-    secret,
-    pollUntil,
-    translate,
-    expectChanges,
-    userError,
-    forgetRemovedNodes,
-  }) {
+  async run(context) {
+    const { payload, proxmox, root, job, step, translate, expectChanges } = context
     const { node, replication } = payload
     // `witnesses` are two members that report the node as offline. `failbacks` is missing if an earlier release stored
     // this step.
@@ -56,11 +47,8 @@ export default defineWorker({
     // One member removes the node, and another one confirms the result.
     const [actingNode, confirmingNode] = witnesses
     const login = { host: actingNode, cluster: job.cluster }
-    const password = await readRootPassword({ root, strings, secret }, 'password', login)
+    const password = await readRootPassword(context, 'password', login)
     const rootClient = await logInAsRoot(root, login, password, { host: node })
-    // Returns whether the node is missing from the member list. Only asks the nodes in `avoid` if no other node
-    // responds.
-    const isGone = async (avoid: string[]) => !(await proxmox.votes({ avoid })).some(({ name }) => name === node)
 
     try {
       for (const [i, id] of replicationJobs.entries()) {
@@ -82,26 +70,16 @@ export default defineWorker({
       await step.change('remove', {
         call: 'DELETE /cluster/config/nodes/{node}',
         id: node,
-        isDone: () => isGone([node]),
+        isDone: () => isGone(context, [node]),
         send: () => rootClient.removeNode(node),
       })
     } finally {
       await rootClient.close()
     }
 
-    return step.run('check', async () => {
-      const checkGone = async () => (await isGone([node, actingNode])) || undefined
-      const isRemoved = await pollUntil(checkGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
-      if (!isRemoved) throw userError('still-listed', { node, by: confirmingNode, seconds: goneTimeoutMs / 1000 })
-
-      // Refresh Quorum's own list of nodes now, instead of waiting for the next periodic refresh.
-      await bestEffort(Promise.all([proxmox.clusterStatus(), proxmox.learnNodes()]), 'it is repeated every minute')
-      await bestEffort(forgetRemovedNodes(job.cluster), 'it is repeated every minute')
-      return {
-        verified: known({ isRemoved }),
-        values: { node, cluster },
-        warnings: [translate('alive', { node }), translate('folder', { node })],
-      }
+    return step.verify('check', async () => {
+      await waitUntilGone(context, actingNode, confirmingNode)
+      return { values: { node, cluster }, warnings: [translate('alive', { node }), translate('folder', { node })] }
     })
   },
   async leftovers({ payload: { node }, proxmox, translate }) {
@@ -109,3 +87,22 @@ export default defineWorker({
     return isListed ? [translate('left', { node })] : []
   },
 })
+
+/** Returns whether the node is missing from the member list. Only asks the nodes in `avoid` if no other responds. */
+async function isGone({ payload, proxmox }: Context, avoid: string[]): Promise<boolean> {
+  return !(await proxmox.votes({ avoid })).some(({ name }) => name === payload.node)
+}
+
+/** Waits until a member other than the one that removed the node no longer lists it, and then forgets the node. */
+async function waitUntilGone(context: Context, actingNode: string, confirmingNode: string): Promise<void> {
+  const { payload, proxmox, job, pollUntil, userError, forgetRemovedNodes } = context
+  const { node } = payload
+
+  const checkGone = async () => (await isGone(context, [node, actingNode])) || undefined
+  const isRemoved = await pollUntil(checkGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
+  if (!isRemoved) throw userError('still-listed', { node, by: confirmingNode, seconds: goneTimeoutMs / 1000 })
+
+  // Refresh Quorum's own list of nodes now, instead of waiting for the next periodic refresh.
+  await bestEffort(Promise.all([proxmox.clusterStatus(), proxmox.learnNodes()]), 'it is repeated every minute')
+  await bestEffort(forgetRemovedNodes(job.cluster), 'it is repeated every minute')
+}

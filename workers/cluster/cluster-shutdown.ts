@@ -26,8 +26,8 @@ export default defineWorker({
   ],
   // A cancel ends the job's waits, until it has sent its first request in the step that shuts down the nodes.
   interruptible: { until: 'nodes' },
-  // On battery power, there is no time to wait for other jobs to release their locks.
   startsOnlyWhatRan: true,
+  // On battery power, there is no time to wait for other jobs to release their locks.
   locks: ({ orderedBy }) => (orderedBy === 'ups' ? ['power'] : ['ceph', 'cluster', 'ha', 'power']),
   text: shutdownTexts,
   steps: ['tasks', 'remember', 'ha', 'guests', 'ceph', 'nodes', 'down'],

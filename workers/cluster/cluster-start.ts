@@ -13,7 +13,7 @@
  */
 import { nooutPermission } from '../../src/cluster/ceph/noout.ts'
 import { disarmedState } from '../../src/cluster/guests/ha-state.ts'
-import { known, observe } from '../../src/core/observed.ts'
+import { observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectClusterToStart, expectClusterToStayOff } from '../../src/features/power/expected-events.ts'
@@ -49,13 +49,13 @@ export default defineWorker({
     const { payload, job, power, step, translate } = context
     const { cluster } = job
 
-    // Store a copy of the record, because the job removes entries from the original once they are restored.
-    const record = await step.run('read', () => power.readShutdown(cluster))
-    if (!record || record.phase === 'started')
-      return { verified: known(record?.phase), values: { cluster }, isSkipped: true }
+    // Store a copy of the record, because the job removes entries from the original once they are restored. The step
+    // returns `false` if there is no record, because only a value can prove that there is nothing to do.
+    const record = await step.verify('read', async () => (await power.readShutdown(cluster)) ?? false)
+    if (!record || record.phase === 'started') return step.finish(record, { values: { cluster }, isSkipped: true })
     // An automatic start after a power outage must not undo a shutdown that a user requested.
     if (payload.orderedBy === 'ups' && record.orderedBy !== 'ups') {
-      return { verified: known(record.orderedBy), title: translate('notByUps', { cluster }), isSkipped: true }
+      return step.finish(record, { title: translate('notByUps', { cluster }), isSkipped: true })
     }
 
     await expectClusterToStart(context)
@@ -70,7 +70,7 @@ export default defineWorker({
     const unwanted = await step.run('stop', () => stopGuestsStartedAtBoot(context, record))
     const ha = await step.run('ha', () => restoreHa(context, record, obstacles))
 
-    return step.run('check', async () => {
+    return step.verify('check', async () => {
       const report = await readStartReport(context, record, { missingNodes, ceph, obstacles, unwanted, ha })
       await updateRecord(context, () => findRemainingWork(record, report))
       return describeReport(report, context)

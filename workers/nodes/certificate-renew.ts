@@ -7,7 +7,6 @@
  */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
 import { formatDay } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
@@ -27,19 +26,13 @@ export default defineWorker({
   text,
   steps: ['renew', 'check'],
   async run({ payload: { node, oldEndSeconds }, proxmox, job, step, translate }) {
-    const upid = await step.startTask('renew', {
-      node,
-      types: ['acmerenew'],
-      send: () => proxmox.renewCertificate(node),
-    })
-    await step.waitForTask('renew', upid)
+    await step.task('renew', { node, types: ['acmerenew'], send: () => proxmox.renewCertificate(node) })
 
-    return step.run('check', async () => {
+    return step.verify('check', async () => {
       const endSeconds = await readProxyCertificateEnd(proxmox, node)
       if (endSeconds === undefined || endSeconds === oldEndSeconds)
         throw new UserError('not-there-after', { what: proxyCertificate })
       return {
-        verified: known(endSeconds),
         values: { node },
         fields: [{ name: translate('validUntil'), value: formatDay(endSeconds * 1000, job) }],
       }

@@ -18,21 +18,29 @@ import {
   isFailbackHeld,
   isMarkedByDrain,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
-import { listRestarts, moveGuests, moveTimeoutMs } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import {
+  listRestarts,
+  type MoveReport,
+  moveGuests,
+  moveTimeoutMs,
+} from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 import { text } from './node-drain.text.ts'
 
+const DrainPayload = z.object({
+  node: z.string(),
+  moves: z.array(moveSchema),
+  /** The failback settings to disable, because HA would otherwise move guests straight back. */
+  failbacks: z.array(failbackPlace),
+})
+
+type Context = RunContext<z.output<typeof DrainPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    node: z.string(),
-    moves: z.array(moveSchema),
-    /** The failback settings to disable, because HA would otherwise move guests straight back. */
-    failbacks: z.array(failbackPlace),
-  }),
+  payload: DrainPayload,
   permissions: [
     readPermissions.cluster,
     { path: '/', privileges: ['Sys.Console'] },
@@ -43,18 +51,11 @@ export default defineWorker({
   text,
   steps: ['mark', 'failbacks', 'look', 'move', 'moved', 'check'],
   async run(context) {
-    const { proxmox, job, drains, step, translate, expectChanges } = context
+    const { proxmox, step, expectChanges } = context
     const { node, moves, failbacks } = context.payload
 
     // Mark the node as drained first, so that no new guests are placed on it and a partial drain can be reversed.
-    await step.run('mark', async () => {
-      const earlierDrain = (await drains.list(job.cluster)).find((drain) => drain.node === node)
-      const seenAtSeconds = await proxmox.nodeTime(node)
-      // Keep the guests of an earlier drain of this node, except those that we're about to record again.
-      const earlierGuests = (earlierDrain?.guests ?? []).filter(({ sid }) => !moves.some((move) => move.sid === sid))
-      const guests = [...earlierGuests, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
-      await drains.save(job.cluster, { node, drainedAtMs: earlierDrain?.drainedAtMs ?? Date.now(), guests })
-    })
+    await step.run('mark', () => recordDrain(context))
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
     // Each entry says where the setting is stored, such as `{ what: 'resource', id: 'vm:100' }` or an HA group.
@@ -69,24 +70,9 @@ export default defineWorker({
     }
 
     const movesFromNode = moves.map((move) => ({ ...move, source: node }))
-    const { failures, warnings: guestWarnings } = await moveGuests(context, movesFromNode)
+    const moveReport = await moveGuests(context, movesFromNode)
 
-    return step.run('check', async () => {
-      const remainingGuests = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
-      const remainingSids = remainingGuests.map(sidOf)
-      const moved = moves.filter(({ sid }) => !remainingSids.includes(sid))
-      const warnings = remainingGuests.map((guest) => {
-        const sid = sidOf(guest)
-        return translate('left', { name: guest.name, sid, why: failures.get(sid) ?? translate('still') })
-      })
-      warnings.push(...guestWarnings)
-
-      return {
-        verified: known(remainingSids),
-        values: { node, moved: moved.length, left: remainingGuests.length },
-        warnings,
-      }
-    })
+    return step.verify('check', () => describeDrainedNode(context, moveReport))
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate, strings, results }) {
     const areMarkedByDrain = await Promise.all(failbacks.map((failback) => isMarkedByDrain(proxmox, failback, node)))
@@ -96,3 +82,32 @@ export default defineWorker({
     return results.has('mark') ? [interpolate(strings.hosts.drained, { node }), ...lines] : lines
   },
 })
+
+async function recordDrain({ payload: { node, moves }, proxmox, job, drains }: Context): Promise<void> {
+  const earlierDrain = (await drains.list(job.cluster)).find((drain) => drain.node === node)
+  const seenAtSeconds = await proxmox.nodeTime(node)
+  // Keep the guests of an earlier drain of this node, except those that we're about to record again.
+  const earlierGuests = (earlierDrain?.guests ?? []).filter(({ sid }) => !moves.some((move) => move.sid === sid))
+  const guests = [...earlierGuests, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
+  await drains.save(job.cluster, { node, drainedAtMs: earlierDrain?.drainedAtMs ?? Date.now(), guests })
+}
+
+/** Reads which guests are still on the node, and warns about each of them. */
+async function describeDrainedNode(
+  { payload: { node, moves }, proxmox, translate }: Context,
+  moveReport: MoveReport,
+): Promise<OutcomeWith<'node' | 'moved' | 'left'>> {
+  const remainingGuests = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
+  const remainingSids = remainingGuests.map(sidOf)
+  const moved = moves.filter(({ sid }) => !remainingSids.includes(sid))
+  const warnings = remainingGuests.map((guest) => {
+    const sid = sidOf(guest)
+    return translate('left', { name: guest.name, sid, why: moveReport.failures.get(sid) ?? translate('still') })
+  })
+  warnings.push(...moveReport.warnings)
+
+  return {
+    values: { node, moved: moved.length, left: remainingGuests.length },
+    warnings,
+  }
+}

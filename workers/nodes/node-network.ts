@@ -8,7 +8,7 @@
  * attempt replays pve1's steps without sending anything, finds pve2's reload task and waits for it.
  */
 import { z } from 'zod'
-import { readNodeState } from '../../src/cluster/hosts/node-state.ts'
+import { type NodeState, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { readGuestBridges, refuseUsedBridge } from '../../src/cluster/nodes/network/bridge-users.ts'
 import {
   describeInterface,
@@ -21,10 +21,10 @@ import {
 import { UserError } from '../../src/core/errors.ts'
 import { hasFailed } from '../../src/core/evidence/task-exit.ts'
 import { membershipChanges } from '../../src/core/expected.ts'
-import { bestEffort, describeReason, known, observe } from '../../src/core/observed.ts'
+import { bestEffort, describeReason, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'
 import { text } from './node-network.text.ts'
 
@@ -39,83 +39,38 @@ interface NodeChange {
   remove: boolean
 }
 
+const NetworkPayload = z.object({
+  /** The nodes to change, in order. `was` describes the node's interface when the job was planned. */
+  nodes: z.array(z.object({ node: z.string(), was: z.string() })).min(1),
+  remove: z.boolean(),
+  change: interfaceChange,
+})
+
+type Context = RunContext<z.output<typeof NetworkPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    /** The nodes to change, in order. `was` describes the node's interface when the job was planned. */
-    nodes: z.array(z.object({ node: z.string(), was: z.string() })).min(1),
-    remove: z.boolean(),
-    change: interfaceChange,
-  }),
+  payload: NetworkPayload,
   permissions: [readPermissions.cluster, readPermissions.guests, { path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   // An interrupted reload could leave the node without a network.
   onCancel: 'finish-task',
   locks: ({ nodes }) => ['ha', ...nodes.map(({ node }) => `node:${node}`)],
   text,
   steps: ['before', 'note', 'show', 'apply', 'back'],
-  async run({
-    payload,
-    job,
-    proxmox,
-    step,
-
-    pollUntil,
-    addCardFields,
-    translate,
-    expectChanges,
-    beginRound,
-  }) {
+  async run(context) {
+    const { payload, proxmox, step, beginRound } = context
     const { nodes, remove, change: settings } = payload
-    const { iface } = settings
+    const nodeChanges = nodes.map(({ node, was }) => ({ node, plannedFrom: was, settings, remove }))
 
-    for (const [index, { node, was: plannedFrom }] of nodes.entries()) {
-      const iteration = index + 1
-      beginRound({ n: iteration, of: nodes.length })
-      const nodeChange: NodeChange = { node, plannedFrom, settings, remove }
-      const checkNode = async () => {
-        // Check again that the bridge is unused, because a guest may have been attached to it or moved here since.
-        if (remove && settings.type === 'bridge') {
-          const guestBridges = await readGuestBridges(proxmox, (guest) => guest.node === node)
-          refuseUsedBridge(guestBridges, { node, iface }, job.language)
-        }
-        // With `isAlone`, a cluster that doesn't respond is reported as this node being offline, instead of throwing.
-        return readNodeState(proxmox, node, { isAlone: true })
-      }
-      const stateBefore = await step.run('before', checkNode, iteration)
-
-      // Save the change as pending, then read the diff that a reload would apply.
-      const request = {
-        call: `${chooseHttpMethod(nodeChange)} /nodes/${node}/network`,
-        id: iface,
-        isDone: () => isConfigured(proxmox, nodeChange),
-        send: () => writePendingChange(proxmox, nodeChange),
-      }
-      await step.change('note', request, iteration)
-
-      const pendingDiff = await step.run('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', iteration)
-      // Skip the reload if there is nothing to apply on this node.
-      if (pendingDiff === '') continue
-      await addCardFields([{ name: translate('diff', { node }), value: pendingDiff }])
-
-      await expectChanges(membershipChanges(node), { forMs: rejoinTimeoutMs })
-      const upid = await step.startTask(
-        'apply',
-        { node, types: ['srvreload'], send: () => proxmox.applyNetwork(node) },
-        iteration,
-      )
-
-      // Use one timeout for the reload and the rejoin, since a node without a network can't report its task's result.
-      const waitUntilBack = async () => {
-        const check = () => checkBackInCluster(proxmox, { node, upid, votesBefore: stateBefore.votes })
-        const isBack = await pollUntil(check, { intervalMs: 2000, timeoutMs: rejoinTimeoutMs })
-        if (!isBack) throw new UserError('network-not-back', { node, iface })
-
-        await requireConfigured(proxmox, nodeChange)
-        return true
-      }
-      await step.run('back', waitUntilBack, iteration)
+    for (const [index, nodeChange] of nodeChanges.entries()) {
+      beginRound({ n: index + 1, of: nodes.length })
+      await changeNode(context, nodeChange, index + 1)
     }
 
-    return { verified: known(settings), values: { iface, nodes: nodes.map(({ node }) => node).join(', ') } }
+    const checkAllNodes = async () => {
+      for (const nodeChange of nodeChanges) await requireConfigured(proxmox, nodeChange)
+      return { values: { iface: settings.iface, nodes: nodes.map(({ node }) => node).join(', ') } }
+    }
+    return step.verify('back', checkAllNodes, { key: 'all-nodes' })
   },
   /** Describes what a failed job left on each node that it reached (a pending or saved change), and how to undo it. */
   async leftovers({ payload: { nodes, change }, proxmox, job, results, translate }) {
@@ -135,6 +90,64 @@ export default defineWorker({
     return (await Promise.all(lines)).flat()
   },
 })
+
+/**
+ * Changes the network of one node, and waits until it is back in the cluster.
+ * @param key the node's position in the job, which keeps its stored steps apart from those of the other nodes
+ */
+async function changeNode(context: Context, nodeChange: NodeChange, key: number): Promise<void> {
+  const { proxmox, step, addCardFields, expectChanges, translate } = context
+  const { node, settings } = nodeChange
+
+  const stateBefore = await step.run('before', () => checkNode(context, nodeChange), key)
+
+  // Save the change as pending, then read the diff that a reload would apply.
+  const request = {
+    call: `${chooseHttpMethod(nodeChange)} /nodes/${node}/network`,
+    id: settings.iface,
+    isDone: () => isConfigured(proxmox, nodeChange),
+    send: () => writePendingChange(proxmox, nodeChange),
+  }
+  await step.change('note', request, key)
+
+  const pendingDiff = await step.run('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', key)
+  // Skip the reload if there is nothing to apply on this node.
+  if (pendingDiff === '') return
+  await addCardFields([{ name: translate('diff', { node }), value: pendingDiff }])
+
+  await expectChanges(membershipChanges(node), { forMs: rejoinTimeoutMs })
+  const upid = await step.startTask(
+    'apply',
+    { node, types: ['srvreload'], send: () => proxmox.applyNetwork(node) },
+    key,
+  )
+  await step.run('back', () => waitUntilBack(context, nodeChange, { upid, votesBefore: stateBefore.votes }), key)
+}
+
+async function checkNode({ proxmox, job }: Context, { node, settings, remove }: NodeChange): Promise<NodeState> {
+  // Check again that the bridge is unused, because a guest may have been attached to it or moved here since.
+  if (remove && settings.type === 'bridge') {
+    const guestBridges = await readGuestBridges(proxmox, (guest) => guest.node === node)
+    refuseUsedBridge(guestBridges, { node, iface: settings.iface }, job.language)
+  }
+  // With `isAlone`, a cluster that doesn't respond is reported as this node being offline, instead of throwing.
+  return readNodeState(proxmox, node, { isAlone: true })
+}
+
+/** Uses one timeout for the reload and the rejoin, since a node without a network can't report its task's result. */
+async function waitUntilBack(
+  { proxmox, pollUntil }: Context,
+  nodeChange: NodeChange,
+  { upid, votesBefore }: { upid: string; votesBefore: number },
+): Promise<void> {
+  const { node, settings } = nodeChange
+
+  const check = () => checkBackInCluster(proxmox, { node, upid, votesBefore })
+  const isBack = await pollUntil(check, { intervalMs: 2000, timeoutMs: rejoinTimeoutMs })
+  if (!isBack) throw new UserError('network-not-back', { node, iface: settings.iface })
+
+  await requireConfigured(proxmox, nodeChange)
+}
 
 function chooseHttpMethod({ remove, plannedFrom }: NodeChange): 'POST' | 'PUT' | 'DELETE' {
   if (remove) return 'DELETE'

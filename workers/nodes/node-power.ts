@@ -30,18 +30,21 @@ import {
   mayHaveArrived,
   mayHaveSentCommand,
   type PowerCommand,
+  type PowerCommandCheck,
   sendPowerCommand,
 } from '../../src/cluster/hosts/node-presence.ts'
 import { lacksApi, type NodeState, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { requireBoot } from '../../src/cluster/nodes/boot.ts'
+import { failIfUnread } from '../../src/cluster/nodes/fail-if-unread.ts'
 import { NodeGuard, nodeGuardPermissions } from '../../src/cluster/nodes/guard/node-guard.ts'
 import { cleanUpAfterStop, listReplicaLeftovers } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { isAlive } from '../../src/core/evidence/node-liveness.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { describeReason, known } from '../../src/core/observed.ts'
+import { describeReason } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
+import type { Verified } from '../../src/core/step-runner.ts'
 import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import {
   type OutagePrediction,
@@ -52,12 +55,6 @@ import {
 } from '../../src/features/power/node-outage.ts'
 import { isPowerEnding } from '../../src/features/power/shutdown/battery.ts'
 import { text } from './node-power.text.ts'
-
-/**
- * The iteration numbers for results that reuse another step's name. Running jobs have stored them, so don't change
- * them.
- */
-const iterations = { startTime: 2, powerOff: 2 }
 
 /** How long to wait for the node to go down. Its guests shut down first, or migrate under HA's `migrate` policy. */
 const downTimeoutMs = 3600_000
@@ -78,8 +75,8 @@ const NodePowerPayload = z.object({
   lone: z.boolean(),
 })
 
-type Context = RunContext<z.output<typeof NodePowerPayload>, typeof text.en>
-type PowerOutcome = OutcomeWith<'node' | 'now'>
+type Context = RunContext<z.output<typeof NodePowerPayload>, typeof text.en> & PowerCommandCheck
+type PowerOutcome = Verified<OutcomeWith<'node' | 'now'>>
 
 /** What the phases after the prediction work with. */
 interface Outage {
@@ -118,13 +115,13 @@ export default defineWorker({
       },
     )
     // Wait before the prediction, because a migration that ends meanwhile changes which guests are on the node.
-    if (!context.step.hasFinished('predict', 1)) await step.run('tasks', () => guard.waitForTasks())
+    if (!step.hasFinished('predict')) await step.run('tasks', () => guard.waitForTasks())
 
     const prediction = await step.run('predict', () => predictImpact(proxmox, payload, signal))
     // Store the time before the command, so that after a crash we can tell whether the node has rebooted since. If
     // Redis has lost that step, use the signed time of the user's request instead.
     const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
-    const startTime = await step.run('predict', readStartTime, iterations.startTime)
+    const startTime = await step.run('predict', readStartTime, 'start-time')
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
     const outage = { context, prediction, command, guard }
 
@@ -245,6 +242,7 @@ class CommandSender {
     const { context, prediction, command, guard } = this.#outage
     const { job, proxmox, signal } = context
     const { node } = command
+    await context.checkBeforeCommand?.()
     // Check Ceph again, because a resumed job or a child job may have been planned long ago.
     if (prediction.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
     // Check before the command is stored, so that a refusal doesn't look like a command that may have arrived.
@@ -271,24 +269,23 @@ async function waitUntilDown(outage: Outage): Promise<{ seenBy: string | undefin
 
 /** Waits for the node to be off and for HA to recover its guests, and builds the job's result. */
 async function finishShutdown(
-  { context, prediction }: Outage,
+  { context, prediction, guard }: Outage,
   delivery: Delivery,
   seenBy: string | undefined,
 ): Promise<PowerOutcome> {
   const { payload, job, step, translate } = context
   const { node } = payload
 
-  const power = await step.run('down', () => waitUntilOff(context, node), iterations.powerOff)
+  const soFar = { warnings: guard.warning === undefined ? [] : [guard.warning] }
+  const power = await step.verify('down', () => waitUntilOff(context, node), { key: 'power', soFar })
   const unrecovered = await step.run('recovered', () => waitForRecovery(context, node, prediction))
 
   const warnings = unrecovered.map((guest) => describeUnrecovered(context, guest))
-  const verified = known(power)
   if (power === 'has-power') {
-    return {
-      verified,
+    return step.finish(power, {
       values: { node, now: translate('stillOn') },
       warnings: [translate('checkConsole', { node }), ...warnings],
-    }
+    })
   }
 
   // If the node was already offline, we never told it to shut down, so it may still be running guests.
@@ -302,7 +299,7 @@ async function finishShutdown(
   const powerOnHint = needsPerson
     ? interpolate(context.strings.ha.outlook.powerOnByHand, { node })
     : translate('wake', { node })
-  return { verified, values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings }
+  return step.finish(power, { values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings })
 }
 
 function describeUnrecovered({ job, translate }: Context, { name, sid, unread }: RecoveringGuest): string {
@@ -312,13 +309,16 @@ function describeUnrecovered({ job, translate }: Context, { name, sid, unread }:
 
 /** Waits for the node to return, clears `noout` if this job set it, and builds the job's result. */
 async function finishReboot(outage: Outage, nooutOwner: NooutOwner): Promise<PowerOutcome> {
+  const { step } = outage.context
+
   await expectOutage(outage, bootLimitMs)
-  const rebootOutcome = await outage.context.step.run('back', () => waitUntilBack(outage))
+  // `noout` is still set, so the job can't end here with an unknown result.
+  const back = await failIfUnread(step.verify('back', () => waitUntilBack(outage)))
 
   await expectUntilJobEnds(outage, bootLimitMs)
   const ceph = await releaseNoout(outage.context, nooutOwner)
   // Set `summary` to hide the plan's fields, such as the votes without this node. They only applied during the outage.
-  return { verified: known(rebootOutcome), ...rebootOutcome, ...ceph, summary: { fields: ceph.fields } }
+  return step.finish(back, { values: back.values, ...ceph, summary: { fields: ceph.fields } })
 }
 
 /** Waits until the node has rebooted, rejoined a quorate cluster and finished booting. */

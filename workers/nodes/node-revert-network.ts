@@ -24,12 +24,8 @@ export default defineWorker({
     })
 
     // Poll until the pending changes are gone, and throw the given error if they remain.
-    const verified = await confirmChange(
-      { step, pollUntil },
-      'revert',
-      isDone,
-      userError('network-still-pending', { node }),
-    )
-    return { verified, values: { node } }
+    const stillPendingError = userError('network-still-pending', { node })
+    const readBack = await confirmChange({ step, pollUntil }, 'revert', isDone, stillPendingError)
+    return step.finish(readBack, { values: { node } })
   },
 })

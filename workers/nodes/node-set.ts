@@ -9,7 +9,6 @@
  * verifies them all.
  */
 import { z } from 'zod'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './node-set.text.ts'
@@ -77,14 +76,13 @@ export default defineWorker({
       await step.change('disable', { call: `POST /nodes/${node}/apt/repositories`, id: path, isDone, send }, i + 1)
     }
 
-    return step.run('check', async () => {
+    return step.verify('check', async () => {
       for (const { node, what, isDone } of checks) {
         if (!(await isDone())) throw userError('node-not-saved', { node, what })
       }
 
       const values = { node: changes.map((change) => change.node).join(', ') }
-      const outcome = { verified: known(checks.map(({ what }) => what)), values }
-      return others.length === 0 ? outcome : { ...outcome, title: translate('doneMany', values) }
+      return others.length === 0 ? { values } : { values, title: translate('doneMany', values) }
     })
   },
 })

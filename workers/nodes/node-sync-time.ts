@@ -5,7 +5,6 @@
  * waits for the same restart task.
  */
 import { z } from 'zod'
-import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './node-sync-time.text.ts'
 
@@ -16,14 +15,10 @@ export default defineWorker({
   text,
   steps: ['restart', 'check'],
   async run({ payload: { node }, proxmox, step, userError }) {
-    const send = () => proxmox.restartChrony(node)
-    await step.waitForTask(
-      'restart',
-      await step.startTask('restart', { node, types: ['srvrestart'], id: 'chrony', send }),
-    )
+    await step.task('restart', { node, types: ['srvrestart'], id: 'chrony', send: () => proxmox.restartChrony(node) })
 
-    const state = await step.run('check', () => proxmox.chronyState(node))
+    const state = await step.verify('check', () => proxmox.chronyState(node))
     if (state !== 'running') throw userError('chrony-not-running', { node, state })
-    return { verified: known(state), values: { node } }
+    return step.finish(state, { values: { node } })
   },
 })

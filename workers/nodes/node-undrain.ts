@@ -18,20 +18,28 @@ import {
   isMarkedByDrain,
   releaseFailback,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
-import { listRestarts, moveGuests, moveTimeoutMs } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import {
+  listRestarts,
+  type MoveReport,
+  moveGuests,
+  moveTimeoutMs,
+} from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 import { text } from './node-undrain.text.ts'
 
+const UndrainPayload = z.object({
+  node: z.string(),
+  failbacks: z.array(failbackPlace),
+  moves: z.array(moveSchema.extend({ source: z.string() })).optional(),
+})
+
+type Context = RunContext<z.output<typeof UndrainPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    node: z.string(),
-    failbacks: z.array(failbackPlace),
-    moves: z.array(moveSchema.extend({ source: z.string() })).optional(),
-  }),
+  payload: UndrainPayload,
   permissions: [
     readPermissions.cluster,
     { path: '/', privileges: ['Sys.Console'] },
@@ -42,7 +50,7 @@ export default defineWorker({
   text,
   steps: ['restore', 'look', 'move', 'moved', 'check'],
   async run(context) {
-    const { proxmox, job, drains, step, translate, expectChanges, userError } = context
+    const { proxmox, step, expectChanges, userError } = context
     const { node, failbacks, moves = [] } = context.payload
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
@@ -61,39 +69,44 @@ export default defineWorker({
       await step.change('restore', enableFailback, i + 1)
     }
 
-    const { failures, warnings: guestWarnings } = await moveGuests(context, moves)
+    const moveReport = await moveGuests(context, moves)
 
-    return step.run('check', async () => {
-      const presentSids = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
-      await drains.delete(job.cluster, node)
-
-      const returned = moves.filter(({ sid }) => presentSids.includes(sid))
-      const warnings = moves
-        .filter(({ sid }) => !presentSids.includes(sid))
-        .map(({ name, sid }) =>
-          translate('away', {
-            name,
-            sid,
-            node,
-            guest: vmidOfSid(sid),
-            why: failures.get(sid) ?? translate('elsewhere'),
-          }),
-        )
-      warnings.push(...guestWarnings)
-      for (const failback of failbacks) {
-        if (!(await isFailbackReleased(proxmox, failback, node))) warnings.push(translate('left', { id: failback.id }))
-      }
-
-      return {
-        verified: known(returned.map(({ sid }) => sid)),
-        values: { node },
-        fields: optionalField(translate('returned'), returned.map(({ name }) => name).join(', ')),
-        warnings,
-      }
-    })
+    return step.verify('check', () => finishUndrain(context, moveReport))
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate }) {
     const areMarkedByDrain = await Promise.all(failbacks.map((failback) => isMarkedByDrain(proxmox, failback, node)))
     return failbacks.filter((_, i) => areMarkedByDrain[i]).map(({ id }) => translate('left', { id }))
   },
 })
+
+/** Deletes the record of the drain, and warns about each guest and failback setting that isn't back. */
+async function finishUndrain(context: Context, moveReport: MoveReport): Promise<OutcomeWith<'node'>> {
+  const { proxmox, job, drains, translate } = context
+  const { node, failbacks, moves = [] } = context.payload
+
+  const presentSids = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
+  await drains.delete(job.cluster, node)
+
+  const returned = moves.filter(({ sid }) => presentSids.includes(sid))
+  const warnings = moves
+    .filter(({ sid }) => !presentSids.includes(sid))
+    .map(({ name, sid }) =>
+      translate('away', {
+        name,
+        sid,
+        node,
+        guest: vmidOfSid(sid),
+        why: moveReport.failures.get(sid) ?? translate('elsewhere'),
+      }),
+    )
+  warnings.push(...moveReport.warnings)
+  for (const failback of failbacks) {
+    if (!(await isFailbackReleased(proxmox, failback, node))) warnings.push(translate('left', { id: failback.id }))
+  }
+
+  return {
+    values: { node },
+    fields: optionalField(translate('returned'), returned.map(({ name }) => name).join(', ')),
+    warnings,
+  }
+}

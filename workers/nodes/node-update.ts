@@ -3,12 +3,12 @@
  * unexpected result.
  *
  * `NodeUpdate` does the work on each node. To drain (move the guests off), reboot and undrain a node, it runs those
- * workers as child jobs. This job doesn't lock any guests, since that would block them all for hours. Instead, each
+ * workers as parts. This job doesn't lock any guests, since that would block them all for hours. Instead, each
  * drain is planned right before it runs.
  *
- * The whole update of a node is stored as one iteration of the `verify` step. After a crash, finished nodes return
- * their stored result, and the interrupted node resumes from its own inner steps. After a failure, a new job works out
- * from the cluster what is left to do.
+ * The whole update of a node is stored in the `verify` step, with the node's position as the key. After a crash,
+ * finished nodes return their stored result, and the interrupted node resumes from its own inner steps. After a
+ * failure, a new job works out from the cluster what is left to do. A result that can't be read back is a failure too.
  */
 import { listNooutLeftovers } from '../../src/cluster/ceph/noout.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
@@ -19,8 +19,8 @@ import { asDetail } from '../../src/core/cards/marks.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { hasLeftCluster } from '../../src/core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../src/core/guests/current-guests.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker, type Outcome, type Worker } from '../../src/core/worker.ts'
+import type { Verified } from '../../src/core/step-runner.ts'
+import { defineWorker, type OutcomeWith, type Worker } from '../../src/core/worker.ts'
 import { type Downtime, formatDowntimeMs } from '../../src/features/updates/downtime.ts'
 import { findWork, type NodeWork } from '../../src/features/updates/node-packages.ts'
 import { updateTexts } from '../../src/features/updates/texts.ts'
@@ -43,7 +43,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
   // With `usesRoot`, the job runs apt through a root login. Otherwise it asks the user to paste the command.
   needsRoot: ({ usesRoot }) => usesRoot,
   needsPerson: ({ usesRoot }) => !usesRoot,
-  // A cancel ends the job's waits (`interruptible`), but never stops a running Proxmox task (`unstoppable`).
+  // A cancel ends the job's waits (`interruptible`), but never stops a running Proxmox task (`onCancel`).
   onCancel: 'finish-task',
   interruptible: true,
   startsOnlyWhatRan: true,
@@ -52,35 +52,23 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
   text: updateTexts,
   steps: ['refresh', 'check', 'drained', 'time', 'install', 'kernel', 'healthy', 'start', 'stop', 'return', 'verify'],
   async run(context) {
-    const { payload, addCardFields, translate } = context
-
     // Check all nodes before updating any, so that a broken repository doesn't leave the cluster with mixed versions.
-    const pending: NodeWork[] = []
-    for (const [i, node] of payload.nodes.entries()) {
-      const work = await findWork(context, node, i + 1)
-      const hasWork = work.packages.length > 0 || work.needsReboot || work.wasDrained
-      if (hasWork) pending.push(work)
-      const value = translate(hasWork ? 'notStarted' : 'upToDate', { count: work.packages.length })
-      await addCardFields([{ name: node, value, tone: hasWork ? 'off' : 'good' }])
-    }
+    const checked: Verified<NodeWork>[] = []
+    for (const [i, node] of context.payload.nodes.entries()) checked.push(await checkNode(context, node, i + 1))
+    const pending = checked.filter(hasWork)
 
-    const results: NodeResult[] = []
-    // Show overall progress in the field that listed the planned steps, since each node now has its own line.
-    const showProgress = (): Promise<void> => {
-      const value =
-        pending.length === 0
-          ? translate('upToDate')
-          : translate('nodesDone', { done: results.length, count: pending.length })
-      return addCardFields([asDetail({ name: translate('nodeByNode'), value })])
-    }
-
-    await showProgress()
+    const results: Verified<NodeResult>[] = []
+    await showProgress(context, { done: 0, count: pending.length })
     for (const [i, work] of pending.entries()) {
       context.beginRound({ n: i + 1, of: pending.length })
       results.push(await updateNode(context, work))
-      await showProgress()
+      await showProgress(context, { done: results.length, count: pending.length })
     }
-    return { ...summarize(context, results), verified: known({ pending, results }) }
+
+    // If all nodes were up to date, the checks are the only evidence.
+    const readBack = results.at(-1) ?? checked.at(-1)
+    if (!readBack) throw new Error('an update needs at least one node')
+    return context.step.finish(readBack, summarize(context, results))
   },
   cleanUp: cleanUpAfterStop,
   /** Lists what a failed update left behind: offline or drained nodes, stopped guests and Ceph's `noout` flag. */
@@ -104,8 +92,8 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
       nodeLines.unshift(await describePresence(proxmox, rebootingNode, results, job.language))
 
     // A node is still drained if its drain began (the `mark` step) and its undrain didn't finish (the `check` step).
-    const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
-      results.part(partNumber(payload.nodes, node, phase)).has(step)
+    const hasStep = (node: string, phase: 'drain' | 'undrain', stepName: string): boolean =>
+      results.part(partNumber(payload.nodes, node, phase)).has(stepName)
     const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
     // `stayingSids` are the guests that can't migrate, and so are shut down with their node.
     const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && !isWorking(guest))
@@ -121,8 +109,27 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
 
 export default update
 
+const hasWork = (work: NodeWork): boolean => work.packages.length > 0 || work.needsReboot || work.wasDrained
+
+/** Finds out what has to be done on one node, and gives the node its line in the chat message. */
+async function checkNode(context: UpdateContext, node: string, position: number): Promise<Verified<NodeWork>> {
+  const work = await findWork(context, node, position)
+  const value = context.translate(hasWork(work) ? 'notStarted' : 'upToDate', { count: work.packages.length })
+  await context.addCardFields([{ name: node, value, tone: hasWork(work) ? 'off' : 'good' }])
+  return work
+}
+
+/** Shows overall progress in the field that listed the planned steps, since each node now has its own line. */
+function showProgress(
+  { addCardFields, translate }: UpdateContext,
+  nodes: { done: number; count: number },
+): Promise<void> {
+  const value = nodes.count === 0 ? translate('upToDate') : translate('nodesDone', nodes)
+  return addCardFields([asDetail({ name: translate('nodeByNode'), value })])
+}
+
 /** Updates one node, and shows the result on that node's line of the chat message. */
-async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeResult> {
+async function updateNode(context: UpdateContext, work: NodeWork): Promise<Verified<NodeResult>> {
   try {
     const nodeUpdate = new NodeUpdate(context, { update, drain, power, undrain }, work)
     const result = await context.step.run(
@@ -141,10 +148,7 @@ async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeR
 }
 
 /** Builds the final result, with a table of the guests' downtimes. Unknown ones come first, then the longest. */
-function summarize(
-  { translate }: UpdateContext,
-  results: readonly NodeResult[],
-): Omit<Outcome, 'verified'> & { values: { result: string } } {
+function summarize({ translate }: UpdateContext, results: readonly NodeResult[]): OutcomeWith<'result'> {
   if (results.length === 0) return { values: { result: translate('nothingToDo') } }
 
   const outcome = {

@@ -62,15 +62,12 @@ const recoveryPolling = { intervalMs: 2000, timeoutMs: 10 * 60_000 }
  */
 const electionPolling = { intervalMs: 2000, timeoutMs: 60_000 }
 
-/**
- * Iteration numbers, which distinguish the results stored under one step name. Don't change them, because running jobs
- * have already stored results under these numbers. The two steps below use iterations 1 and 3 of `noout`.
- */
-const iterations = { setFlag: 2, clearFlag: 2, recheckFlag: 0, clearFlagAfterFailure: 3 }
+/** The keys of the steps that write the flag. Running jobs have recorded their requests under these numbers. */
+const writeKeys = { setFlag: 2, clearFlag: 2, clearFlagAfterFailure: 3 }
 /** The stored result that says who set the flag. */
 const findOwner = defineStep('noout').returning<NooutOwner>()
 /** The stored name of the node that the flag was set for, which the cleanup after a failure needs. */
-const rememberNode = defineStep('noout', 3).returning<string>()
+const rememberNode = defineStep('noout', 'node').returning<string>()
 
 const isFlagSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
 
@@ -89,7 +86,7 @@ export async function setNoout({ payload, proxmox, step }: Context): Promise<Noo
   if (owner === 'person') return owner
 
   await step.run(rememberNode, async () => payload.node)
-  await step.change('noout', buildFlagChange(proxmox, 'noout', 'set'), iterations.setFlag)
+  await step.change('noout', buildFlagChange(proxmox, 'noout', 'set'), writeKeys.setFlag)
   return owner
 }
 
@@ -107,11 +104,10 @@ export async function releaseNoout(
   const clearFlag = buildFlagChange(context.proxmox, 'noout', 'unset')
   // `tidiesUp` sends the request even if the job has been cancelled. Then read the flag back, and warn if it may
   // remain.
-  if (owner === 'job') await context.step.change('redundancy', { ...clearFlag, tidiesUp: true }, iterations.clearFlag)
+  if (owner === 'job') await context.step.change('redundancy', { ...clearFlag, tidiesUp: true }, writeKeys.clearFlag)
 
   const mayRemain =
-    owner === 'job' &&
-    (await context.step.run('redundancy', () => mayFlagBeSet(context.proxmox), iterations.recheckFlag))
+    owner === 'job' && (await context.step.run('redundancy', () => mayFlagBeSet(context.proxmox), 'read-back'))
   if (mayRemain) return { fields: [], warnings: [`Ceph: ${text} ${nooutTexts[context.job.language].left}`] }
 
   const summary = `${text} ${nooutTexts[context.job.language][owner]}`
@@ -143,7 +139,7 @@ async function waitForRedundancy({
  * Finds the job or child job that may have set the flag and hasn't cleared it. `node update` has a child per reboot.
  */
 function findFlagHolder(results: StoredSteps): StoredSteps | undefined {
-  return results.listJobs().find((job) => job.get(findOwner) === 'job' && !job.has('redundancy', iterations.clearFlag))
+  return results.listJobs().find((job) => job.get(findOwner) === 'job' && !job.has('redundancy', writeKeys.clearFlag))
 }
 
 /** Returns whether the job with these steps has set the flag and not yet cleared it. */
@@ -176,7 +172,7 @@ export async function cleanUpNoout(
 
   // Wait for the monitors' election to finish. Any response, true or false, shows that it has.
   await pollUntil(() => isFlagSet(proxmox), electionPolling)
-  await step.change('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), iterations.clearFlagAfterFailure)
+  await step.change('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), writeKeys.clearFlagAfterFailure)
 }
 
 /**

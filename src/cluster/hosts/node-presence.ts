@@ -28,16 +28,22 @@ export interface PowerCommand {
   since: { node: string; at: number }
 }
 
+/** What a job adds to the context of the `node-power` worker to run its own checks in that part. */
+export interface PowerCommandCheck {
+  /** Throws if the node must not go down. Called right before the command is sent. */
+  checkBeforeCommand?(): Promise<void>
+}
+
 /** `going-down` means that the node was sent the command, but has neither left the cluster nor booted since. */
 export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'unknown'
 
-/** A typed handle for the step `act`. `forIteration(n)` selects the stored entry `act#n`. */
+/** A typed handle for the step `act`. `withKey(n)` selects the stored entry `act#n`. */
 const storeCommand = defineStep('act').returning<PowerCommand>()
 
 type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'step'>
 
 /**
- * Stores the command and then sends it. Each attempt of the job uses two iterations of the step `act`: the even one
+ * Stores the command and then sends it. Each attempt of the job uses two keys of the step `act`: the even one
  * holds the command, and the following odd one is only stored if the command certainly didn't reach the node.
  */
 export async function sendPowerCommand(

@@ -72,7 +72,7 @@ export async function stopGuestsStartedByBoot(
     async shutDown(guest, { timeoutSeconds, iteration }) {
       const send = () => proxmox.guestPower(guest, 'shutdown', { timeout: timeoutSeconds })
       const task = { node: guest.node, types: [taskType(guest, 'shutdown')], id: String(guest.vmid), send }
-      await step.waitForTask('stop', await step.startTask('stop', task, iteration))
+      await step.task('stop', task, iteration)
     },
     // After one of these errors, carry on with the other guests.
     concernsOneGuest: (error) => error instanceof UserError || error instanceof PveError,

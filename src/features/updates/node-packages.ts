@@ -16,8 +16,10 @@ import {
 } from '../../cluster/hosts/packages/install-packages.ts'
 import { listNodesWithView } from '../../cluster/hosts/quorum.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
+import { failIfUnread } from '../../cluster/nodes/fail-if-unread.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { shellLine } from '../../core/shell.ts'
+import type { Verified } from '../../core/step-runner.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { requireSpareVotes } from './cluster-checks.ts'
 import { findPendingKernel } from './pending-reboot.ts'
@@ -44,7 +46,7 @@ const downloadSeconds = 600
  * @param iteration the node's 1-based position in the update, which keeps each node's stored result apart
  * @throws UserError if a repository can't be read or would upgrade Proxmox to another major version
  */
-export async function findWork(context: UpdateContext, node: string, iteration: number): Promise<NodeWork> {
+export async function findWork(context: UpdateContext, node: string, iteration: number): Promise<Verified<NodeWork>> {
   const { proxmox, drains, job, payload } = context
   async function read(): Promise<NodeWork> {
     const aptError = await refreshPackageLists(context, node, iteration)
@@ -62,7 +64,7 @@ export async function findWork(context: UpdateContext, node: string, iteration: 
       wasDrained: (await drains.list(job.cluster)).some((drain) => drain.node === node),
     }
   }
-  return context.step.run('refresh', read, iteration)
+  return failIfUnread(context.step.verify('refresh', read, { key: iteration }))
 }
 
 export async function readPendingKernel(proxmox: Proxmox, node: string): Promise<string | undefined> {

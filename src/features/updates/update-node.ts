@@ -18,7 +18,9 @@
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
+import type { PowerCommandCheck } from '../../cluster/hosts/node-presence.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
+import { failIfUnread } from '../../cluster/nodes/fail-if-unread.ts'
 import { describeStay } from '../../cluster/nodes/maintenance/move-guests.ts'
 import { stopGuestsStartedByBoot, type UnwantedGuest } from '../../cluster/nodes/onboot.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
@@ -26,7 +28,7 @@ import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { getLanguage } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
 import { describeReason, known, type Observed } from '../../core/observed.ts'
-import type { ChangeRequest } from '../../core/step-runner.ts'
+import type { Verified } from '../../core/step-runner.ts'
 import type { JobRequest, Outcome, Worker } from '../../core/worker.ts'
 import { readActiveStorages, requireHealthy, requireSpareVotes, requireStorages, waitToPass } from './cluster-checks.ts'
 import { type Downtime, measureDowntimes } from './downtime.ts'
@@ -99,13 +101,13 @@ export class NodeUpdate {
     this.#node = work.node
   }
 
-  async run(): Promise<NodeResult> {
+  async run(): Promise<Verified<NodeResult>> {
     const { proxmox, payload, translate, strings } = this.#context
     const node = this.#node
 
     // Check the cluster, note the state to compare with afterwards, and migrate the guests away.
     const before = await this.#runPhase('check', (context) =>
-      context.step.run('check', async () => {
+      context.step.verify('check', async () => {
         await this.#requireHealthy()
         const departure = await planDeparture(context, node)
         return {
@@ -138,7 +140,7 @@ export class NodeUpdate {
       )
       await restartGuests(context, node, shutDownGuests)
       if (isRebooted) startedByBoot = await stopGuestsStartedByBoot(context, { offVmids, seenAtSeconds: atSeconds })
-      return context.step.run('return', () => planGuestReturn(context, node))
+      return context.step.verify('return', () => planGuestReturn(context, node))
     })
     await this.#runJob(
       'undrain',
@@ -147,7 +149,7 @@ export class NodeUpdate {
 
     // Verify the result, and collect the warnings for the final message.
     return this.#runPhase('verify', (context) =>
-      context.step.run('verify', async () => {
+      context.step.verify('verify', async () => {
         await waitUntilBack(context, node, [...returnPlan.returning, ...shutDownGuests])
         const { version, kernel } = await proxmox.hostStatus(node)
         if (isRebooted && kernel !== newKernel)
@@ -198,7 +200,11 @@ export class NodeUpdate {
     await requireHealthy(proxmox, [this.#node], job.language, payload.absentNodes)
   }
 
-  async #install(context: UpdateContext, moved: readonly GuestLabel[], drain: Outcome): Promise<StateAfterInstall> {
+  async #install(
+    context: UpdateContext,
+    moved: readonly GuestLabel[],
+    drain: Outcome,
+  ): Promise<Verified<StateAfterInstall>> {
     const { payload, step, translate } = context
     const node = this.#node
     await step.run('drained', async () => {
@@ -215,7 +221,7 @@ export class NodeUpdate {
     }
 
     // The upgrade may have restarted Proxmox's services, so allow them time to respond again.
-    return step.run('kernel', async () => {
+    return step.verify('kernel', async () => {
       const polling = { intervalMs: 3000, timeoutMs: serviceRestartTimeoutMs }
       await waitToPass(context, serviceRestartTimeoutMs, () => this.#requireHealthy())
       // `pollUntil` only serves to retry failed requests here. It throws if the last one fails, so there is a result.
@@ -253,23 +259,15 @@ export class NodeUpdate {
     const reboot = this.#workers.power.job({ node, action: 'reboot', lone: payload.isSingleNode })
 
     // Add the update's own checks to the reboot's guard. After a crash or a wait, the stored ones can be hours old.
-    const withChecks = (change: ChangeRequest): ChangeRequest => ({
-      ...change,
-      send: async () => {
+    const checks: PowerCommandCheck = {
+      checkBeforeCommand: async () => {
         await requireDrained(this.#context, node)
         requireSpareVotes(await readVoters(proxmox, {}), [node], payload.absentNodes)
-        return change.send()
       },
-    })
+    }
 
-    // Run the ordinary reboot job, but with our `ordered` time. Its step `act` sends the command.
-    const run: Worker['run'] = (part) =>
-      reboot.worker.run({
-        ...part,
-        job: { ...part.job, ordered },
-        applyOnce: (name, change, iteration) =>
-          part.applyOnce(name, name === 'act' ? withChecks(change) : change, iteration),
-      })
+    // Run the ordinary reboot job, but with our `ordered` time.
+    const run: Worker['run'] = (part) => reboot.worker.run({ ...part, ...checks, job: { ...part.job, ordered } })
     await this.#runJob('reboot', { ...reboot, worker: { ...reboot.worker, run } })
   }
 
@@ -280,16 +278,21 @@ export class NodeUpdate {
     const isIdle = payload.isSingleNode && (phase === 'drain' || phase === 'undrain')
     if (!isIdle) await this.#showState(translate(phase), 'busy')
     const n = partNumber(payload.nodes, this.#node, phase)
-    return step.runPart({ n, of: payload.nodes.length * phases.length }, request)
+    // A part whose result is unknown would let the job go on, but the update must stop before its next change.
+    const run: Worker['run'] = (part) => failIfUnread(request.worker.run(part))
+    return step.runPart(
+      { n, of: payload.nodes.length * phases.length },
+      { ...request, worker: { ...request.worker, run } },
+    )
   }
 
   /** Runs `work` as a part with its own stored steps, by wrapping it in a job of the update's own worker. */
-  async #runPhase<T>(phase: Phase, work: (context: UpdateContext) => Promise<T>): Promise<T> {
+  async #runPhase<T extends Verified<object>>(phase: Phase, work: (context: UpdateContext) => Promise<T>): Promise<T> {
     const request = this.#workers.update.job(this.#context.payload)
     let result!: T
     const run: Worker['run'] = async (part) => {
       result = await work(part as UpdateContext)
-      return { verified: known(result) }
+      return part.step.finish(result, {})
     }
     await this.#runJob(phase, { ...request, worker: { ...request.worker, run } })
     return result

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'v
 import { type DrillContext, prepareDrill } from '../../../src/features/drills/job/prepare.ts'
 import { visibleText } from '../../card-text.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
+import { fakeSteps } from '../../fixtures/fake-steps.ts'
 
 let harness: CommandHarness
 const read = async (line: string): Promise<string> => visibleText(await harness.say(line, 'admin'))
@@ -41,7 +42,7 @@ test('the job of a drill looks again where Quorum runs, before the fault', async
     power: harness.power,
     powerDevices: harness.powerDevices,
     strings: strings.en,
-    runStep: (_step: unknown, work: () => unknown) => work(),
+    step: fakeSteps(),
     userError: (_code: string, { checks }: { checks: string }) => new Error(checks),
   }
   await expect(prepareDrill(context as unknown as DrillContext, undefined as never)).rejects.toThrow(

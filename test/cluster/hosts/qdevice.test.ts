@@ -17,6 +17,7 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { splitNetwork } from '../../../src/simulator/faults/node-faults.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { strings } from '../../commands/fixtures/harness.ts'
+import { fakeSteps } from '../../fixtures/fake-steps.ts'
 import { until } from '../../until.ts'
 import {
   basicCases,
@@ -44,7 +45,7 @@ test('a drill sends nothing if the service has ended since its checks', async ()
     proxmox: harness.proxmox,
     strings: strings.en,
     drills: { postEvent: async () => {} },
-    runStep: (_name: string, run: () => unknown) => run(),
+    step: fakeSteps(),
     userError: (code: string, { checks }: { checks: string }) => new Error(`${code}: ${checks}`),
   }
   const drill = { context, baseline: {}, clockNode: 'pve2', nooutOwner: 'nobody', mustRecountVotes: true }

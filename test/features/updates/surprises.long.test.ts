@@ -135,7 +135,7 @@ test.each([
   ['update-no-quorum', [2, 3]],
 ])('%s right before the reboot prevents it', async (code, failing) => {
   proof = await openOutdatedCluster(0)
-  afterStoring('step:4/predict#2', () => {
+  afterStoring('step:4/predict#start-time', () => {
     for (const number of failing) cutPower(cluster(), node(number))
     return cluster().clock.sleep(10)
   })

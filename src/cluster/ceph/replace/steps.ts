@@ -167,7 +167,7 @@ export async function stopOsd(context: Context): Promise<void> {
     forMs: degradedForMs,
   })
   const send = (): Promise<string> => proxmox.stopCephService(node, osd)
-  await step.waitForTask('stop', await step.startTask('stop', { node, types: ['srvstop'], id: osd, send }))
+  await step.task('stop', { node, types: ['srvstop'], id: osd, send })
 
   const isDown = await waitForCeph(
     context,
@@ -291,10 +291,7 @@ export async function restoreOsd(context: Context): Promise<void> {
 
   // Start it even if it is listed as up. Ceph takes seconds to notice a stop, and starting a running OSD is harmless.
   const send = (): Promise<string> => proxmox.startCephService(node, `osd.${osdId}`)
-  await step.waitForTask(
-    'stop',
-    await step.startTask('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, undoIteration),
-  )
+  await step.task('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, undoIteration)
 
   const markIn = {
     call: `POST /nodes/${node}/ceph/osd/${osdId}/in`,

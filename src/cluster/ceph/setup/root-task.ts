@@ -67,9 +67,9 @@ async function runAsStep<Step extends string>(
 }
 
 async function runAsRoot<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
-  const { step, iteration, node, type, id } = task
+  const { step: stepName, iteration, node, type, id } = task
   const loginTarget = { host: node, cluster: context.job.cluster }
-  const root = await logInAsRoot(context.root, loginTarget, await readRootPassword(context, step, loginTarget))
+  const root = await logInAsRoot(context.root, loginTarget, await readRootPassword(context, stepName, loginTarget))
 
   async function send(): Promise<string> {
     await task.check()
@@ -77,8 +77,7 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
   }
 
   try {
-    const upid = await context.step.startTask(step, { node, types: [type], id, by: root, send }, iteration)
-    await context.step.waitForTask(step, upid)
+    await context.step.task(stepName, { node, types: [type], id, by: root, send }, iteration)
   } finally {
     await root.close()
   }

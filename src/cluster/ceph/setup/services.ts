@@ -39,8 +39,7 @@ export async function createMonitor(context: StepContext<'monitor'>, node: strin
     (await readStatus(proxmox, node))?.monitors.some(({ name, isInQuorum }) => name === node && isInQuorum)
 
   async function create(): Promise<void> {
-    const upid = await step.startTask('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, iteration)
-    await step.waitForTask('monitor', upid)
+    await step.task('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, iteration)
     if (!(await waitForCeph(context, startTimeoutMs, hasJoined))) throw new UserError('ceph-monitor-outside', { node })
   }
 
@@ -56,8 +55,7 @@ export async function createManager(context: StepContext<'manager'>, node: strin
     )
 
   async function create(): Promise<void> {
-    const upid = await step.startTask('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, iteration)
-    await step.waitForTask('manager', upid)
+    await step.task('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, iteration)
     if (!(await waitForCeph(context, startTimeoutMs, isRunning)))
       throw new UserError('ceph-no-result', { node, action: 'pveceph mgr create' })
   }
@@ -96,8 +94,7 @@ export async function createPool(
   }
 
   await step.run('pool', async () => {
-    const upid = await step.startTask('pool', { node, types: ['cephcreatepool'], id: name, send })
-    await step.waitForTask('pool', upid)
+    await step.task('pool', { node, types: ['cephcreatepool'], id: name, send })
     if (!(await waitForCeph(context, startTimeoutMs, isActive)))
       throw new UserError('ceph-no-result', { node, action: createPoolLine(name) })
   })

@@ -62,7 +62,7 @@ interface BatteryRule {
   job: 'goes-on' | 'gives-up'
 }
 
-/** Takes one node down while the others stay on. Call `prepare`, then `takeDown` in an effect, and then `release`. */
+/** Takes one node down while the others stay on. Call `prepare`, then `takeDown` in `step.change`, and `release`. */
 export class NodeGuard {
   /** Says which tasks were cut off because the UPS is on battery. */
   warning: string | undefined
@@ -110,7 +110,7 @@ export class NodeGuard {
 
     await this.waitForTasks()
     const current = await checkHa(context, this.#stop)
-    if (current.length > 0 || context.step.hasFinished(replicatedGuestsStep.name, 1)) await this.#replicate(current)
+    if (current.length > 0 || context.step.hasFinished(replicatedGuestsStep.name)) await this.#replicate(current)
     else this.#replicated = []
     this.#checkedAtMs = steadyNow()
   }
@@ -158,7 +158,7 @@ export class NodeGuard {
     this.#checkedAtMs = steadyNow()
   }
 
-  /** Sends the request that takes the node down. It never waits, so it can be the `send` of an effect. */
+  /** Sends the request that takes the node down. It never waits, so it can be the `send` of a change. */
   async takeDown(): Promise<void> {
     const { proxmox, powerDevices } = this.#context
     const { node, kind, storage } = this.#stop
@@ -173,7 +173,7 @@ export class NodeGuard {
   async listStoppedGuests(): Promise<ReplicatedGuest[]> {
     const context = this.#context
     // For a finished step, `step.run` only returns the stored result.
-    if (context.step.hasFinished(stoppedGuestsStep.name, stoppedGuestsStep.iteration))
+    if (context.step.hasFinished(stoppedGuestsStep.name, stoppedGuestsStep.key))
       this.#stopped ??= await context.step.run(stoppedGuestsStep, async () => [])
     return this.#stopped ?? []
   }
@@ -232,7 +232,7 @@ export class ClusterGuard {
     return nodes.every((node) => steadyNow() - (this.#checkedAtMs.get(node) ?? Number.NEGATIVE_INFINITY) < maxAgeMs)
   }
 
-  /** Tells a node that has passed the guard to shut down. It never waits, so it can be the `send` of an effect. */
+  /** Tells a node that has passed the guard to shut down. It never waits, so it can be the `send` of a change. */
   async shutDown(node: string, options: CallOptions): Promise<void> {
     if (!this.#checkedAtMs.has(node)) requireFreeOfTasks(this.#context, [node], unobserved('no-answer'))
     await this.#context.proxmox.hostPower(node, 'shutdown', options)

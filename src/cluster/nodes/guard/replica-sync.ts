@@ -36,14 +36,14 @@ export const replicationPermissions: readonly Permission[] = [
 /** Stores the guests whose replicas the job brings up to date. */
 export const replicatedGuestsStep = defineStep('replicate').returning<ReplicatedGuest[]>()
 /** Stores the guests that the job is about to stop, and so must start again. */
-export const stoppedGuestsStep = defineStep('replicate', 2).returning<ReplicatedGuest[]>()
+export const stoppedGuestsStep = defineStep('replicate', 'stopped-guests').returning<ReplicatedGuest[]>()
 
 /**
- * The numbers under which the `replicate` step stores its parts. A round also uses the number after its own. The
+ * The numbers under which the `replicate` step stores its rounds. A round also uses the number after its own. The
  * request for a guest uses ten times its VMID, and the request for a replication job adds its round to ten times the
  * job's position.
  */
-const iterations = { firstRound: 3, lastRound: 5, guestsOff: 7 }
+const roundKeys = { first: 3, last: 5 }
 const syncPolling = { intervalMs: 2000, timeoutMs: 30 * 60_000 }
 const stopPolling = { intervalMs: 1000, timeoutMs: 15 * 60_000 }
 
@@ -66,7 +66,7 @@ export const buildReplicationRequest = (
 
 /** Replicates the guests as they are (step 1). */
 export const syncReplicas = (context: SyncContext, node: string, guests: readonly ReplicatedGuest[]): Promise<void> =>
-  runRound(context, node, guests, iterations.firstRound)
+  runRound(context, node, guests, roundKeys.first)
 
 /** Stops the guests and replicates their last writes (steps 2 and 3). Store `stoppedGuestsStep` first. */
 export async function stopAndSyncReplicas(
@@ -88,8 +88,8 @@ export async function stopAndSyncReplicas(
     await pollUntil(check, stopPolling)
     if (running) throw nodeGuardError('replica-behind', { node, name: running.name })
   }
-  await step.run('replicate', waitUntilOff, iterations.guestsOff)
-  await runRound(context, node, guests, iterations.lastRound)
+  await step.run('replicate', waitUntilOff, 'guests-off')
+  await runRound(context, node, guests, roundKeys.last)
 }
 
 /** Returns one of the guests that still has a process, or that HA is meant to start. */

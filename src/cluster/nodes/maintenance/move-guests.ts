@@ -33,7 +33,7 @@ type MoveContext = Omit<
   'translate'
 >
 
-interface MoveReport {
+export interface MoveReport {
   /** The reason for each failed migration, keyed by HA ID (such as `vm:100`). */
   failures: Map<string, string>
   /** A warning for each guest that was running before its migration, but is down or in an unknown state afterwards. */

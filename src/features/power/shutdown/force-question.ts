@@ -11,6 +11,7 @@
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
+import { defineStep } from '../../../core/steps.ts'
 import { formatDuration, steadyNow } from '../../../core/time.ts'
 import type { GuestStop } from './guest-stop.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
@@ -19,10 +20,8 @@ import type { ShutdownContext } from './shutdown-job.ts'
 export const questionLine = 'question'
 
 const maxGuestsShown = 10
-/**
- * The slot (iteration) of the stored step `guests` that records whether we have asked. Only its first result is kept.
- */
-const askedIteration = 99
+/** Records whether we have asked. Only its first result is kept. */
+const askedStep = defineStep('guests', 'asked').returning<'asked' | 'not-asked'>()
 
 /** Builds a command button that specifies the cluster, since a button in a thread doesn't inherit that from its job. */
 export const clusterButton = ({ job }: Pick<ShutdownContext, 'job'>, line: string, label: string): Action =>
@@ -31,7 +30,7 @@ export const clusterButton = ({ job }: Pick<ShutdownContext, 'job'>, line: strin
 /** Removes the buttons of a question that an earlier attempt of the job left open. */
 export async function closeEarlierQuestion({ step, postInThread, translate }: ShutdownContext): Promise<void> {
   // This returns the stored `asked` if an earlier attempt asked, without running the callback.
-  const state = await step.run<string>('guests', async () => 'not-asked', askedIteration)
+  const state = await step.run(askedStep, async () => 'not-asked' as const)
   if (state === 'asked') await postInThread(questionLine, { title: translate('questionClosed'), state: 'info' })
 }
 
@@ -66,7 +65,7 @@ export class ForceQuestion {
     actions.push(commandButton(`job cancel ${job.id}`, translate('cancelButton')))
     const title = translate('question', { count: late.length })
     // Store that we asked before posting, for `closeEarlierQuestion` to find after a crash.
-    await step.run('guests', async () => 'asked', askedIteration)
+    await step.run(askedStep, async () => 'asked' as const)
     await postInThread(questionLine, { title, state: 'waiting', text: translate('questionText'), fields, actions })
     await addCardFields([{ name: translate('answer'), value: translate('answerNeeded'), tone: 'warning' }])
 

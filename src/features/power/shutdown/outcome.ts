@@ -11,7 +11,7 @@ import { findArming } from '../../../cluster/ha/arming.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import { commandButton, type Field, type Tone } from '../../../core/message.ts'
-import { bestEffort, known, observe } from '../../../core/observed.ts'
+import { bestEffort, observe } from '../../../core/observed.ts'
 import type { StoredSteps } from '../../../core/steps.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { OutcomeWith } from '../../../core/worker.ts'
@@ -94,7 +94,6 @@ export function describeShutdown(
   if (nodesToCheck.length > 0) warnings.push(translate('checkNodes', { nodes: nodesToCheck.join(', ') }))
 
   const outcome: OutcomeWith<'cluster'> = {
-    verified: known(result.ends),
     values: { cluster: job.cluster },
     fields,
     warnings,
@@ -109,8 +108,8 @@ export function describeShutdown(
 }
 
 /**
- * Builds the result of a shutdown that stopped early without failing, for example because mains power returned. The
- * cases, in order:
+ * Builds the result of a shutdown that stopped early without failing, for example because mains power returned. Each
+ * case gets a warning. They are, in order:
  *
  * 1. This job hasn't changed anything.
  * 2. All nodes were already told to shut down.
@@ -125,24 +124,21 @@ export async function describeEarlyEnd(
   const { translate, job } = context
   const values = { cluster: job.cluster }
   const title = translate(`title-${reason}`, values)
-  // The only thing that we have verified here is why the job ended. Every case also gets a warning.
-  const verified = known(reason)
   // `shown.job` is the latest shutdown job to have written the record. If that isn't this job, it changed nothing.
-  if (record?.shown.job !== job.id) return { verified, title, warnings: [translate('nothingChanged')] }
+  if (record?.shown.job !== job.id) return { title, warnings: [translate('nothingChanged')] }
 
   const actions = record.phase === 'started' ? [] : [startButton(context)]
   const hasCommandedAll = record.nodes.every(({ commandedAtMs }) => commandedAtMs !== undefined)
   if (hasCommandedAll) {
     const fields = [{ name: translate('nodes'), value: translate('nodesUnwatched') }]
     return {
-      verified,
       title: translate('titleInterrupted', values),
       fields,
       warnings: [await describeNodesNow(context)],
       actions,
     }
   }
-  if (record.phase === 'started') return { verified, title, warnings: [translate('startedSince')] }
+  if (record.phase === 'started') return { title, warnings: [translate('startedSince')] }
 
   const stoppedCount = record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds !== undefined).length
   const commanded = record.nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined).map(({ name }) => name)
@@ -155,7 +151,7 @@ export async function describeEarlyEnd(
     },
     { name: translate('nodes'), value: nodesText },
   ]
-  return { verified, title, fields, warnings: [translate('nextSteps')], actions }
+  return { title, fields, warnings: [translate('nextSteps')], actions }
 }
 
 /**

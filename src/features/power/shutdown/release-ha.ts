@@ -58,7 +58,7 @@ const maxConsecutiveFailures = 3
  * The numbers under which the `ha` step stores its parts. Don't change them, because running jobs have stored results
  * under them. A change to a resource uses its VMID as the number.
  */
-const iterations = { readCase: 2, arm: 3, disarm: 4, ignoreGuests: 5 }
+const iterations = { arm: 3, disarm: 4, ignoreGuests: 5 }
 
 /**
  * Determines the state of HA from its status entries.
@@ -93,7 +93,7 @@ export function refuseHarmfulDisarm(haCase: HaCase): asserts haCase is Exclude<H
  */
 export async function releaseHa(shutdown: ShutdownJob): Promise<ReleasedHa> {
   const { proxmox, step, translate } = shutdown.context
-  const haCase = await step.run('ha', () => readHaCase(shutdown), iterations.readCase)
+  const haCase = await step.run('ha', () => readHaCase(shutdown), 'state')
   if (haCase === 'unused') return { route: 'direct', warnings: [] }
   if (haCase === 'no-quorum') return { route: 'with-node', warnings: [translate('haWithoutQuorum')] }
   if (!shutdown.battery) refuseHarmfulDisarm(haCase)

@@ -21,6 +21,7 @@ import type { Urgency } from '../../../cluster/nodes/guard/task-wait.ts'
 import { UserError } from '../../../core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
+import type { Verified } from '../../../core/step-runner.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { OutcomeWith } from '../../../core/worker.ts'
 import { expectClusterToStayOff, expectGuestsToStop } from '../expected-events.ts'
@@ -39,30 +40,29 @@ import { GuestStopper, type StoppedGuests } from './stop-guests.ts'
 import { NodeStopper, requireSameBoot } from './stop-nodes.ts'
 import { shutdownError } from './texts.ts'
 
-/** The number under which the `down` step stores the duration. Its first result is the final state of each node. */
-const durationIteration = 2
-
 /** We make several passes over the guests, to catch any that a user or HA has started in the meantime. */
 const maxPasses = 3
 const upsAnswerTimeoutMs = 10_000
 
-export async function runShutdown(context: ShutdownContext): Promise<OutcomeWith<'cluster'>> {
+export async function runShutdown(context: ShutdownContext): Promise<Verified<OutcomeWith<'cluster'>>> {
   try {
     return await runSteps(context)
   } catch (error) {
     if (!(error instanceof EndedEarly)) throw error
 
-    const { power, job, payload } = context
+    const { power, job, payload, step } = context
     if (error.reason === 'stale' && payload.orderedBy === 'ups') {
       // Fail instead of ending quietly. The UPS rule retries a failed shutdown, with a new job and fresh data.
       const reading = await power.readUps(job.cluster)
       if (isPowerEnding(reading)) throw shutdownError('shutdown-interrupted')
     }
-    return describeEarlyEnd(context, error.reason, await power.readShutdown(job.cluster))
+
+    const readEarlyEnd = async () => describeEarlyEnd(context, error.reason, await power.readShutdown(job.cluster))
+    return step.verify('remember', readEarlyEnd, { key: 'ended-early' })
   }
 }
 
-async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'>> {
+async function runSteps(context: ShutdownContext): Promise<Verified<OutcomeWith<'cluster'>>> {
   const { step, job, addCardFields, translate } = context
   // Record what is running, or load that record if the job is resuming.
   const { shutdown, beginning } = await begin(context)
@@ -122,16 +122,19 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
   await expectClusterToStayOff(context)
   const nodeStopper = new NodeStopper(shutdown, beginning.nodes, plan, guard)
   await nodeStopper.commandAll({ mayFence: ha.route !== 'direct' })
-  const ends = await step.run('down', () => nodeStopper.readEnds(beginning.absentNodes ?? []))
+  const warnings = [...ha.warnings, ...guests.warnings, ...cephWarnings]
+  if (guard.warning !== undefined) warnings.push(guard.warning)
+  const ends = await step.verify('down', () => nodeStopper.readEnds(beginning.absentNodes ?? []), {
+    soFar: { warnings },
+  })
 
   const hasRunningNode = Object.values(ends).some((end) => ['still-on', 'not-commanded', 'has-power'].includes(end))
   const durationMs = hasRunningNode
     ? undefined
-    : await step.run('down', () => measure(nodeStopper.downSinceMs), durationIteration)
-  const warnings = [...ha.warnings, ...guests.warnings, ...cephWarnings]
-  if (guard.warning !== undefined) warnings.push(guard.warning)
+    : await step.run('down', () => measure(nodeStopper.downSinceMs), 'duration')
   const resettingNodes = nodeStopper.listResettingNodes(ends)
-  return describeShutdown(context, record, { ends, resettingNodes, durationMs, warnings, leftVmids: guests.leftVmids })
+  const result = { ends, resettingNodes, durationMs, warnings, leftVmids: guests.leftVmids }
+  return step.finish(ends, describeShutdown(context, record, result))
 }
 
 /**
@@ -155,7 +158,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   if (hasStartBegun || (isResumed && new ShutdownJob(context, storedRecord).isStale)) throw new EndedEarly('stale')
 
   // Wait before recording what runs, because a restore or migration that ends meanwhile changes that.
-  const mayWait = !isResumed && !context.step.hasFinished(rememberStep.name, 1) && !isPowerEnding(reading)
+  const mayWait = !isResumed && !context.step.hasFinished(rememberStep.name) && !isPowerEnding(reading)
   if (mayWait) reading = await waitBeforeBeginning(context, reading)
 
   const beginning = await step.run(rememberStep, () => remember(context, storedRecord, reading))

@@ -21,8 +21,7 @@ export interface CephResult {
 
 export const waitForCephMinutes = 10
 
-/** The numbers under which the `ceph` step stores its parts. Number 1 is the step's overall result. */
-const waitIteration = 2
+/** The key under which the `ceph` step clears the first flag. Running jobs have recorded their requests under it. */
 const firstFlagIteration = 3
 
 /** Returns whether Ceph can serve all its data. Its health status is no help: our flags keep it at `HEALTH_WARN`. */
@@ -40,7 +39,7 @@ export async function restoreCeph(
   if (!usesCeph) return { state: 'not-used', clearedFlags: [], keptFlags: [] }
 
   // Store the result of the wait, so that a resumed job makes the same decision about the flags.
-  const ceph = await context.step.run('ceph', () => waitForCeph(context), waitIteration)
+  const ceph = await context.step.run('ceph', () => waitForCeph(context), 'wait')
   if (ceph === 'not-serving') return { state: ceph, clearedFlags: [], keptFlags: cephFlags }
 
   // Without `noout`, Ceph would start copying a missing node's data to the others after ten minutes.

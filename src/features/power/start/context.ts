@@ -65,9 +65,9 @@ export async function waitUntil(
  * Waits for a Proxmox task to finish while watching the UPS. In a power cut, the task is left running.
  * @throws UserError `on-battery`, or the task's error
  */
-export async function followTask(context: StartContext, step: 'guests' | 'stop', upid: string): Promise<void> {
+export async function followTask(context: StartContext, stepName: 'guests' | 'stop', upid: string): Promise<void> {
   let hasEnded = false
-  const taskEnd = context.step.waitForTask(step, upid).finally(() => {
+  const taskEnd = context.step.waitForTask(stepName, upid).finally(() => {
     hasEnded = true
   })
   // Settle as soon as the task ends. `waitUntil` only runs alongside it to throw in a power cut.

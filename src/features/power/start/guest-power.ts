@@ -20,9 +20,6 @@ import { toMessageError } from '../../../syntax/error-message.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { followTask, isOnBattery, requirePower, type StartContext, waitUntil } from './context.ts'
 
-/** The number under which the `stop` step stores the list of guests to shut down, apart from its own result. */
-const searchIteration = 2
-
 /**
  * Returns the number under which the `guests` step stores a guest's move or start. VMIDs begin at 100, so the low
  * numbers stay free for the step itself.
@@ -50,7 +47,7 @@ export async function stopGuestsStartedAtBoot(context: StartContext, record: Shu
     concernsOneGuest,
   }
 
-  const unwanted = await context.step.run('stop', () => findUnwantedGuests(undo, record), searchIteration)
+  const unwanted = await context.step.run('stop', () => findUnwantedGuests(undo, record), 'search')
   await stopUnwantedGuests(undo, unwanted)
   return unwanted
 }

@@ -5,6 +5,7 @@
  * and is edited as the nodes come back. The job stores the fact that it was posted, so that it can still mark the
  * message as done if it resumes after a crash and finds all nodes on.
  */
+import { defineStep } from '../../../core/steps.ts'
 import type { StartContext } from './context.ts'
 
 /** A node that a user has to power on, and why. */
@@ -13,8 +14,8 @@ export interface NodeForPerson {
   reason: string
 }
 
-/** The number under which the job's `nodes` step stores whether the request was posted. */
-const postedIteration = 2
+/** Stores whether the request was posted. */
+const postedStep = defineStep('nodes', 'posted').returning<boolean>()
 
 export class PowerRequest {
   readonly #context: StartContext
@@ -32,7 +33,7 @@ export class PowerRequest {
     for (const { node, reason } of nodes) namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), node])
     const reasons = [...namesByReason].map(([reason, names]) => `${names.join(', ')}: ${reason}`)
 
-    if (!this.#isPosted) await step.run('nodes', async () => true, postedIteration)
+    if (!this.#isPosted) await step.run(postedStep, async () => true)
     this.#isPosted = true
 
     const title = translate('pressPower', { nodes: nodes.map(({ node }) => node).join(', ') })
@@ -43,7 +44,7 @@ export class PowerRequest {
   async withdraw(): Promise<void> {
     const { step, postInThread, translate } = this.#context
     // `step.run` returns the stored value if there is one, so this is true if an earlier run asked.
-    const wasPosted = await step.run('nodes', async () => this.#isPosted, postedIteration)
+    const wasPosted = await step.run(postedStep, async () => this.#isPosted)
     if (wasPosted || this.#isPosted) await postInThread('person', { title: translate('allOn'), state: 'ok' })
   }
 }

@@ -7,7 +7,6 @@
  */
 import { joinGuestNames } from '../../../cluster/guests/selection.ts'
 import { commandButton, type Field, optionalField, type Table } from '../../../core/message.ts'
-import { known } from '../../../core/observed.ts'
 import { tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
@@ -26,7 +25,6 @@ export function describeReport(report: StartReport, context: TextContext): Outco
   const moved = report.moved.map(({ name, node }) => ({ name: `${name} (${node})` }))
 
   const outcome: Outcome & { title: string } = {
-    verified: known(report.running.length),
     title: buildTitle(report, context),
     fields: [
       ...describeRestored(report, context),
