@@ -209,7 +209,7 @@ describe('replicated guests', () => {
 
   test('a drill that is aborted while its guests are off starts them again, and leaves the node on', async () => {
     const drill = await SteppedDrill.open(({ site }) => site.wait(60), 'pair')
-    drill.site.beforeStep.set('replicate#7', () => {
+    drill.site.beforeStep.set('replicate#guests-off', () => {
       drill.stopRequest = { by: 'web:admin' }
     })
 

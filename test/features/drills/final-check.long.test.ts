@@ -124,7 +124,7 @@ test('a drill says so if noout may still be set, or if Ceph has not recovered in
   expect([...flags]).toContain('noout')
 
   drill.ignored = undefined
-  drill.site.beforeStep.set('redundancy#0', () => (drill.failing = /^GET \/cluster\/ceph\/flags/))
+  drill.site.beforeStep.set('redundancy#read-back', () => (drill.failing = /^GET \/cluster\/ceph\/flags/))
   expect((await resume()).outcome?.warnings).toEqual(mayBeSet)
   drill.site.beforeStep.clear()
   drill.failing = undefined
