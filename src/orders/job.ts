@@ -11,7 +11,7 @@ import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Caller } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { matchJobId, withJobPrefix } from '../core/job-id.ts'
-import { interpolate, type Language } from '../core/language.ts'
+import { interpolate } from '../core/language.ts'
 import type { Message, Target } from '../core/message.ts'
 import type { Role } from '../core/roles.ts'
 import type { JobFilter, Services } from '../core/services.ts'
@@ -26,20 +26,21 @@ interface Lookup {
   channel: Target
 }
 
-/** Returns the check for whether the caller has at least the viewer role for a job's cluster and pools. */
-const createVisibilityCheck =
-  ({ services, caller, channel }: Lookup): NonNullable<JobFilter['isVisible']> =>
-  (job) =>
-    services.access.may(caller.identity, 'viewer', toRoleScope(job, channel))
+/** Returns whether the caller has at least the viewer role for a job's cluster and pools. */
+function maySee(lookup: Lookup, job: Pick<JobView, 'cluster' | 'within'>): Promise<boolean> {
+  const scope = toRoleScope(job, lookup.channel)
+  return lookup.services.access.may(lookup.caller.identity, 'viewer', scope)
+}
 
+/** Returns those of `jobs` that the caller may see. */
 export async function visibleJobs(lookup: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
-  const isVisible = await Promise.all(jobs.map(createVisibilityCheck(lookup)))
+  const isVisible = await Promise.all(jobs.map((job) => maySee(lookup, job)))
   return jobs.filter((_, i) => isVisible[i])
 }
 
 /** Lists the newest jobs that the caller may see, however many newer ones are hidden from them. */
 export const listVisibleJobs = (lookup: Lookup, filter: JobFilter): Promise<JobView[]> =>
-  lookup.services.jobs.list({ ...filter, isVisible: createVisibilityCheck(lookup) })
+  lookup.services.jobs.list({ ...filter, isVisible: (job) => maySee(lookup, job) })
 
 /**
  * Lists all scheduled jobs, soonest first. There is no limit, because users who may only see some of the jobs must
@@ -59,21 +60,24 @@ const maxLogLines = 200
  * @throws UserError `unknown-job`, `ambiguous-id`
  */
 export async function findJob(lookup: Lookup, given: string | undefined): Promise<JobView> {
-  const { jobs } = lookup.services
-  if (given === undefined) {
-    const [recent] = await listVisibleJobs(lookup, { limit: 1 })
-    const scheduled = await visibleJobs(lookup, await listScheduledJobs(jobs))
-    // `recent` is the newest visible job that isn't scheduled, if any. A scheduled job may have been created after it.
-    const newest = scheduled.reduce((a, b) => (a && a.createdAt > b.createdAt ? a : b), recent)
-    if (!newest) throw new UserError('unknown-job', { given: '' })
-    return newest
-  }
-
-  const exact = await jobs.get(withJobPrefix(given))
-  const candidates = await visibleJobs(lookup, exact ? [exact] : await listRecentAndOpen(lookup))
-  const job = chooseById(candidates, given, 'job list')
-  if (!job) throw new UserError('unknown-job', { given })
+  const job = given === undefined ? await findNewestJob(lookup) : await findJobById(lookup, given)
+  if (!job) throw new UserError('unknown-job', { given: given ?? '' })
   return job
+}
+
+async function findNewestJob(lookup: Lookup): Promise<JobView | undefined> {
+  // The ordinary list has no scheduled jobs, although one of them may be the newest.
+  const newestUnscheduled = await listVisibleJobs(lookup, { limit: 1 })
+  const scheduled = await visibleJobs(lookup, await listScheduledJobs(lookup.services.jobs))
+
+  const oldestFirst = [...newestUnscheduled, ...scheduled].sort((a, b) => a.createdAt - b.createdAt)
+  return oldestFirst.at(-1)
+}
+
+async function findJobById(lookup: Lookup, given: string): Promise<JobView | undefined> {
+  const exactMatch = await lookup.services.jobs.get(withJobPrefix(given))
+  const candidates = exactMatch ? [exactMatch] : await listRecentAndOpen(lookup)
+  return chooseById(await visibleJobs(lookup, candidates), given, 'job list')
 }
 
 /**
@@ -86,7 +90,8 @@ async function listRecentAndOpen(lookup: Lookup): Promise<JobView[]> {
     listVisibleJobs(lookup, { live: true, limit: Number.POSITIVE_INFINITY }),
     listScheduledJobs(lookup.services.jobs),
   ])
-  return [...new Map(lists.flat().map((job) => [job.id, job])).values()]
+  const jobsById = new Map(lists.flat().map((job) => [job.id, job]))
+  return [...jobsById.values()]
 }
 
 /**
@@ -101,20 +106,23 @@ export function chooseById<T extends { id: string }>(
 ): T | undefined {
   const matches = matchJobId(candidates, given)
   if (matches.length <= 1) return matches[0]
+
   const ids = matches.slice(0, maxNamedIds).map(({ id }) => id)
   throw new UserError('ambiguous-id', { given, ids: ids.join(', '), list })
 }
 
 /** Throws a `not-allowed` user error unless the caller is at least an operator for the job's cluster and pools. */
-export async function requireJobOperator(
-  { services, caller, channel }: Lookup,
-  job: JobView,
-  command: string,
-): Promise<void> {
-  const place = toRoleScope(job, channel)
-  const { identity, language } = caller
-  await requireAccess({ command, needs: 'operator', identity, place, language }, services)
+export const requireJobOperator = (lookup: Lookup, job: JobView, command: string): Promise<void> =>
+  requireRoleForJob(lookup, job, command, 'operator')
+
+async function requireRoleForJob(lookup: Lookup, job: JobView, command: string, needs: Role): Promise<void> {
+  const { identity, language } = lookup.caller
+  const place = toRoleScope(job, lookup.channel)
+  await requireAccess({ command, needs, identity, place, language }, lookup.services)
 }
+
+/** The type of the Proxmox task behind `access realm test`, as it appears in a task's ID. */
+const realmTestTaskType = 'auth-realm-sync-test'
 
 /**
  * Checks that the caller may read the logs of these tasks, and returns whether only they may see the answer. The log of
@@ -122,85 +130,90 @@ export async function requireJobOperator(
  * @throws UserError `not-allowed`
  */
 export async function checkLogAccess(
-  { services, caller, channel }: Lookup,
-  { cluster, upids }: Pick<JobView, 'cluster' | 'upids'>,
+  lookup: Lookup,
+  job: Pick<JobView, 'cluster' | 'upids'>,
   command: string,
 ): Promise<{ isPrivate: boolean }> {
-  const isPrivate = upids.some((upid) => upid.includes(':auth-realm-sync-test:'))
-  const { identity, language } = caller
-  if (isPrivate)
-    await requireAccess({ command, needs: 'admin', identity, place: { cluster, channel }, language }, services)
-  return { isPrivate }
+  const listsUsers = job.upids.some((upid) => upid.includes(`:${realmTestTaskType}:`))
+  if (!listsUsers) return { isPrivate: false }
+
+  const { identity, language } = lookup.caller
+  const place = { cluster: job.cluster, channel: lookup.channel }
+  await requireAccess({ command, needs: 'admin', identity, place, language }, lookup.services)
+  return { isPrivate: true }
 }
 
-/** The role required for each button on a job's card. */
-const requiredRoleByButton: Partial<Record<Click['action'], Role>> = {
-  cancel: 'operator',
-  retry: 'operator',
-  log: 'viewer',
+/** A click on the card of `job`. */
+interface JobClick extends Lookup {
+  services: DispatchServices
+  job: JobView
+  click: Click
+}
+
+interface JobButton {
+  role: Role
+  /** Whether it is safe to handle the same click twice. */
+  isRepeatable: boolean
+  handle(jobClick: JobClick): Promise<void>
+}
+
+const jobButtons: Partial<Record<Click['action'], JobButton>> = {
+  cancel: { role: 'operator', isRepeatable: false, handle: cancelJob },
+  retry: { role: 'operator', isRepeatable: true, handle: retryJob },
+  log: { role: 'viewer', isRepeatable: true, handle: showLog },
 }
 
 /** Returns the handler for a click on a job's card, or `undefined` if the click isn't on one of its buttons. */
-export const jobClicks: CardClicks = async (clicked, { language }, services) => {
-  const { action, card, identity, target } = clicked
-  const needs = requiredRoleByButton[action]
-  if (card === '' || needs === undefined) return undefined
+export const jobClicks: CardClicks = async (click, { language }, services) => {
+  const button = jobButtons[click.action]
+  if (!button || click.card === '') return undefined
 
-  const job = await services.jobs.ofCard(card)
+  const job = await services.jobs.ofCard(click.card)
   if (!job) return undefined
 
-  const take = async (): Promise<void> => {
-    const place = toRoleScope(job, target)
-    await requireAccess({ command: `job ${action}`, needs, identity, place, language }, services)
-
-    if (action === 'log') await showLog(job, clicked, language, services)
-    else if (action === 'retry') await retryJob(job, clicked, services)
-    else await cancelJob(job, clicked, services)
+  const caller = { identity: click.identity, language }
+  const jobClick: JobClick = { services, caller, channel: click.target, job, click }
+  return {
+    line: click.action,
+    isRepeatable: button.isRepeatable,
+    async take() {
+      await requireRoleForJob(jobClick, job, `job ${click.action}`, button.role)
+      await button.handle(jobClick)
+    },
   }
-  return { line: action, isRepeatable: action !== 'cancel', take }
 }
 
-async function retryJob({ id }: JobView, { identity, event }: Click, { jobs }: Services): Promise<void> {
-  const newJob = await jobs.retry(id, identity, event)
-  if (!newJob) throw new UserError('not-ended', { job: id })
+async function cancelJob({ services, job, click }: JobClick): Promise<void> {
+  const result = await services.jobs.cancel(job.id, click.identity)
+  if (result === 'ended') throw new UserError('already-ended', { job: job.id })
 }
 
-async function cancelJob({ id }: JobView, { identity }: Click, { jobs }: Services): Promise<void> {
-  const result = await jobs.cancel(id, identity)
-  if (result === 'ended') throw new UserError('already-ended', { job: id })
+async function retryJob({ services, job, click }: JobClick): Promise<void> {
+  const newJob = await services.jobs.retry(job.id, click.identity, click.event)
+  if (!newJob) throw new UserError('not-ended', { job: job.id })
 }
 
 /** Posts the latest log lines of the job's Proxmox tasks in the thread of its card. */
-async function showLog(
-  job: JobView,
-  { event, identity, card: thread, target }: Click,
-  language: Language,
-  services: DispatchServices,
-): Promise<void> {
-  const { jobs, strings, hash, outbox } = services
-  const { common } = strings[language]
-  const { id, title } = job
-  const { isPrivate } = await checkLogAccess(
-    { services, caller: { identity, language }, channel: target },
-    job,
-    'job log',
-  )
-  const log = await jobs.log(id, maxLogLines)
+async function showLog(jobClick: JobClick): Promise<void> {
+  const { services, caller, job, click } = jobClick
+  const { isPrivate } = await checkLogAccess(jobClick, job, 'job log')
+  const log = await services.jobs.log(job.id, maxLogLines)
 
-  const message: Message = { title: interpolate(common.logTitle, { title }), state: 'info', job: id, thread }
+  const { logTitle, logEmpty } = services.strings[caller.language].common
+  const title = interpolate(logTitle, { title: job.title })
+  const message: Message = { title, state: 'info', job: job.id, thread: click.card }
   if (log.length > 0) message.log = log
-  else message.text = common.logEmpty
+  else message.text = logEmpty
 
-  const audience = audienceOf({ ...job, requester: identity })
   const card: Card = {
-    key: replyCardKey(hash(event)),
-    target,
-    thread,
-    audience,
+    key: replyCardKey(services.hash(click.event)),
+    target: click.target,
+    thread: click.card,
+    audience: audienceOf({ ...job, requester: caller.identity }),
     message,
-    language,
+    language: caller.language,
     order: CardStage.final,
   }
-  if (isPrivate) card.onlyTo = identity
-  await outbox.put(card)
+  if (isPrivate) card.onlyTo = caller.identity
+  await services.outbox.put(card)
 }
