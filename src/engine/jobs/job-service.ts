@@ -39,6 +39,12 @@ export const jobsQueue = 'jobs'
 /** How long (in seconds) BullMQ keeps the entries of finished jobs, and how many it keeps. */
 const queueRetention = { age: 24 * 3600, count: 5000 }
 
+/** BullMQ's states of a job that is neither running nor waiting to run. `unknown` means that it has no entry. */
+const unqueuedStates = ['completed', 'failed', 'unknown']
+
+/** What the record monitor is told about a queue entry that exists. An entry never changes, so it has one revision. */
+const presentEntry: RecordState = { revision: 0 }
+
 interface Options {
   redis: Redis
   prefix: string
@@ -59,13 +65,13 @@ interface Options {
 export class JobService implements Jobs {
   readonly queue: Queue
   readonly #options: Options
-  readonly #track: TrackRecord
+  readonly #watchQueueEntry: TrackRecord
 
   constructor(options: Options) {
     this.#options = options
     // Register with the Redis record monitor, which reports a job whose queue entry has disappeared. No worker process
     // would ever run such a job.
-    this.#track = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
+    this.#watchQueueEntry = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
     this.queue = openQueue(jobsQueue, options, {
       attempts: maxJobAttempts,
       // BullMQ doesn't know this backoff type, so it calls the custom `backoffStrategy` in job-runner.ts.
@@ -100,7 +106,8 @@ export class JobService implements Jobs {
 
     if (isBeforeDue(record, now())) {
       // A scheduled job doesn't queue up for its locks yet, because it would block other jobs on the same guest.
-      await this.queue.add(worker, {}, { jobId: id, delay: Math.max(0, readyAtOf(record) - now()) })
+      const delayMs = Math.max(0, readyAtOf(record) - now())
+      await this.queue.add(worker, {}, { jobId: id, delay: delayMs })
     } else {
       // Queue up for the locks first. This keeps `vm stop` ahead of a later `vm start`, no matter which of them a
       // worker process picks up first.
@@ -108,8 +115,7 @@ export class JobService implements Jobs {
       // Urgent jobs (those that the UPS automation starts) go to the front of the queue, because battery time is short.
       await this.queue.add(worker, {}, { jobId: id, lifo: isUrgent(record) })
     }
-    // Have the monitor watch for the entry's disappearance. A queue entry has no versions, so its revision is always 0.
-    this.#track(id, { revision: 0 })
+    this.#watchQueueEntry(id, presentEntry)
   }
 
   /**
@@ -118,16 +124,17 @@ export class JobService implements Jobs {
    */
   async #readQueueEntry(id: string): Promise<RecordState | undefined> {
     const { runs } = this.#options
-    if (await this.isQueued(id)) return { revision: 0 }
+    if (await this.isQueued(id)) return presentEntry
 
-    const hasEnded = (await runs.view(id)).endedAt !== undefined
-    const mayBeDeleted = hasEnded || (await runs.read(id, 'cancel')) !== undefined
-    return mayBeDeleted ? { revision: 0, mayBeDeleted } : undefined
+    const view = await runs.view(id)
+    const isOver = view.endedAt !== undefined || (await runs.read(id, 'cancel')) !== undefined
+    return isOver ? { ...presentEntry, mayBeDeleted: true } : undefined
   }
 
   /** Returns whether the job is still in BullMQ's queue, either running or waiting to run. */
   async isQueued(id: string): Promise<boolean> {
-    return !['completed', 'failed', 'unknown'].includes(await this.queue.getJobState(id))
+    const state = await this.queue.getJobState(id)
+    return !unqueuedStates.includes(state)
   }
 
   /** Returns the names of a job's locks, sorted so that all jobs acquire them in the same order and can't deadlock. */
@@ -157,35 +164,42 @@ export class JobService implements Jobs {
   }
 
   /** Lists up to `limit` jobs that match the filter. */
-  async list({ cluster, limit, live, scheduled, isVisible }: JobFilter): Promise<JobView[]> {
-    const { runs } = this.#options
-    const records = scheduled ? await runs.scheduled() : runs.records(await (live ? this.#listLiveIds() : runs.ids()))
-
-    const views: JobView[] = []
-    for await (const record of records) {
-      if (cluster !== undefined && record.cluster !== cluster) continue
-      if (isVisible && !(await isVisible(record))) continue
+  async list(filter: JobFilter): Promise<JobView[]> {
+    const jobs: JobView[] = []
+    for await (const record of await this.#readRecords(filter)) {
+      if (filter.cluster !== undefined && record.cluster !== filter.cluster) continue
+      if (filter.isVisible && !(await filter.isVisible(record))) continue
 
       // No worker process has picked up a scheduled job yet, so its record contains everything we need.
-      const view = scheduled ? this.#describe(record, { state: 'queued' }) : await this.get(record.id)
-      if (!view) continue
+      const job = filter.scheduled ? this.#describe(record, { state: 'queued' }) : await this.get(record.id)
+      if (!job) continue
       // Skip a job that has just finished but is still in the queue.
-      if (live && view.endedAt !== undefined) continue
+      if (filter.live && job.endedAt !== undefined) continue
 
-      views.push(view)
-      if (views.length >= limit) break
+      jobs.push(job)
+      if (jobs.length >= filter.limit) break
     }
-    return views
+    return jobs
+  }
+
+  /** Returns the records that the filter chooses from: those of the scheduled jobs, the queued ones or all jobs. */
+  async #readRecords(filter: JobFilter): Promise<Iterable<JobRecord> | AsyncIterable<JobRecord>> {
+    const { runs } = this.#options
+    if (filter.scheduled) return runs.scheduled()
+
+    const ids = filter.live ? await this.#listQueuedIds() : await runs.ids()
+    return runs.records(ids)
   }
 
   /**
    * Returns the IDs of the jobs in the queue, newest first. The queue's IDs are unordered, so we take the order from
    * the index of all jobs.
    */
-  async #listLiveIds(): Promise<string[]> {
+  async #listQueuedIds(): Promise<string[]> {
     const { runs } = this.#options
     const queued = new Set(await runs.queue.queuedIds())
-    return (await runs.ids()).filter((id) => queued.has(id))
+    const newestFirst = await runs.ids()
+    return newestFirst.filter((id) => queued.has(id))
   }
 
   /**
@@ -199,15 +213,23 @@ export class JobService implements Jobs {
     const job = this.#describe(record, view)
     const needsLocks = job.endedAt === undefined && !job.isScheduled
     if (needsLocks) {
-      // A job on many guests only holds the locks of the guests that it's currently working on, so leave out the
-      // others.
-      const currentGuests = guestProgress?.current.map((name) => `${record.cluster}:${name}`)
-      const isReleased = (name: string): boolean => isGuestLock(name) && currentGuests?.includes(name) === false
-      const names = this.lockNames(record).filter((name) => !isReleased(name))
+      const names = this.#listCurrentLocks(record, guestProgress?.current)
       job.locks = await Promise.all(names.map((name) => this.#describeLock(name)))
     }
     job.upids = await runs.upids(id)
     return job
+  }
+
+  /**
+   * Returns the locks that a job holds or is waiting for.
+   * @param currentGuests for a job on many guests, those that it's working on. It has released the others' locks.
+   */
+  #listCurrentLocks(record: JobRecord, currentGuests: readonly string[] | undefined): string[] {
+    const names = this.lockNames(record)
+    if (!currentGuests) return names
+
+    const currentGuestLocks = currentGuests.map((guest) => `${record.cluster}:${guest}`)
+    return names.filter((name) => !isGuestLock(name) || currentGuestLocks.includes(name))
   }
 
   #describe(record: JobRecord, view: View): JobView {
@@ -224,9 +246,12 @@ export class JobService implements Jobs {
    * into a lock, so we only include the owner if it's a job with a signed record.
    */
   async #describeLock(name: string): Promise<{ name: string; owner?: string }> {
-    const owner = await this.#options.locks.holderOf(name)
-    if (owner === undefined || !(await this.#options.runs.record(owner))) return { name }
-    return { name, owner }
+    const { locks, runs } = this.#options
+    const owner = await locks.holderOf(name)
+    if (owner === undefined) return { name }
+
+    const ownerRecord = await runs.record(owner)
+    return ownerRecord ? { name, owner } : { name }
   }
 
   async ofCard(card: string): Promise<JobView | undefined> {
@@ -236,9 +261,11 @@ export class JobService implements Jobs {
 
   /** Returns the last `limit` log lines of the job's Proxmox tasks, with secrets redacted. */
   async log(id: string, limit: number): Promise<string[]> {
-    const record = await this.#options.runs.record(id)
+    const { runs } = this.#options
+    const record = await runs.record(id)
     if (!record) return []
-    const upids = await this.#options.runs.upids(id)
+
+    const upids = await runs.upids(id)
     const logs = await Promise.all(upids.map((upid) => this.#readTaskLog(record, upid, limit)))
     return logs.flat().slice(-limit).map(redact)
   }
@@ -262,33 +289,43 @@ export class JobService implements Jobs {
    * doesn't exist. Otherwise we can only ask the job to stop, and the result says how it will respond.
    */
   async cancel(id: string, by: Identity): Promise<'left-queue' | 'ended' | CancelCourse> {
-    const { runs, catalogue } = this.#options
+    const { runs } = this.#options
     const record = await runs.record(id)
     const view = await runs.view(id)
     if (!record || view.endedAt !== undefined) return 'ended'
 
-    const worker = catalogue.worker(record.worker)
-    const course = worker ? predictCourse({ worker, payload: record.payload }, await runs.open(id)) : 'stopping'
+    const reaction = await this.#predictReactionToCancel(record)
     await this.#recordCancellation(record, by)
 
-    const hasLeftQueue = !(await runs.hasBegun(id)) && (await this.#removeFromQueue(id))
-    if (hasLeftQueue) {
-      await this.#endWithoutRun(record, by)
+    const hasBegun = await runs.hasBegun(id)
+    if (!hasBegun && (await this.#removeFromQueue(id))) {
+      await this.#endBeforeStart(record, by)
       return 'left-queue'
     }
 
     // Only a worker process can stop the job's tasks and list what it left behind, so wake the job if it's delayed.
     await this.wakeNext(id)
-    return course
+    return reaction
   }
 
+  /** Returns whether a job that is asked to stop will do so, finish its change or restore what it changed. */
+  async #predictReactionToCancel(record: JobRecord): Promise<CancelCourse> {
+    const { runs, catalogue } = this.#options
+    const worker = catalogue.worker(record.worker)
+    if (!worker) return 'stopping'
+
+    return predictCourse({ worker, payload: record.payload }, await runs.open(record.id))
+  }
+
+  /** Stores the request to cancel, and adds it to the audit trail. */
   async #recordCancellation(record: JobRecord, by: Identity): Promise<void> {
     const { runs, audit, catalogue } = this.#options
     const { id, cluster, path, target, card, payload } = record
     const auditFields = { who: by, target, cluster, card, path, job: id }
 
     const worker = catalogue.worker(record.worker)
-    if (worker === undefined || !mustRestore({ worker, payload })) {
+    const mustUndoItsChange = worker !== undefined && mustRestore({ worker, payload })
+    if (!mustUndoItsChange) {
       await audit({ kind: 'cancelled', ...auditFields })
       await runs.askToCancel(id, by)
       return
@@ -308,36 +345,45 @@ export class JobService implements Jobs {
   async #removeFromQueue(id: string): Promise<boolean> {
     const job = await this.queue.getJob(id)
     if (!job) return false
-    return job.remove().then(
-      () => true,
-      () => false,
-    )
+
+    try {
+      await job.remove()
+      return true
+    } catch {
+      return false
+    }
   }
 
   /** Marks a job that was cancelled before it started as finished, releases its locks and updates its card. */
-  async #endWithoutRun(record: JobRecord, by: Identity): Promise<void> {
-    const { ended, nameOf, now, outbox, runs, strings } = this.#options
-    const { common } = strings[record.language]
+  async #endBeforeStart(record: JobRecord, by: Identity): Promise<void> {
+    const { ended, now, outbox, runs } = this.#options
     await this.releaseLocks(record)
     await runs.unschedule(record, now())
     await runs.setView(record.id, { state: 'cancelled', endedAt: now() })
     await ended?.add(record.id, 'cancelled')
 
-    // If Redis has lost data, the job may have run after all, so the card mustn't claim that nothing was done.
-    const isCertain = isJournalComplete(await runs.open(record.id))
-    const outcomeText = isCertain ? common.takenFromQueue : `${common.journalLost}.`
-    const message: Message = {
-      title: interpolate(common.droppedTitle, { title: record.title }),
-      state: 'warning',
-      text: `${interpolate(common.stopped, { who: nameOf(by) })} ${outcomeText}`,
-      fields: record.shows,
-    }
+    const message = await this.#describeCancelledJob(record, by)
     await outbox.put(jobCard(record, CardStage.final, message))
     if (record.pressed) await outbox.restoreButton?.(record.pressed)
 
     // Notify the requester if someone else cancelled their scheduled job, since they probably aren't watching its card.
     const shouldNotifyRequester = record.dueAtMs !== undefined && by !== record.requester
     if (shouldNotifyRequester) await notifyOfResult(record, message, outbox)
+  }
+
+  async #describeCancelledJob(record: JobRecord, by: Identity): Promise<Message> {
+    const { nameOf, runs, strings } = this.#options
+    const { common } = strings[record.language]
+
+    // If Redis has lost data, the job may have run after all, so the card mustn't claim that nothing was done.
+    const isCertain = isJournalComplete(await runs.open(record.id))
+    const outcomeText = isCertain ? common.takenFromQueue : `${common.journalLost}.`
+    return {
+      title: interpolate(common.droppedTitle, { title: record.title }),
+      state: 'warning',
+      text: `${interpolate(common.stopped, { who: nameOf(by) })} ${outcomeText}`,
+      fields: record.shows,
+    }
   }
 
   /**
@@ -348,30 +394,34 @@ export class JobService implements Jobs {
    * @throws UserError `decide-again` if the user has to issue the command again instead
    */
   async retry(id: string, by: Identity, eventId?: string): Promise<{ id: string } | undefined> {
-    const { audit, outbox, runs, strings, now } = this.#options
+    const { runs } = this.#options
     const record = await this.#findNewestRetry(id)
     if (!record) return undefined
 
     const { state } = await runs.view(record.id)
     // Callers report `undefined` as the `not-ended` error. A job that finished with a warning can't be retried either.
     if (state !== 'failed' && state !== 'cancelled') return undefined
-    // Retrying a cancelled scheduled job is ambiguous: the user could mean now or at the original time.
-    const isCancelledScheduledJob = record.dueAtMs !== undefined && state === 'cancelled'
-    if (isCancelledScheduledJob || this.#needsNewDecision(record))
-      throw new UserError('decide-again', { line: record.line })
+    if (this.#mustBeTypedAgain(record, state)) throw new UserError('decide-again', { line: record.line })
 
-    const retryRecord = this.#createRetry(record, by)
-    const { cluster, path, target, card, line } = record
-    // Each event can claim one retry ID. If it has claimed a different one, it has already started an earlier retry.
-    const isRepeatedRequest = eventId !== undefined && !(await runs.claim(cluster, `retry:${eventId}`, retryRecord.id))
-    if (isRepeatedRequest) return { id: record.id }
+    const retry = this.#createRetry(record, by)
+    if (eventId !== undefined) {
+      // Each event can claim one retry ID. If it has claimed a different one, it has already started an earlier retry.
+      const isFirstDelivery = await runs.claim(record.cluster, `retry:${eventId}`, retry.id)
+      if (!isFirstDelivery) return { id: record.id }
+    }
 
-    await audit({ kind: 'retried', who: by, target, cluster, card, path, line, job: retryRecord.id })
-    await outbox.put(
-      jobCard(retryRecord, CardStage.queued, describeQueuedJob(retryRecord, strings[record.language], now())),
-    )
-    await this.enqueue(retryRecord)
-    return { id: retryRecord.id }
+    await this.#queueRetry(retry)
+    return { id: retry.id }
+  }
+
+  async #queueRetry(retry: JobRecord): Promise<void> {
+    const { audit, outbox, strings, now } = this.#options
+    const { id, requester, cluster, path, target, card, line } = retry
+    await audit({ kind: 'retried', who: requester, target, cluster, card, path, line, job: id })
+
+    const message = describeQueuedJob(retry, strings[retry.language], now())
+    await outbox.put(jobCard(retry, CardStage.queued, message))
+    await this.enqueue(retry)
   }
 
   /** Returns the job's latest retry, or the job itself if it has none. They share one card, which the newest owns. */
@@ -384,28 +434,41 @@ export class JobService implements Jobs {
     return newestId === undefined ? record : runs.record(newestId)
   }
 
-  /**
-   * Returns whether the user has to issue the command again instead of retrying it. A confirmation or approval is only
-   * valid for one run, and a cumulative change, such as growing a disk, could be applied twice.
-   */
-  #needsNewDecision(record: JobRecord): boolean {
+  /** Returns whether the user has to issue the command again instead of retrying the job. */
+  #mustBeTypedAgain(record: JobRecord, state: 'failed' | 'cancelled'): boolean {
     const command = this.#options.catalogue.get(record.path)?.command
-    if (!command || approvalClasses(command).length > 0) return true
-    return Boolean(record.isConfirmed || record.approvedBy.length > 0 || record.isCumulative)
+    if (!command) return true
+
+    // A confirmation or approval is only valid for one job.
+    const isRisky = approvalClasses(command).length > 0
+    const wasAgreedTo = record.isConfirmed === true || record.approvedBy.length > 0
+    // A cumulative change, such as growing a disk, could be applied twice.
+    const couldApplyTwice = record.isCumulative === true
+    // For a cancelled scheduled job, the user could mean now or at the original time.
+    const hasAmbiguousTime = record.dueAtMs !== undefined && state === 'cancelled'
+    return isRisky || wasAgreedTo || couldApplyTwice || hasAmbiguousTime
   }
 
+  /** Returns a copy of the job that runs now, with a new ID and with `by` as its requester. */
   #createRetry(record: JobRecord, by: Identity): JobRecord {
-    const { decision, retriedBy } = this.#options.strings[record.language].common
-    const requesterName = this.#options.nameOf(by)
+    const { nameOf, now, strings } = this.#options
+    const { decision, retriedBy } = strings[record.language].common
+    const requesterName = nameOf(by)
     const fields = withoutDueField(record).filter(({ name }) => name !== decision)
     fields.push({ name: decision, value: interpolate(retriedBy, { who: requesterName }) })
 
-    // Derive the ID from the run number, so that two simultaneous clicks produce the same ID and therefore only one
-    // job.
-    const run = (record.run ?? 0) + 1
-    const id = `${firstJobOf(record.id)}-r${run}`
-    const { dueAtMs: _dueAtMs, ...withoutTime } = record
-    return { ...withoutTime, shows: fields, id, run, requester: by, requesterName, createdAt: this.#options.now() }
+    // Derive the ID from the retry's number, so that two simultaneous clicks produce the same ID and only one job.
+    const retryNumber = (record.run ?? 0) + 1
+    const { dueAtMs: _dueAtMs, ...unscheduled } = record
+    return {
+      ...unscheduled,
+      id: `${firstJobOf(record.id)}-r${retryNumber}`,
+      run: retryNumber,
+      requester: by,
+      requesterName,
+      shows: fields,
+      createdAt: now(),
+    }
   }
 
   async close(): Promise<void> {
