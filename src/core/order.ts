@@ -139,8 +139,10 @@ export interface GuestPlacement {
  * Removes the alternative nodes from a placement. The chosen node must not change once users have been asked about it
  * or the job has started.
  */
-export const settlePlacement = (placement: GuestPlacement | undefined): GuestPlacement | undefined =>
-  placement && { ...placement, nodes: placement.nodes.slice(0, 1) }
+export const withoutOtherNodes = (placement: GuestPlacement): GuestPlacement => ({
+  ...placement,
+  nodes: placement.nodes.slice(0, 1),
+})
 
 /** The approvals of an order. The requester's own confirmation doesn't count as an approval. */
 export interface Approved {

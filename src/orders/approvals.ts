@@ -390,3 +390,14 @@ async function announce(
     await outbox.put({ key, target, audience, message, language, order: CardStage.final })
   }
 }
+
+/** Shows the outcome on the requester's card and on its copies in other channels. */
+export async function closeCards(
+  pending: PendingOrder,
+  services: DispatchServices,
+  buildMessage: (strings: Strings) => Message,
+): Promise<void> {
+  const { order } = pending
+  await showChange(order, buildMessage(services.strings[order.language]), CardStage.decided, services)
+  await closeCopies(pending, services, buildMessage)
+}

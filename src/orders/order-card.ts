@@ -77,6 +77,9 @@ export const shortTitle = (text: string): string => {
   return line.length > maxTitleLength ? `${line.slice(0, maxTitleLength - 1)}…` : line
 }
 
+/** Returns the order's command line as a title, for a card that has no plan to take one from. */
+export const formatLineAsTitle = (order: Order): string => shortTitle(describeRequest(order).line)
+
 /** Returns the plan's fields, followed by one field per warning. */
 export const planFields = ({ fields, warnings }: ChangePlan, { common }: Strings): Field[] => [
   ...fields,

@@ -8,6 +8,7 @@
  */
 import { z } from 'zod'
 import type { AuditedGuest } from '../core/audit.ts'
+import type { ChangePlan } from '../core/command.ts'
 import { findVmidsByName, type Guest, readResources } from '../core/guests/find.ts'
 import { findReplacedGuests, requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Order, OrderedJob, SeenGuests } from '../core/order.ts'
@@ -102,6 +103,20 @@ export async function readPlannedGuests(
 }
 
 /**
+ * Returns the order with a record of the guests that its job affects and when we saw them. Proxmox may reassign their
+ * VMIDs to other guests before the user clicks.
+ */
+export async function rememberGuests(order: Order, plan: ChangePlan, services: DispatchServices): Promise<Order> {
+  if (plan.kind === 'act') return order
+
+  const plannedGuests = await readPlannedGuests(order, plan.job, services)
+  if (plannedGuests.vmids.length === 0) return order
+
+  const atSeconds = await services.clusters.withoutNames(order.cluster).nodeTime(plan.node)
+  return { ...order, seen: { ...plannedGuests, atSeconds } }
+}
+
+/**
  * Returns the guests that a stored job acts on. Falls back to the payload for jobs queued by an earlier release, which
  * have no `seen`.
  */
@@ -122,8 +137,8 @@ export function pinGuest(order: Order, { vmids }: SeenGuests, services: Dispatch
  * Throws if a guest or snapshot has been replaced since users saw it, even by a guest outside the requester's pools.
  * @throws UserError `another-guest`, `another-snapshot`
  */
-export async function requireSeenGuests(order: Order, seen: SeenGuests, services: DispatchServices): Promise<void> {
-  if (seen.vmids.length === 0) return
+export async function refuseReplacedGuests(order: Order, services: DispatchServices, seen = order.seen): Promise<void> {
+  if (seen === undefined || seen.vmids.length === 0) return
 
   const { proxmox } = await openCluster(order, services, services.clusters, 'nameless')
   await requireSameGuests(proxmox, seen)
@@ -136,7 +151,7 @@ export async function requireSeenGuests(order: Order, seen: SeenGuests, services
 export async function checkWaitingOrder(order: Order, services: DispatchServices): Promise<Order> {
   if (!order.seen) return order
 
-  await requireSeenGuests(order, order.seen, services)
+  await refuseReplacedGuests(order, services)
   return pinGuest(order, order.seen, services)
 }
 

@@ -12,16 +12,17 @@
  */
 
 import { type Answer, approvalClasses, type ChangePlan, type RunPlan } from '../core/command.ts'
-import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
+import { type Order, type OrderedJob, withoutOtherNodes } from '../core/order.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import { askToConfirm, type ConfirmOptions } from './approvals.ts'
-import { carryOutPlan, listRootShellLines, readPlanClock } from './carry-out.ts'
+import { carryOutPlan } from './carry-out.ts'
 import { askWhenDue, type DueJob, findObstacle, hasAsked, hasDueTime, pointToQuestion, type RunHistory } from './due.ts'
 import type { DispatchServices } from './events.ts'
+import { listRootShellLines, readPlanClock } from './job-record.ts'
 import { describeSetbacks, listMissedPrecautions } from './missed-precautions.ts'
 import { notifyOfChangedPlan } from './notify.ts'
 import { listLastingWarnings, planFields } from './order-card.ts'
-import { guestsOfJob, pinGuest, requireSeenGuests } from './order-guests.ts'
+import { guestsOfJob, pinGuest, refuseReplacedGuests } from './order-guests.ts'
 import { listPlanChanges } from './plan-changes.ts'
 import { planOrder } from './planning.ts'
 import { dueFields } from './schedule.ts'
@@ -67,7 +68,7 @@ export async function replan(
 
   // Check that the job's guests haven't been replaced, and plan again. A single guest is looked up by its VMID.
   const seen = guestsOfJob(job, services.catalogue.worker(job.worker)!)
-  await requireSeenGuests(job, seen, services)
+  await refuseReplacedGuests(job, services, seen)
 
   const plan = await planOrder(pinGuest(job, seen, services), services)
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
@@ -138,7 +139,7 @@ function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): 
     shows: [...dueFields(job), ...fields, ...decisions],
     lastingWarnings: listLastingWarnings(plan, job),
     shellLines: listRootShellLines(plan),
-    placement: settlePlacement(plan.placement),
+    placement: plan.placement && withoutOtherNodes(plan.placement),
   }
 }
 

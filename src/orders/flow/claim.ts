@@ -1,0 +1,39 @@
+/**
+ * Lets only one of several simultaneous clicks decide a pending order.
+ *
+ * Handling a click on Confirm starts by reading the cluster, which can take seconds, so a click on Cancel can arrive in
+ * the meantime. Both try to replace the same version of the order, and only one can succeed. This ensures that we never
+ * start a job for a card that says "Nothing was done".
+ */
+
+import type { Decision, PendingOrder } from '../../core/order.ts'
+import type { DispatchServices } from '../events.ts'
+
+/**
+ * Claims a pending order, runs `work` and then removes the order. Does nothing if another click has changed the order
+ * first.
+ */
+export async function withClaim(
+  pending: PendingOrder,
+  { pendingOrders, explain }: DispatchServices,
+  work: (claimed: PendingOrder) => Promise<void>,
+  decision?: Decision,
+): Promise<void> {
+  const claimed: PendingOrder = { ...pending, hasBegun: true, version: pending.version + 1 }
+  if (!(await pendingOrders.save(claimed))) return
+
+  try {
+    await work(claimed)
+  } catch (error) {
+    // If Redis is unreachable, keep the claim. The job may already be queued, and the same event will be redelivered.
+    if (explain(error)?.code === 'redis-gone') throw error
+
+    // A question stays open after an error, so release the claim to let users cancel it. A wait just ends with the
+    // error.
+    if (pending.kind !== 'wait') await pendingOrders.save({ ...pending, version: claimed.version + 1 })
+    throw error
+  }
+
+  // Remove the order last, so that a crash can't lose it. This does nothing if `work` replaced it with a new question.
+  await pendingOrders.remove(claimed, decision)
+}
