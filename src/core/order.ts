@@ -246,8 +246,11 @@ export interface PendingOrders {
   decisionOf(card: string): Promise<Decision | undefined>
 }
 
-/** The nodes that a drill breaks, and the guests whose recovery it measures. */
-export interface DrillTargets {
+/**
+ * The nodes that a job takes down and brings back, and the guests that were on them. Other jobs must leave these alone
+ * until the job ends, and also HA, Ceph and the cluster's membership.
+ */
+export interface ReservedNodes {
   nodes: readonly string[]
   vmids: readonly number[]
 }
@@ -272,10 +275,10 @@ export interface OrderedJob extends Order, Approved {
   isCumulative?: boolean | undefined
   /** Copied from `RunPlan.dangers` of the plan that was confirmed. */
   dangers?: readonly string[] | undefined
-  /** Copied from `RunPlan.usesHa`. */
+  /** Whether `RunPlan.reserves` is `ha`. */
   usesHa?: boolean | undefined
-  /** Copied from `RunPlan.drilled`. Only set for a drill. */
-  drilled?: DrillTargets | undefined
+  /** The nodes of `RunPlan.reserves`, if it has any. Any job may set this, whatever its stored name suggests. */
+  drilled?: ReservedNodes | undefined
   /** The job's start deadline, in milliseconds since the epoch. If omitted, it must start within a day. */
   startBy?: number
   /** The role that the plan requires of the requester, if it is higher than the command's role. */

@@ -15,27 +15,12 @@ import type { DispatchServices } from './events.ts'
  */
 export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: DispatchServices): string {
   const risk = plan.risk === undefined ? {} : { risk: plan.risk }
-  // `state` holds the facts that the plan is based on. An `act` plan runs without a job, so it has no worker or
+  // `state` holds the facts that the plan is based on. An action runs without a job, so it has no worker or
   // payload.
   if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
   const { worker, payload } = plan.job
   const state = plan.dangers === undefined ? plan.state : { state: plan.state, dangers: plan.dangers }
   return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state, ...risk })
-}
-
-/**
- * Returns whether agreeing to the plan with `agreedHash` also covers `plan`, because it is identical or only has fewer
- * warnings.
- */
-export function isAgreedPlan(
-  plan: ChangePlan,
-  agreedHash: string | undefined,
-  order: Order,
-  services: DispatchServices,
-): boolean {
-  const riskierStates = plan.kind === 'run' ? (plan.riskierStates ?? []) : []
-
-  return [plan.state, ...riskierStates].some((state) => planHash(order, { ...plan, state }, services) === agreedHash)
 }
 
 /** Hashes the parts of what the plan does: its worker and payload, or the arguments of an action. */

@@ -7,7 +7,7 @@
  */
 
 import { CardStage } from '../core/cards/outbox.ts'
-import type { ActPlan, ChangePlan, RunPlan } from '../core/command.ts'
+import { type ActPlan, type ChangePlan, listWarningTexts, type RunPlan } from '../core/command.ts'
 import type { Message } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import { isPrivateResult } from './audience.ts'
@@ -85,7 +85,7 @@ async function buildResultCard(
 ): Promise<Message> {
   if (!agreement) {
     // Nobody was asked, so the result is the only card that can show the plan's warnings.
-    const warned = withWarnings(result, plan.warnings, services.strings[order.language])
+    const warned = withWarnings(result, listWarningTexts(plan), services.strings[order.language])
     return services.nextSteps.addToResult(warned, order, services)
   }
 

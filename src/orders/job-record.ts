@@ -56,11 +56,12 @@ export async function buildJob(
     lastingWarnings: listLastingWarnings(plan, { isConfirmed }),
     shellLines: listRootShellLines(plan),
 
+    // Whether the job can be retried, and what other jobs must leave alone.
     isCumulative: plan.isCumulative,
-    usesHa: plan.usesHa,
-    drilled: plan.drilled,
+    usesHa: plan.reserves === 'ha',
+    drilled: plan.reserves === 'ha' ? undefined : plan.reserves,
   }
-  if (plan.role !== undefined) job.role = plan.role
+  if (plan.needs === 'admin') job.role = 'admin'
   if (plan.placement) job.placement = plan.placement
   if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
   if (isPrivateResult(order, plan, services)) job.isPrivate = true

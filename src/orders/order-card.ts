@@ -8,7 +8,7 @@
  */
 
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
-import type { ChangePlan, RunPlan } from '../core/command.ts'
+import { type ChangePlan, listWarningTexts, type RunPlan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Language } from '../core/language.ts'
@@ -81,20 +81,17 @@ export const shortTitle = (text: string): string => {
 export const formatLineAsTitle = (order: Order): string => shortTitle(describeRequest(order).line)
 
 /** Returns the plan's fields, followed by one field per warning. */
-export const planFields = ({ fields, warnings }: ChangePlan, { common }: Strings): Field[] => [
-  ...fields,
-  ...warnings.map((value): Field => ({ name: common.warning, value, tone: 'warning' })),
+export const planFields = (plan: ChangePlan, { common }: Strings): Field[] => [
+  ...plan.fields,
+  ...listWarningTexts(plan).map((value): Field => ({ name: common.warning, value, tone: 'warning' })),
 ]
 
 /**
  * Returns the warnings that a job's finished card keeps. If users were asked about the plan, they have read them all.
  * Otherwise the job may be over before anyone looks at its card.
  */
-export function listLastingWarnings(
-  { warnings, transientWarnings = [] }: RunPlan,
-  { isConfirmed }: Pick<OrderedJob, 'isConfirmed'>,
-): string[] {
-  return isConfirmed ? [] : warnings.filter((warning) => !transientWarnings.includes(warning))
+export function listLastingWarnings({ warnings }: RunPlan, { isConfirmed }: Pick<OrderedJob, 'isConfirmed'>): string[] {
+  return isConfirmed ? [] : warnings.filter((warning) => typeof warning === 'string')
 }
 
 /** Returns a result with a field for each of these warnings that it doesn't already have. */

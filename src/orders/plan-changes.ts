@@ -9,11 +9,11 @@
  *
  * So a snapshot that changes only the digest of a guest's configuration doesn't repeat the question of a rollback.
  */
-import { approvalClasses, type ChangePlan } from '../core/command.ts'
+import { approvalClasses, type ChangePlan, listWarningTexts } from '../core/command.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
 import type { Order, OrderedJob, ShownPlan } from '../core/order.ts'
 import { splitTimestamps } from '../core/time.ts'
-import { hashFacts, hashWork, isAgreedPlan, listChangedParts, planHash } from './agreed-plan.ts'
+import { hashFacts, hashWork, listChangedParts, planHash } from './agreed-plan.ts'
 import type { DispatchServices } from './events.ts'
 
 const texts = defineTexts({
@@ -58,7 +58,7 @@ export function toShownPlan(order: Order, plan: ChangePlan, services: DispatchSe
     hash: planHash(order, plan, services),
     title: plan.title,
     fields: plan.fields.map(({ name, value }) => ({ name, value })),
-    warnings: plan.warnings,
+    warnings: listWarningTexts(plan),
     classes: approvalClasses(services.catalogue.commandAt(order.path), plan),
     dangers: plan.kind === 'run' ? plan.dangers : undefined,
     work: hashWork(order, plan, services),
@@ -75,7 +75,7 @@ export function listPlanChanges(
 ): string[] {
   const localized = texts[order.language]
   const before = agreed.shown
-  const hasSameHash = isAgreedPlan(plan, before?.hash ?? agreed.plan, order, services)
+  const hasSameHash = planHash(order, plan, services) === (before?.hash ?? agreed.plan)
   // An offer may have been shown in another language than the channel's, and then its texts can't be compared.
   if (before?.language !== order.language) return hasSameHash ? [] : [localized.unknown]
 

@@ -1,7 +1,7 @@
 /** Tests what a typed line hands to its command, and what the command's plan hands to its job. */
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { answer, type Command, planAction } from '../../src/core/command.ts'
+import { answer, type Command, planAction, transientWarning } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { commandButton, type Message } from '../../src/core/message.ts'
 import type { GuestPlacement } from '../../src/core/order.ts'
@@ -147,34 +147,37 @@ describe('a command', () => {
 describe('a job', () => {
   test('has the facts of its plan, and the time of its line on the clock of its node', async () => {
     const { say, recordOf, changePlans, cluster, time, message } = changedToy(testRedis)
-    const facts = { isCumulative: true, usesHa: false, drilled: { nodes: ['pve3'], vmids: [7] }, placement }
-    changePlans('toy change', { ...facts, running: 'Changing 100', role: 'operator' })
+    const reserves = { nodes: ['pve3'], vmids: [7] }
+    const facts = { isCumulative: true, placement }
+    changePlans('toy change', { ...facts, reserves, running: 'Changing 100', needs: 'admin' })
     cluster.clocks.pve2 = 5000
     const askedAt = time.ms - 20_000
 
-    const card = await say('web:ana', 'toy change 100 node:pve2', { at: askedAt })
+    const card = await say('web:root', 'toy change 100 node:pve2', { at: askedAt })
 
     expect(await recordOf(card)).toMatchObject({
       ...facts,
+      usesHa: false,
+      drilled: reserves,
       id: card.replace('c-', 'j-'),
       worker: 'start',
       payload: { vmid: 100, node: 'pve2' },
       title: 'Changing 100',
-      role: 'operator',
+      role: 'admin',
       node: 'pve2',
       askedAt,
       since: 4980,
       seen: { atSeconds: 5000 },
       isConfirmed: false,
       approvedBy: [],
-      requesterName: 'ana',
+      requesterName: 'root',
     })
-    expect(await message(card)).toMatchObject({ state: 'queued', request: { by: 'ana' } })
+    expect(await message(card)).toMatchObject({ state: 'queued', request: { by: 'root' } })
   })
 
   test('that was confirmed keeps its node, and says who confirmed it', async () => {
     const { say, click, recordOf, changePlans } = changedToy(testRedis)
-    changePlans('toy risk', { placement, usesHa: true })
+    changePlans('toy risk', { placement, reserves: 'ha' })
     const card = await say('web:ana', 'toy risk 100')
 
     await click('web:ana', card, 'confirm')
@@ -182,6 +185,16 @@ describe('a job', () => {
     const record = await recordOf(card)
     expect(record).toMatchObject({ isConfirmed: true, usesHa: true, placement: { nodes: ['pve2'] } })
     expect(record?.shows.at(-1)).toEqual({ name: 'Decision', value: 'Confirmed by ana' })
+  })
+
+  test('keeps only those warnings for its finished card that are not transient', async () => {
+    const { say, recordOf, changePlans } = changedToy(testRedis)
+    changePlans('toy change', { warnings: [transientWarning('soon false'), 'still true'] })
+
+    const record = await recordOf(await say('web:ana', 'toy change 100'))
+
+    expect(record?.shown?.warnings).toEqual(['soon false', 'still true'])
+    expect(record?.lastingWarnings).toEqual(['still true'])
   })
 
   test('that is scheduled keeps its node, and counts as ordered at its time', async () => {

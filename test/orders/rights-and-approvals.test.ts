@@ -49,7 +49,7 @@ describe('a role', () => {
   })
 
   test.each([
-    ['its plan', (toy: Toy) => toy.changePlans('toy change', { role: 'admin' })],
+    ['its plan', (toy: Toy) => toy.changePlans('toy change', { needs: 'admin' })],
     ['its requester', (toy: Toy) => toy.changeCommand('toy change', { requesterRole: 'admin' })],
   ])("that a command asks of %s counts, although the command's own is lower", async (_, requireAdmin) => {
     const toy = changedToy(testRedis)
@@ -80,7 +80,7 @@ describe('a role', () => {
 
   test('that a plan required is still needed when its job starts', async () => {
     const toy = changedToy(testRedis)
-    toy.changePlans('toy change', { role: 'admin' })
+    toy.changePlans('toy change', { needs: 'admin' })
     const card = await toy.say('web:root', 'toy change 100')
     expect(await readJobRefusal(toy, card)).toBeUndefined()
 
@@ -108,7 +108,7 @@ describe('a confirmation', () => {
   test.each<[string, Partial<RunPlan>, string[]]>([
     ['endangers', { risk: 'endangers' }, ['confirm']],
     ['destroys', { risk: 'destroys' }, ['confirm', 'approve']],
-    ['changes access', { approval: 'access' }, ['confirm', 'approve']],
+    ['changes access', { needs: 'access-approval' }, ['confirm', 'approve']],
   ])('is needed for a harmless command whose plan %s', async (_, changes, steps) => {
     const { say, click, recordOf, changePlans } = changedToy(testRedis)
     changePlans('toy change', changes)
@@ -226,7 +226,7 @@ describe('a confirmation', () => {
       (plan, { services }) =>
         Object.assign(plan, { job: { worker: services.catalogue.worker('start'), payload: { vmid: 7 } } }),
     ],
-    ['only fewer warnings', true, (plan) => Object.assign(plan, { state: 'calmer', riskierStates: ['d1'] })],
+    ['the same essentials', true, (plan) => Object.assign(plan, { state: 'calmer', essentials: { state: 'd1' } })],
   ])('of a plan that has %s by then starts its job: %s', async (_, starts, change) => {
     const toy = changedToy(testRedis)
     const changes: Partial<RunPlan> = {}
@@ -285,7 +285,7 @@ describe('an approval', () => {
 
   test('is needed as often as the strictest class of the plan demands, and the card counts down', async () => {
     const toy = changedToy(testRedis, { approvals: { destroys: 1, access: 2 } })
-    toy.changePlans('toy destroy', { approval: 'access' })
+    toy.changePlans('toy destroy', { needs: 'access-approval' })
     const card = await confirmDestroy(toy)
     expect((await toy.message(card))?.text).toContain('still needed: 2, from people with the role operator: luis, rosa')
 

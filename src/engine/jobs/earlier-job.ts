@@ -14,7 +14,7 @@
 import type { Command } from '../../core/command.ts'
 import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
-import { isDrill, listJobSubjects, matchDependencies, withoutWildcards } from '../../core/work/subjects.ts'
+import { listJobSubjects, matchDependencies, reservesNodes, withoutWildcards } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listJobLocks } from './locks.ts'
 import { type JobRecord, readyAtOf } from './runs.ts'
@@ -89,9 +89,9 @@ function blocksOnSharedSubjects(other: OwnOrder, record: JobRecord): boolean {
   // `within` holds the job's pools, and is only set if some roles are limited to pools. The card would show the other
   // job, which a user with such a role may not be allowed to see.
   if (record.within) return false
-  // Of the requester's own jobs, only drills apply. A command that specifies no node doesn't wait for a drill before
-  // planning, but its plan may have found no other node than the drill's.
-  return other.requester !== record.requester || isDrill(other.subjects)
+  // Of the requester's own jobs, only those that reserve nodes apply. A command that specifies no node doesn't wait for
+  // such a job before planning, but its plan may have found no other node than a reserved one.
+  return other.requester !== record.requester || reservesNodes(other.subjects)
 }
 
 /**
