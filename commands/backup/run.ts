@@ -20,7 +20,7 @@ import {
   selectionArgs,
   singleGuest,
 } from '../../src/cluster/guests/selection.ts'
-import { defineCommand } from '../../src/core/command.ts'
+import { defineCommand, transientWarning } from '../../src/core/command.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { shellOptions } from '../../src/core/shell.ts'
@@ -67,8 +67,7 @@ export default defineCommand({
       plan.risk = 'endangers'
       plan.warnings = [translate('interrupts', { mode })]
     } else if (selected.guests.some(({ kind }) => kind === 'lxc')) {
-      plan.warnings = [translate('containerPauses')]
-      plan.transientWarnings = plan.warnings
+      plan.warnings = [transientWarning(translate('containerPauses'))]
     }
 
     const options = { storage, mode }

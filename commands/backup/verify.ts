@@ -19,7 +19,7 @@ import {
 } from '../../src/cluster/backups/restore-plan.ts'
 import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
-import { defineCommand, planJob } from '../../src/core/command.ts'
+import { defineCommand, planJob, transientWarning, type Warning } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -54,9 +54,12 @@ export default defineCommand({
 
     // Raw `lxc.*` lines alone don't need root. Restoring with the API token drops them, so the copy is safe to start.
     const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
-    const { order, warnings } = usesRoot ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
+    const { order, warnings: restoreWarnings } = usesRoot
+      ? restoreCompletely(plan, strings)
+      : restoreByToken(plan, strings)
+    const warnings: Warning[] = [...restoreWarnings]
     const notStarted = interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') })
-    if (usesRoot) warnings.push(notStarted)
+    if (usesRoot) warnings.push(transientWarning(notStarted))
     if (args.anyway) warnings.push(translate('spaceIgnored'))
 
     const payload = createTestPayload(plan, order, { timeoutSeconds: args.timeout, isSpaceIgnored: args.anyway })
@@ -72,7 +75,6 @@ export default defineCommand({
       risk: args.anyway ? 'endangers' : undefined,
       fields: [...fields, ...storageField(order, plan, strings)],
       warnings: [...plan.warnings, ...warnings],
-      transientWarnings: [notStarted],
       explain: {
         shell: [restoreLine(payload, undefined, { unique: true }), ...shellCommands],
         clicks: [translate('click')],

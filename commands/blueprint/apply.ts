@@ -84,7 +84,7 @@ export default defineCommand({
       },
       state: { ha: getConfirmedHaState(current.ha), todo: parts },
     }
-    if (jobs.some((job) => needsAdmin(job, services))) details.role = 'admin'
+    if (jobs.some((job) => needsAdmin(job, services))) details.needs = 'admin'
     if (wipedLuns.length > 0) details.risk = 'destroys'
 
     return withHaStartGuard(context, listHaChanges(jobs), planJob(blueprintApply.job({ name: file, parts }), details))

@@ -58,7 +58,7 @@ export default defineCommand({
       title: translate('title', { file, count: drills.length }),
       // Prefer a node that no drill takes down, because the job's node must stay online for the whole job.
       node: pickClockNode({ nodes: [...undrilledNodes, ...nodes] }),
-      drilled: listDrillTargets(drills.map(({ plan }) => plan)),
+      reserves: listDrillTargets(drills.map(({ plan }) => plan)),
       fields: drills.map(({ drill: { title, expect }, within }, i) => {
         const what = expect.map(({ name, to }) => translate('wanted', { name, to })).join(', ') || translate('runs')
         return { name: numbered(title, i), value: translate('within', { within, what }) }

@@ -166,7 +166,7 @@ async function planJoinByAddress(context: Context): Promise<Plan> {
 
   const planned = planJob(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
     ...plan,
-    approval: 'access',
+    needs: 'access-approval',
     fields: [{ name: translate('hostFingerprint', values), value: newHost.fingerprint }, ...otherFields],
     warnings: [translate('compare', values), translate('receives', values), ...plan.warnings, ...qdeviceWarnings],
   })

@@ -19,6 +19,7 @@ import {
   type Plan,
   type PlanContext,
   planJob,
+  transientWarning,
 } from '../../src/core/command.ts'
 import { listAbsentNodes, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
@@ -138,7 +139,7 @@ export default defineCommand({
 
     await refuseAmbiguousDevices(record, context)
 
-    const warnings = [limit]
+    const warnings = [transientWarning(limit)]
     const ups = await services.power.readUps(cluster)
     if (ups.state === 'read' && ups.source === 'battery') warnings.push(describeUpsSource(ups, context.caller.language))
 
@@ -146,7 +147,6 @@ export default defineCommand({
       ...plan,
       fields: describeRecord(record, context),
       warnings,
-      transientWarnings: [limit],
       explain: explainRecord(record, context),
     })
   },

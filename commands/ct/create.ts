@@ -99,7 +99,7 @@ export default defineCommand({
     }
     if (privileged) {
       plan.risk = 'endangers'
-      plan.role = 'admin'
+      plan.needs = 'admin'
     }
 
     const createParams = { ...params, ostemplate: template.volid, 'ssh-public-keys': sshKeys }

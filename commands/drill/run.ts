@@ -20,10 +20,10 @@ import {
   planTypedDrill,
   requiredArguments,
 } from '../../src/features/drills/arguments.ts'
+import { selectEssentials } from '../../src/features/drills/essentials.ts'
 import { shellCommands } from '../../src/features/drills/order.ts'
 import { describeChecks, drillFields, findCheckError, summarizePlan } from '../../src/features/drills/plan-card.ts'
 import { listDrillTargets, selectApprovedPart } from '../../src/features/drills/predict.ts'
-import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
 import { examples, text } from './run.text.ts'
 
@@ -32,7 +32,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'endangers',
   // HA may restart guests on any node, so wait for earlier work anywhere in the cluster. The job itself only blocks
-  // later work that would interfere with the drill (see `drilled` in the plan).
+  // later work that would interfere with the drill (see `reserves` in the plan).
   subjects: { changes: wholeNode.changes, uses: [everything] },
   // The job only starts once it has the number of approvals that quorum.yaml requires for drills (one by default).
   approval: 'drill',
@@ -98,17 +98,16 @@ export default defineCommand({
       // The job takes its timestamps from this node's clock, so use a node that stays up.
       node: otherNode,
       // The nodes and guests that other work must leave alone until the drill has finished.
-      drilled: listDrillTargets([plan]),
+      reserves: listDrillTargets([plan]),
       fields,
       warnings: describeChecks(otherChecks, 'warn', order, strings),
       explain: {
         shell: shellCommands(order, storages),
         clicks: [translate(`click-${fault}`, { node })],
       },
-      // The drill is replanned just before it starts, and needs a new approval if `state` has changed. An approval for
-      // one of the `riskierStates` stays valid, because those are the same plan with a warning that no longer applies.
+      // The drill is replanned just before it starts, and needs a new approval if its `essentials` have changed.
       state: selectApprovedPart(plan),
-      riskierStates: listRiskierStates(plan),
+      essentials: selectEssentials(plan),
     })
     return withSummary(job, summarizePlan(plan, fields, strings, caller.language))
   },

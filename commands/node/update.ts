@@ -162,7 +162,7 @@ export default defineCommand({
     const plan = planJob(job, {
       title: translate('title', { nodes: joinFirstNames(nodes, caller.language, maxListedCount) }),
       node: nodes[0]!,
-      role: 'admin',
+      needs: 'admin',
       fields: [
         ...nodeFields,
         ...taskFields,

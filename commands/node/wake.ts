@@ -40,7 +40,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
-  async plan({ args, proxmox, cluster, translate, services, signal, userError }) {
+  async plan({ args, proxmox, cluster, translate, services, signal, userError, isOffer }) {
     const { powerDevices } = services
     /** Plans the job with the power device. `clockNode` timestamps the job, and `noNode` means Quorum's own clock. */
     const planByDevice = (payload: { node: string; isClusterSilent?: true }, clockNode: string): Plan => {
@@ -77,13 +77,15 @@ export default defineCommand({
     // Throw if quorum.yaml has a power device for a node of this name, but it may be another cluster's.
     refuseAmbiguousDevice(powerControl)
 
-    // If we know of no Wake-on-LAN address, only flag that as a likely failure (`obstacle`) and still try. Someone may
-    // have added one in a shell since we last read the node.
-    const isManual = (await powerDevices.listManualPowerNodes(cluster)).includes(node)
+    // If we know of no Wake-on-LAN address, don't offer the command, but still try if the user has typed it. Someone
+    // may have added one in a shell since we last read the node.
+    if (isOffer) {
+      const manualNodes = await powerDevices.listManualPowerNodes(cluster)
+      if (manualNodes.includes(node)) throw userError('power-on-by-hand', { node })
+    }
     return planJob(nodeWake.job({ node }), {
       title: translate('title', { node }),
       node: sender,
-      obstacle: isManual ? userError('power-on-by-hand', { node }) : undefined,
       fields: [{ name: translate('by'), value: sender }],
       explain: { shell: [`pvenode wakeonlan ${node}   # ${sender}`], clicks: [translate('click', { node })] },
     })

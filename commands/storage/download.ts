@@ -22,7 +22,13 @@ import {
 import { type Compression, decideUnpacking, toStoredName } from '../../src/cluster/storage/packed-files.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
-import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
+import {
+  type CommonPlanContext,
+  defineCommand,
+  planJob,
+  transientWarning,
+  type Warning,
+} from '../../src/core/command.ts'
 import { createErrorFactory } from '../../src/core/errors.ts'
 import { pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
@@ -99,9 +105,10 @@ export default defineCommand({
     if (compression) fields.push({ name: translate('packed'), value: translate('unpacks', { compression }) })
     if (checksum) fields.push({ name: translate('sum'), value: `${checksum.algorithm} ${checksum.sum}` })
 
-    const warnings: string[] = []
+    const warnings: Warning[] = []
     if (parsedUrl && !checksum) {
-      warnings.push(translate('noSum'))
+      // The worker reports that the file is unverified.
+      warnings.push(transientWarning(translate('noSum')))
       if (parsedUrl.protocol === 'http:') warnings.push(translate('plain'))
     }
 
@@ -112,8 +119,6 @@ export default defineCommand({
       defaults: { storage, node },
       fields,
       warnings,
-      // The worker reports that the file is unverified.
-      transientWarnings: [translate('noSum')],
       explain: {
         shell: [
           parsedUrl

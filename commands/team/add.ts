@@ -64,7 +64,7 @@ export default defineCommand({
       fields,
       warnings,
       explain: { shell: [], clicks: [] },
-      approval: needsApproval ? 'access' : undefined,
+      needs: needsApproval ? 'access-approval' : undefined,
       state: { kind, accounts, roleBefore, roleAfter },
       async act() {
         await services.team.saveMember(member, before)

@@ -25,7 +25,7 @@ import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { findStartBlockers, isLocalStorage } from '../../src/cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { findIso, isDriversIso, isIsoNamed, isosOn } from '../../src/cluster/storage/iso.ts'
-import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { answer, defineCommand, planJob, transientWarning, type Warning } from '../../src/core/command.ts'
 import { createErrorFactory } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -77,10 +77,9 @@ export default defineCommand({
     const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
 
     const isRunning = state.status !== 'stopped'
-    const warnings: string[] = []
-    if (isRunning && isEject) warnings.push(translate('inUse'))
-    if (isRunning && !existingDrive) warnings.push(translate('afterStart'))
-    const transientWarnings = [...warnings]
+    const warnings: Warning[] = []
+    if (isRunning && isEject) warnings.push(transientWarning(translate('inUse')))
+    if (isRunning && !existingDrive) warnings.push(transientWarning(translate('afterStart')))
     const isoWarnings = iso ? await warnOfUnreachableIso(context, facts, iso) : []
     warnings.push(...isoWarnings)
     const preventsFailover = state.haManaged && isoWarnings.length > 0
@@ -106,7 +105,6 @@ export default defineCommand({
         ...optionalField(translate('bootOrder'), boot && parseConfig({ boot }).bootOrder.join(', ')),
       ],
       warnings,
-      transientWarnings,
       risk: preventsFailover ? 'endangers' : undefined,
       explain: {
         shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${newDisc},media=cdrom`, boot })}   # ${node}`],

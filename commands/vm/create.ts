@@ -32,7 +32,7 @@ import {
 import { findImage, planFromImage } from '../../src/cluster/guests/create/provision.ts'
 import { findDrivers, type Iso } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
-import { defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
+import { defineCommand, type Plan, type PlanContext, planJob, transientWarning } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/values/args.ts'
 import { newGuest } from '../../src/core/work/subjects.ts'
@@ -157,13 +157,13 @@ async function planEmptyVm(context: Context, planned: PlannedGuest): Promise<Pla
   const shell = [`${createLine(args.vmid, spec)}   # ${node}`]
   if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
 
-  const driverWarnings = wantsDrivers(spec.preset) && !drivers ? [warnOfMissingDrivers(context, planned)] : []
+  const warnings = [...plan.warnings, ...collectWarnings(context, planned, spec, drivers)]
+  // The worker repeats this warning with the new VMID.
+  if (wantsDrivers(spec.preset) && !drivers) warnings.push(transientWarning(warnOfMissingDrivers(context, planned)))
   return planJob(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
     ...plan,
     fields,
-    warnings: [...plan.warnings, ...collectWarnings(context, planned, spec, drivers), ...driverWarnings],
-    // The worker repeats this warning with the new VMID.
-    transientWarnings: driverWarnings,
+    warnings,
     explain: { shell, clicks: listWizardClicks(context, node, spec) },
   })
 }

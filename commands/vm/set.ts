@@ -21,7 +21,7 @@ import {
   settingKeys,
 } from '../../src/cluster/guests/settings.ts'
 import { readFailoverRisk } from '../../src/cluster/ha/failover/config-risk.ts'
-import { type CommonPlanContext, defineCommand } from '../../src/core/command.ts'
+import { type CommonPlanContext, defineCommand, type Warning } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
@@ -83,7 +83,10 @@ export default defineCommand({
 })
 
 /** Returns a warning if an HA VM would get more vCPUs than another node has threads. */
-async function warnOfTooManyCores(context: CommonPlanContext<Settings>, facts: GuestFacts): Promise<readonly string[]> {
+async function warnOfTooManyCores(
+  context: CommonPlanContext<Settings>,
+  facts: GuestFacts,
+): Promise<readonly Warning[]> {
   const { cores } = context.args
   if (cores === undefined || facts.guest.kind === 'lxc') return []
 

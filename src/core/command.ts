@@ -9,7 +9,7 @@
 
 import type { z } from 'zod'
 import type { Inventory, NamedGuest } from './conversation.ts'
-import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
+import type { ErrorText, UserErrorFactory } from './errors.ts'
 import {
   type Bilingual,
   defineTexts,
@@ -19,7 +19,7 @@ import {
   type WrittenTexts,
 } from './language.ts'
 import type { Field, Message } from './message.ts'
-import type { ArgumentDefaults, DrillTargets, GuestPlacement, Order } from './order.ts'
+import type { ArgumentDefaults, GuestPlacement, Order, ReservedNodes } from './order.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort, Strings } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
@@ -119,6 +119,18 @@ export interface Explanation {
   clicks: string[]
 }
 
+/**
+ * A warning about a plan. If nobody is asked about the plan, its warnings stay on the finished card, except for those
+ * from `transientWarning`.
+ */
+export type Warning = string | { text: string; isTransient: true }
+
+/** Builds a warning that the finished card drops, because it is false by then or the worker reports the same. */
+export const transientWarning = (text: string): Warning => ({ text, isTransient: true })
+
+export const listWarningTexts = ({ warnings }: { warnings: readonly Warning[] }): string[] =>
+  warnings.map((warning) => (typeof warning === 'string' ? warning : warning.text))
+
 /** A plan to queue a job, which a worker then runs. */
 export interface RunPlan {
   kind: 'run'
@@ -129,10 +141,8 @@ export interface RunPlan {
   running?: string
   /** The values that the plan will use, including defaults. */
   fields: Field[]
-  /** If nobody is asked about the plan, these stay on the finished card. They don't change the job's state. */
-  warnings: string[]
-  /** The `warnings` that the finished card drops, because they are false by then or the worker reports the same. */
-  transientWarnings?: readonly string[] | undefined
+  /** These don't change the job's state. */
+  warnings: Warning[]
   explain: Explanation
   /** The node that will do the work. We use its clock to timestamp the job. */
   node: string
@@ -144,8 +154,6 @@ export interface RunPlan {
   placement?: GuestPlacement | undefined
   /** The facts that the plan is based on. orders/plan-changes.ts says when a change in them asks users again. */
   state: unknown
-  /** Earlier values of `state` that differed only in having more warnings. Agreeing to one also covers this plan. */
-  riskierStates?: readonly unknown[]
   /**
    * The payload and `state`, without the parts that don't matter, such as a digest that each snapshot changes. If
    * `state` has changed, these are compared in its place.
@@ -158,22 +166,20 @@ export interface RunPlan {
   risk?: Risk | undefined
   /** The keys of the dangers that the guards have found and the plan names. Its job stops at any other danger. */
   dangers?: readonly string[] | undefined
-  /** An approval class that this plan needs, even though its command doesn't always need it. */
-  approval?: 'access' | undefined
-  /** A role that the requester needs for this plan, beyond the command's usual role. */
-  role?: Role
   /**
-   * Why the job will probably fail. We still try it for an exact command, but never offer it for a free-text request.
+   * What this plan needs, even though its command doesn't always need it: a requester who is an admin, or the approvals
+   * of the class `access`.
    */
-  obstacle?: UserError | undefined
+  needs?: 'admin' | 'access-approval' | undefined
   /**
    * Set if planning again would repeat the change, such as adding another 10 GiB to a disk. The job can't be retried.
    */
   isCumulative?: boolean | undefined
-  /** Set if HA carries out the job, which therefore must not run at the same time as a change to HA. */
-  usesHa?: boolean | undefined
-  /** For a drill, the nodes and guests that other jobs must leave alone until it has finished. */
-  drilled?: DrillTargets | undefined
+  /**
+   * What other jobs must leave alone until this one ends, besides its locks: the HA configuration if HA carries out the
+   * job, or the nodes that the job takes down and brings back.
+   */
+  reserves?: 'ha' | ReservedNodes | undefined
 }
 
 /**
@@ -184,15 +190,15 @@ export interface ActPlan {
   kind: 'act'
   title: string
   fields: Field[]
-  warnings: string[]
+  warnings: Warning[]
   explain: Explanation
   /**
    * The risk of this particular plan. It can make the action wait for confirmation and approval like a job, in which
    * case the final click runs it.
    */
   risk?: Risk
-  /** An approval class that this plan needs, even though its command doesn't always need it. */
-  approval?: 'access' | undefined
+  /** See `RunPlan.needs`. */
+  needs?: 'access-approval' | undefined
   /** The facts that the plan is based on, if it needs confirmation or approval. See `RunPlan.state`. */
   state?: unknown
   /** See `RunPlan.defaults`. */
@@ -225,13 +231,13 @@ export const answerPrivately = (message: Answer): Plan => answer({ ...message, i
 /** Builds a plan that queues `job`. */
 export const planJob = (
   job: JobRequest,
-  plan: Omit<RunPlan, 'kind' | 'job' | 'warnings' | 'state'> & { warnings?: string[]; state?: unknown },
+  plan: Omit<RunPlan, 'kind' | 'job' | 'warnings' | 'state'> & { warnings?: Warning[]; state?: unknown },
 ): Plan => ({ kind: 'run', job, warnings: [], state: null, ...plan })
 
 /**
  * Builds a plan that runs immediately. It needs no confirmation unless its risk, or its command's, is above `changes`.
  */
-export const planAction = (plan: Omit<ActPlan, 'kind' | 'warnings'> & { warnings?: string[] }): Plan => ({
+export const planAction = (plan: Omit<ActPlan, 'kind' | 'warnings'> & { warnings?: Warning[] }): Plan => ({
   kind: 'act',
   warnings: [],
   ...plan,
@@ -260,6 +266,11 @@ export interface PlanContext<A, E extends CommandStrings> {
   thread?: string | undefined
   /** Set if the job is scheduled for later. The cluster needn't be ready yet, because the job is planned again then. */
   isForLater?: boolean
+  /**
+   * Set if the plan is for an offer. The user hasn't asked for this exact command, so refuse it if it will probably
+   * fail.
+   */
+  isOffer?: boolean
   /** The candidate nodes that an earlier plan for the same request picked for the guest. See `GuestPlacement.nodes`. */
   plannedNodes?: readonly string[] | undefined
   /**
@@ -423,15 +434,16 @@ export interface DependentArguments<Name extends string = string> {
 export type ApprovalClass = 'drill' | 'destroys' | 'endangers' | 'access'
 
 /**
- * Returns the approval classes that apply, based on the `risk` and `approval` of both the command and its plan. An
- * empty list means that the command can start immediately.
+ * Returns the approval classes that apply, based on what both the command and its plan declare. An empty list means
+ * that the command can start immediately.
  */
 export function approvalClasses(
   { risk, approval }: Pick<Command, 'risk' | 'approval'>,
-  plan?: Pick<RunPlan, 'risk' | 'approval'>,
+  plan?: Pick<RunPlan, 'risk' | 'needs'>,
 ): ApprovalClass[] {
   const byRisk = [risk, plan?.risk].filter((level) => level === 'endangers' || level === 'destroys')
-  const declared = [approval, plan?.approval].filter((approvalClass) => approvalClass !== undefined)
+  const ofPlan = plan?.needs === 'access-approval' ? ('access' as const) : undefined
+  const declared = [approval, ofPlan].filter((approvalClass) => approvalClass !== undefined)
   return [...new Set([...byRisk, ...declared])]
 }
 

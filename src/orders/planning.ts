@@ -53,6 +53,7 @@ interface PlanCall {
   rights: Rights
   signal: AbortSignal
   services: DispatchServices
+  isOffer: boolean
 }
 
 /**
@@ -61,7 +62,7 @@ interface PlanCall {
  * @throws UserError if the order is rejected
  * @throws Unavailable if Proxmox doesn't respond in time
  */
-export function planOrder(order: Order, allServices: DispatchServices): Promise<Plan> {
+export function planOrder(order: Order, allServices: DispatchServices, { isOffer = false } = {}): Promise<Plan> {
   // Inside `readingOnce`, identical Proxmox requests are only sent once and share the response.
   return readingOnce(allServices, async (services) => {
     const { cluster, language } = order
@@ -70,7 +71,7 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
     const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
 
     let { plan, hiddenLists } = await withTimeLimit(cluster, client, async (signal) => {
-      const call = { order, command, rights, signal, services }
+      const call = { order, command, rights, signal, services, isOffer }
       return client ? planOnCluster(call, client) : { plan: await callCommand(call), hiddenLists: [] }
     })
 
@@ -80,7 +81,7 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
     plan = noteHiddenLists(plan, hiddenLists, { command, cluster, language })
 
     // Throw if the plan needs a higher role than the requester has, or if it's scheduled but isn't an unattended job.
-    if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
+    if (plan.kind === 'run' && plan.needs === 'admin') await requireRequesterRole(order, services, 'admin')
     await refuseUnlessItCanWait(order, plan, services)
     if (plan.kind !== 'answer') return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
 
@@ -168,6 +169,7 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
     channel: order.target,
     thread: order.thread,
     isForLater: isBeforeDue(order, services.now()),
+    isOffer: call.isOffer,
     plannedNodes: order.placement?.nodes,
     path,
     translate: createTranslate(command.text[language].strings as Record<string, string> | undefined),

@@ -6,7 +6,14 @@
  * records the guest's state, so that we can ask the user again if the guest changes between their confirmation and the
  * job.
  */
-import { type CommonPlanContext, type Plan, planJob, type Risk, type RunPlan } from '../../core/command.ts'
+import {
+  type CommonPlanContext,
+  type Plan,
+  planJob,
+  type Risk,
+  type RunPlan,
+  type Warning,
+} from '../../core/command.ts'
 import { interpolate, type TranslateWith } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
@@ -54,12 +61,11 @@ export async function readUnlockedGuest(
 
 export type PlanTextKey = 'title' | 'running' | 'click'
 
-export interface GuestPlan<Name extends string = never>
-  extends Pick<RunPlan, 'isCumulative' | 'defaults' | 'transientWarnings'> {
+export interface GuestPlan<Name extends string = never> extends Pick<RunPlan, 'isCumulative' | 'defaults'> {
   /** Placeholder values for the command's `title`, `running` and `click` texts, in addition to `{guest}`. */
   values?: Readonly<Record<Name, string | number>>
   fields?: Field[]
-  warnings?: string[]
+  warnings?: Warning[]
   /** The equivalent shell command, to be run on the guest's node. */
   shell: string
   risk?: Risk | undefined
@@ -82,7 +88,7 @@ export function planGuestJob<Name extends string = never>(
   { translate, strings }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>>,
   facts: GuestFacts,
   job: JobRequest,
-  { values, fields = [], warnings = [], transientWarnings, shell, risk, isCumulative, defaults }: GuestPlan<Name>,
+  { values, fields = [], warnings = [], shell, risk, isCumulative, defaults }: GuestPlan<Name>,
 ): Plan {
   const { vmid, name, node } = facts.guest
   const placeholders = mergeValues<'guest', Name>({ guest: guestTitle(facts.guest) }, values)
@@ -94,7 +100,6 @@ export function planGuestJob<Name extends string = never>(
     node,
     fields,
     warnings,
-    transientWarnings,
     explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, translate('click', placeholders)] },
     state: getConfirmedState(facts),
     essentials: getPlanEssentials(facts, job),

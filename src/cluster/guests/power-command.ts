@@ -21,6 +21,7 @@ import {
   type Plan,
   planJob,
   type Risk,
+  transientWarning,
 } from '../../core/command.ts'
 import { isWorking } from '../../core/evidence/guest-condition.ts'
 import { isHaMoving } from '../../core/evidence/ha-protection.ts'
@@ -237,8 +238,8 @@ async function planForSelection(context: PowerContext, { action, bulk, text }: P
     warnings: text.en.warning ? [translate('warning', { vmid: filterText(args) })] : [],
     shell: (guest) => `${guestCliName(guest)} ${action} ${guest.vmid}`,
   })
-  // `usesHa` keeps the job from running at the same time as a change to HA.
-  if (plan.kind === 'run') plan.usesHa = selected.guests.some(({ haState }) => haState !== undefined)
+  // Keep the job from running at the same time as a change to HA.
+  if (plan.kind === 'run' && selected.guests.some(({ haState }) => haState !== undefined)) plan.reserves = 'ha'
   if (action !== 'start') return plan
 
   // `selected` only lists the guests that match the filters, and the guard has to see all of them.
@@ -288,15 +289,14 @@ function planForGuest(
     running: translate('running', { guest: guestTitle(guest) }),
     node,
     fields,
-    warnings: [...warnings, ...haWarnings],
-    transientWarnings: haWarnings,
+    warnings: [...warnings, ...haWarnings.map(transientWarning)],
     explain: {
       shell: [buildShellLine(action, facts, { seconds, force })],
       clicks: [interpolate(guests.clickSelect, { vmid, name, node }), translate('click')],
     },
     state: getConfirmedState(facts),
     essentials: getPlanEssentials(facts, job),
-    usesHa: state.haManaged,
+    reserves: state.haManaged ? 'ha' : undefined,
   })
 }
 

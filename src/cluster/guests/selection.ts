@@ -183,7 +183,6 @@ export function planBulkJob<Name extends string = never>(
       ...fields,
     ],
     warnings,
-    transientWarnings: plan.transientWarnings,
     defaults: plan.defaults,
     explain: {
       shell: guests.slice(0, maxNamedGuests).map((guest) => `${plan.shell(guest)}   # ${guest.node}`),

@@ -8,7 +8,7 @@
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
-import type { RunPlan } from '../../core/command.ts'
+import { type RunPlan, transientWarning } from '../../core/command.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { getLanguage, interpolate } from '../../core/language.ts'
@@ -26,7 +26,7 @@ import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-mo
 import { refuseLossOfMeaning } from './rule-meaning.ts'
 import { stageChanges } from './stage-changes.ts'
 
-type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'transientWarnings' | 'explain' | 'state' | 'risk'>
+type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
 
 /**
  * Builds the part of the plan that is common to all commands that change the HA configuration. If HA would stop or
@@ -48,9 +48,8 @@ export function planChanges(
   const plan: SharedPlan = {
     node: pickClockNode(snapshot),
     fields: describeChanges(changes, strings, nameGuestsOf(snapshot)),
-    warnings: [...downtimeWarnings, ...dueMoves, ...warnings],
-    // The job waits for these migrations, and reports them.
-    transientWarnings: dueMoves,
+    // The job waits for the migrations, and reports them.
+    warnings: [...downtimeWarnings, ...dueMoves.map(transientWarning), ...warnings],
     explain: { shell: writes.map(shellCommand), clicks: listClicks(writes, strings) },
     state: getConfirmedHaState(snapshot),
   }

@@ -20,6 +20,7 @@ import {
   type Phrases,
   planJob,
   type RunPlan,
+  transientWarning,
 } from '../../core/command.ts'
 import { createErrorFactory, UserError } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
@@ -146,13 +147,15 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       if (along.length > 0) fields.push({ name: translate('along'), value: along.join(', ') })
 
       const dangers = warnOfDangers(facts, payload, strings)
-      const warnings = [...dangers]
-      const vmWarning = text[caller.language].vm
-      if (sid.startsWith('ct:')) warnings.push(translate('ct', { node }))
-      else if (vmWarning) warnings.push(interpolate(vmWarning, { node }))
-      if (moveBack) warnings.push(warnOfMoveBack(moveBack, caller.language))
       // The job reports the move itself, and waits for a move back unless the guest first has to be started.
-      const transientWarnings = moveBack?.when === 'once-started' ? warnings.slice(0, -1) : [...warnings]
+      const warnings = dangers.map(transientWarning)
+      const vmWarning = text[caller.language].vm
+      if (sid.startsWith('ct:')) warnings.push(transientWarning(translate('ct', { node })))
+      else if (vmWarning) warnings.push(transientWarning(interpolate(vmWarning, { node })))
+      if (moveBack) {
+        const warning = warnOfMoveBack(moveBack, caller.language)
+        warnings.push(moveBack.when === 'once-started' ? warning : transientWarning(warning))
+      }
       for (const obstacle of moveBackObstacles) warnings.push(translate('moveBackHindered', obstacle))
       for (const { name: rule, unknownKeys } of unknownRules)
         warnings.push(translate('unknownRule', { rule, keys: unknownKeys.join(', '), node }))
@@ -165,7 +168,6 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
         node: sourceNode,
         fields,
         warnings,
-        transientWarnings,
         explain: { shell: [`ha-manager ${how} ${sid} ${node}`], clicks: [click] },
       }
       // Require a confirmation if the move causes downtime or may do so, or if the move back could fail.

@@ -5,6 +5,7 @@
  * A summary lists the fields and warnings that it replaces. All others stay visible, so anything that is added to the
  * plan later, such as the cluster's name, can't get lost.
  */
+import { listWarningTexts, type Warning } from '../command.ts'
 import type { Field } from '../message.ts'
 
 export interface PlanSummary {
@@ -34,12 +35,12 @@ const maxTextLength = 1500
  * has no summary or the text would be too long, in which case users see the full plan.
  */
 export function describeSummary(
-  plan: Summarized<{ fields: Field[]; warnings: string[] }>,
+  plan: Summarized<{ fields: Field[]; warnings: Warning[] }>,
 ): PlanDescription | undefined {
-  const { summary, fields, warnings } = plan
+  const { summary, fields } = plan
   if (!summary) return undefined
 
-  const shownWarnings = warnings.filter((warning) => !summary.replacedWarnings?.includes(warning))
+  const shownWarnings = listWarningTexts(plan).filter((warning) => !summary.replacedWarnings?.includes(warning))
   const lines = [summary.sentences.join(' '), ...shownWarnings.map((warning) => `⚠️ ${withoutGuestIds(warning)}`)]
   const text = lines.join('\n').trim()
   if (text.length > maxTextLength) return undefined

@@ -11,7 +11,7 @@
  */
 import { z } from 'zod'
 import type { Command } from '../command.ts'
-import type { DrillTargets, OrderedJob } from '../order.ts'
+import type { OrderedJob, ReservedNodes } from '../order.ts'
 import { describeArg } from '../values/args.ts'
 
 export interface Subjects {
@@ -27,8 +27,8 @@ export const members = 'members'
 export const nextVmid = 'next-vmid'
 /** Used by commands whose guests may end up on a node that the user didn't specify. */
 export const anyNode = 'guests-on:*'
-/** The subject that marks a drill's job. It appears in the job's `changes`. */
-const drill = 'drill'
+/** The subject that marks a job with `ReservedNodes`. It appears in the job's `changes`. */
+const reservation = 'reservation'
 
 /**
  * The subjects of a command that takes a node out of service or brings it back. Whether that is allowed depends on the
@@ -156,18 +156,18 @@ function toName(kind: string, item: string): string {
 }
 
 /**
- * Returns the subjects that other commands must leave alone during a drill. The guests are listed by VMID, because HA
- * moves them off the drill's node.
+ * Returns the subjects that other commands must leave alone while nodes are reserved. The guests are listed by VMID,
+ * because HA moves them off those nodes.
  */
-export function listDrillSubjects({ nodes, vmids }: DrillTargets): Subjects {
+export function listReservedSubjects({ nodes, vmids }: ReservedNodes): Subjects {
   const nodeSubjects = nodes.flatMap((node) => [`node:${node.toLowerCase()}`, `guests-on:${node.toLowerCase()}`])
   return {
-    changes: [...nodeSubjects, drill],
+    changes: [...nodeSubjects, reservation],
     uses: [...vmids.map((vmid) => `guest:${vmid}`), 'ha', 'ceph', members],
   }
 }
 
-export const isDrill = ({ changes }: Subjects): boolean => changes.includes(drill)
+export const reservesNodes = ({ changes }: Subjects): boolean => changes.includes(reservation)
 
 const Placement = z.object({ vmid: z.number(), node: z.string(), target: z.string(), storage: z.string() }).partial()
 
@@ -176,7 +176,7 @@ const Placement = z.object({ vmid: z.number(), node: z.string(), target: z.strin
  * replaced by what the plan actually chose.
  */
 export function listJobSubjects(job: OrderedJob, command: Command | undefined, locks: readonly string[]): Subjects {
-  if (job.drilled) return listDrillSubjects(job.drilled)
+  if (job.drilled) return listReservedSubjects(job.drilled)
 
   const line = command ? listLineSubjects(command, job.values) : { changes: [], uses: [] }
   const isSelection = command !== undefined && 'vmids' in command.args.shape
@@ -235,11 +235,12 @@ export function matchDependencies(later: Subjects): (earlier: Subjects) => boole
   // storage, but should only delay the commands that mention that storage.
   const conflictsWithEarlierUse = (subject: string): boolean => subject !== 'guest:*' && isChanged(subject)
 
-  // A plan that chooses a node avoids the one being drilled, so it needn't wait for the drill. HA doesn't avoid that
+  // A plan that chooses a node avoids a reserved one, so it needn't wait for that job. HA doesn't avoid that
   // node, so this only applies if the command doesn't use HA.
-  const usesDuringDrill = later.uses.includes('ha') ? later.uses : later.uses.filter((subject) => subject !== anyNode)
-  const isNeededFromDrill = matchAny([...later.changes, ...usesDuringDrill])
+  const usesWhileReserved = later.uses.includes('ha') ? later.uses : later.uses.filter((subject) => subject !== anyNode)
+  const isNeededWhileReserved = matchAny([...later.changes, ...usesWhileReserved])
 
   return (earlier) =>
-    earlier.changes.some(isDrill(earlier) ? isNeededFromDrill : isNeeded) || earlier.uses.some(conflictsWithEarlierUse)
+    earlier.changes.some(reservesNodes(earlier) ? isNeededWhileReserved : isNeeded) ||
+    earlier.uses.some(conflictsWithEarlierUse)
 }

@@ -105,9 +105,8 @@ export async function preview(original: Candidate, inexactLine: InexactLine): Pr
     }
 
     const located = await locateOrder(order, services)
-    const plan = await planOrder(located, services)
+    const plan = await planOrder(located, services, { isOffer: true })
     if (plan.kind === 'answer') return { candidate, kind: 'answer', order: located, answer: plan.answer }
-    if (plan.kind === 'run' && plan.obstacle) throw plan.obstacle
     return { candidate, kind: 'planned', order: located, title: plan.title, plan }
   } catch (thrown) {
     const error = thrown instanceof UserError ? thrown : services.explain(thrown)

@@ -27,11 +27,11 @@ import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort, mapObserved } from '../../core/observed.ts'
-import type { DrillTargets } from '../../core/order.ts'
+import type { ReservedNodes } from '../../core/order.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
-import { listDrillSubjects, matchDependencies } from '../../core/work/subjects.ts'
+import { listReservedSubjects, matchDependencies } from '../../core/work/subjects.ts'
 import { type ClusterActivity, checkNodeFault, checkStorageFault, type DrillCheck } from './check.ts'
 import type { DrillOrder } from './order.ts'
 
@@ -115,7 +115,7 @@ export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
 /**
  * Returns the nodes that these drills take down and the guests that they monitor, which other jobs must leave alone.
  */
-export const listDrillTargets = (plans: readonly DrillPlan[]): DrillTargets => ({
+export const listDrillTargets = (plans: readonly DrillPlan[]): ReservedNodes => ({
   nodes: plans.map(({ impact }) => impact.node),
   vmids: plans.flatMap(({ impact }) => impact.predictions.map(({ sid }) => vmidOfSid(sid))),
 })
@@ -186,8 +186,8 @@ export async function readDrillFacts(
 /**
  * Returns the jobs that would conflict with the drill. Starting a guest on another node, for example, doesn't conflict.
  */
-function selectDisturbingJobs(jobs: readonly OwnJob[], targets: DrillTargets): OwnJob[] {
-  const { changes, uses } = listDrillSubjects(targets)
+function selectDisturbingJobs(jobs: readonly OwnJob[], targets: ReservedNodes): OwnJob[] {
+  const { changes, uses } = listReservedSubjects(targets)
   // Besides the drill's own nodes and guests, a job that changes any node or the cluster's power conflicts too.
   const dependsOn = matchDependencies({ changes, uses: [...uses, 'node:*', 'power'] })
   // A job's `subjects` list what it changes. If that is empty, as for a scheduled restore test, assume a conflict.

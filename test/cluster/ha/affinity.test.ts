@@ -18,6 +18,7 @@ import { planChanges } from '../../../src/cluster/ha/config-plan.ts'
 import { conflictsWith, findConflicts } from '../../../src/cluster/ha/conflicts.ts'
 import { shellCommand } from '../../../src/cluster/ha/describe-changes.ts'
 import { joinNodeAffinity, leaveRules } from '../../../src/cluster/ha/rule-members.ts'
+import { listWarningTexts } from '../../../src/core/command.ts'
 import { en } from '../../../src/text/en.ts'
 import { momentsOf, scenarios } from './timelines.ts'
 
@@ -313,7 +314,7 @@ test('a new rule that makes HA restart a running container needs a confirmation;
     const snapshot = { nodes: online, guests, managed, rules: [], entries: [] } as unknown as HaSnapshot
     const to = { kind: 'prefer' as const, sids: [sid], nodes: parseNodes('pve1:2')!, strict: false }
     const plan = planChanges(snapshot, [{ what: 'rule', id: 'first', was: null, to }], en, [])
-    return [plan.risk, ...plan.warnings]
+    return [plan.risk, ...listWarningTexts(plan)]
   }
   const migration = expect.stringMatching(/^HA migrates .*pve1/)
   expect(riskFor('ct:1', [guest(1, 'lxc')])).toEqual(['endangers', expect.stringContaining('ct:1'), migration])

@@ -284,12 +284,18 @@ describe('the job of a drill', () => {
   const openIncident: Change = ({ site }) => site.harness.incidents.begin('i-1', { kind: 'node.lost' })
   const closeIncident: Change = async ({ site }) =>
     Object.assign((await site.harness.incidents.get('i-1'))!, { state: 'resolved' })
+  const setMaster =
+    (node: string): Change =>
+    ({ site }) =>
+      Object.assign(site.config.ha.manager, { master_node: node })
   const setOnboot: Change = (drill) => drill.addGuest('vm:105', 'old', 'stopped', { onboot: '1' })
 
   test.each<[string, Change, Change, number]>([
     ['its guest would go to another node', noChange, (drill) => drill.setRule('pve2:3,pve1:2'), 0],
     ['there is a new warning', noChange, openIncident, 0],
     ['a warning has gone', openIncident, closeIncident, 1],
+    ['the HA master has left the node', setMaster('pve2'), setMaster('pve1'), 1],
+    ['the HA master has moved to the node', noChange, setMaster('pve2'), 0],
     [
       'the only new warning is of a guest that the drill stops again',
       (drill) => drill.addGuest('vm:105', 'old', 'stopped'),

@@ -11,6 +11,7 @@
  */
 
 import { createHash } from 'node:crypto'
+import { listWarningTexts } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { observe } from '../../../src/core/observed.ts'
@@ -153,7 +154,10 @@ async function readClaims(harness: CommandHarness, text: string): Promise<Claims
 
     const { value } = planned
     if (value.kind === 'answer') return toClaims({ state: 'info', ...value.answer })
-    return { ...toClaims({ title: value.title, state: 'info', fields: value.fields }, value.warnings), state: 'plan' }
+    return {
+      ...toClaims({ title: value.title, state: 'info', fields: value.fields }, listWarningTexts(value)),
+      state: 'plan',
+    }
   } catch (error) {
     if (!(error instanceof UserError)) throw error
     // The command is rejected, so it is safe to type it to get the error as the user would see it.
