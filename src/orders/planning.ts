@@ -52,6 +52,7 @@ interface PlanCall {
   rights: Rights
   signal: AbortSignal
   services: DispatchServices
+  isOffer: boolean
 }
 
 /**
@@ -60,14 +61,14 @@ interface PlanCall {
  * @throws UserError if the order is rejected
  * @throws Unavailable if Proxmox doesn't respond in time
  */
-export function planOrder(order: Order, allServices: DispatchServices): Promise<Plan> {
+export function planOrder(order: Order, allServices: DispatchServices, { isOffer = false } = {}): Promise<Plan> {
   // Inside `readingOnce`, identical Proxmox requests are only sent once and share the response.
   return readingOnce(allServices, async (services) => {
-    const plan = await aroundPlan(order, services, (current) => askCommandForPlan(current, services))
+    const plan = await aroundPlan(order, services, (current) => askCommandForPlan(current, services, { isOffer }))
     if (plan.kind === 'run') requireDeclaredWorker(order.path, plan.job.worker, services.catalogue)
 
     // Throw if the plan needs a higher role than the requester has, or if it's scheduled but isn't an unattended job.
-    if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
+    if (plan.kind === 'run' && plan.needs === 'admin') await requireRequesterRole(order, services, 'admin')
     await refuseUnlessItCanWait(order, plan, services)
 
     if (plan.kind === 'answer') return plan
@@ -76,13 +77,13 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
 }
 
 /** Returns the command's own plan, with a warning if what it read from the cluster may be incomplete or outdated. */
-async function askCommandForPlan(order: Order, services: DispatchServices): Promise<Plan> {
+async function askCommandForPlan(order: Order, services: DispatchServices, { isOffer }: { isOffer: boolean }): Promise<Plan> {
   const command = services.catalogue.commandAt(order.path)
   const { rights, proxmox } = await openForPlan(order, command, services)
   const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
 
   const plan = await withTimeLimit(order.cluster, proxmox, (signal) => {
-    const call = { order, command, rights, signal, services }
+    const call = { order, command, rights, signal, services, isOffer }
     return proxmox ? planOnCluster(call, proxmox) : callCommand(call)
   })
   if (plan.kind !== 'answer') return plan
@@ -156,7 +157,7 @@ async function planOnCluster(call: PlanCall, client: ProxmoxPort): Promise<Plan>
 
 /** Builds the context that a command's `plan` function receives, and calls the function. */
 async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan> {
-  const { order, command, rights, signal, services } = call
+  const { order, command, rights, signal, services, isOffer } = call
   const { path, cluster, language } = order
   // If there are several clusters, hide the other clusters' hosts, power devices and probes from the plan.
   const clusterServices = cluster === noCluster ? undefined : services.entriesOf?.(cluster)
@@ -171,6 +172,7 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
     channel: order.target,
     thread: order.thread,
     isForLater: isBeforeDue(order, services.now()),
+    isOffer: call.isOffer,
     plannedNodes: order.placement?.nodes,
     path,
     translate: createTranslate(command.text[language].strings as Record<string, string> | undefined),
