@@ -75,7 +75,7 @@ type Context = PlanContext<z.output<typeof argsSchema>, typeof text.en>
 export default defineCommand({
   role: 'admin',
   risk: 'endangers',
-  // This is only shown in the help. The approval itself is enforced by `approval` in `buildJoinPlan`.
+  // This is only shown in the help. The approval itself is enforced by `needs` in `buildJoinPlan`.
   alsoNeeds: ['approval-for-some-plans'],
   // Make other joins, and commands that depend on the member list or on this host, wait until this join has finished.
   subjects: { changes: [members, 'member:{host}', 'guests-on:{host}'] },
@@ -254,7 +254,7 @@ function buildJoinPlan(context: Context, job: JobRequest, join: Join): Plan {
   const plan = planJob(job, {
     title: translate('title', { host, cluster: target.name }),
     node: member.name,
-    approval: identity.kind === 'typed-address' ? 'access' : undefined,
+    needs: identity.kind === 'typed-address' ? 'access-approval' : undefined,
     fields,
     warnings,
     explain: explainJoin(context, join),

@@ -35,20 +35,24 @@ export abstract class StepRunner<Name extends string = string> {
 
   /**
    * Like `run`, but for reading the job's result back. If Proxmox can't be read, the job is retried, and in the end its
-   * card says that the result is unknown (see engine/jobs/read-back.ts). So no change may follow this step.
+   * card says that the result is unknown (see engine/jobs/read-back.ts).
    *
    * If the cluster shows a wrong result, `read` should throw a user error or return a warning. If it gets an unknown
    * `Observed`, it should throw `UnreadResult`.
    * @param options.soFar what the card should still show if this read fails, such as the result of an earlier read
+   * @param options.hasChangesAfter set if the job's work would be incomplete if it ended here. It then fails instead,
+   *   so that it cleans up and lists its leftovers.
    */
   async verify<T>(
     step: Name | Step<Name, T>,
     read: () => Promise<T>,
-    options: { key?: StepKey; soFar?: Outcome } = {},
+    options: { key?: StepKey; soFar?: Outcome; hasChangesAfter?: true } = {},
   ): Promise<Verified<T>> {
     try {
       return (await this.run(step, read, options.key)) as Verified<T>
     } catch (error) {
+      if (options.hasChangesAfter) throw error
+
       const unread = isFailedRequest(error) ? new UnreadResult(unobservedAfter(error), { cause: error }) : error
       if (unread instanceof UnreadResult) unread.soFar ??= options.soFar
       throw unread
@@ -111,8 +115,8 @@ export abstract class StepRunner<Name extends string = string> {
    * Runs another kind of job as part `n` of this job, counting from 1. The part's steps are stored under their own
    * names, so it resumes after a crash.
    *
-   * This job must hold the locks that the part needs. If the part can't verify its result, this job's result is
-   * unverified too.
+   * This job must hold the locks that the part needs. If the part can't read its result back, this throws the
+   * read's error, because the next part must not build on an unknown result.
    */
   abstract runPart(position: { n: number; of: number }, job: JobRequest): Promise<Verified<Outcome>>
 

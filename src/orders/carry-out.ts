@@ -65,7 +65,6 @@ async function queueJob(change: AllowedChange<RunPlan>, services: DispatchServic
 
 async function performAction(change: AllowedChange<ActPlan>, services: DispatchServices): Promise<void> {
   const { order, plan } = change
-  await services.observeChange?.(order, plan)
   const result = await buildResultCard(await plan.act(order.card), change, services)
 
   // Hide the button that triggered the change. For jobs, this happens when the job is queued.

@@ -301,7 +301,7 @@ describe('a line', () => {
     expect(await readValues('toy change 100')).toEqual({ vmid: '100' })
     expect(await readValues('toy risk')).toEqual({})
 
-    changeCommand('toy change', { cluster: false })
+    changeCommand('toy change', { scope: 'no-cluster' })
     expect(await readValues('toy change')).toEqual({})
   })
 

@@ -35,7 +35,6 @@ import {
 } from '../../src/cluster/hosts/node-presence.ts'
 import { lacksApi, type NodeState, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { requireBoot } from '../../src/cluster/nodes/boot.ts'
-import { failIfUnread } from '../../src/cluster/nodes/fail-if-unread.ts'
 import { NodeGuard, nodeGuardPermissions } from '../../src/cluster/nodes/guard/node-guard.ts'
 import { cleanUpAfterStop, listReplicaLeftovers } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
@@ -313,7 +312,7 @@ async function finishReboot(outage: Outage, nooutOwner: NooutOwner): Promise<Pow
 
   await expectOutage(outage, bootLimitMs)
   // `noout` is still set, so the job can't end here with an unknown result.
-  const back = await failIfUnread(step.verify('back', () => waitUntilBack(outage)))
+  const back = await step.verify('back', () => waitUntilBack(outage), { hasChangesAfter: true })
 
   await expectUntilJobEnds(outage, bootLimitMs)
   const ceph = await releaseNoout(outage.context, nooutOwner)

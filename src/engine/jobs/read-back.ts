@@ -28,33 +28,22 @@ export interface WorkerEnd {
   unread?: Reason | undefined
 }
 
-/** Where in its job a worker runs. */
-export interface WorkerPosition {
-  part: number
-  /** Set if other parts run at the same time. */
-  isParallel?: true
-}
-
 /**
- * Handles an error from a job or one of its parts, so that a failed read doesn't make an accepted change look like a
+ * Handles an error from a job or one of its parallel parts, so that a failed read doesn't make an accepted change look like a
  * failure.
  * @throws An error that makes the job retry, while attempts remain. Otherwise throws the original error, unless it came
  *   from `step.verify`.
  */
-export async function recoverFromFailedRead(
-  thrown: unknown,
-  at: WorkerPosition,
-  options: RunOptions,
-): Promise<WorkerEnd> {
+export async function recoverFromFailedRead(thrown: unknown, part: number, options: RunOptions): Promise<WorkerEnd> {
   const unread = thrown instanceof UnreadResult ? thrown : undefined
   // A worker that throws `UnreadResult` itself has already decided that the result is unknown.
   if (unread && unread.cause === undefined) return { outcome: unread.soFar ?? {}, unread: unread.reason }
 
   const error = unread ? unread.cause : thrown
-  if (!isFailedRead(error) || !(await hasWritten(at.part, options))) throw error
+  if (!isFailedRead(error) || !(await hasWritten(part, options))) throw error
 
   // A retry interrupts all parallel parts, so it is only worthwhile if none of them can reach the cluster.
-  const isWorthRetrying = at.isParallel ? error instanceof Unreachable : mayPass(error)
+  const isWorthRetrying = part === wholeJob ? mayPass(error) : error instanceof Unreachable
   if (isWorthRetrying) retryIfAttemptsRemain(error, options)
 
   if (!unread) throw error

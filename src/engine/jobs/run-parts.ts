@@ -8,7 +8,7 @@
  * After a crash, a sequential part is replayed from the top and reuses its stored steps. A parallel part is itself a
  * step, so it isn't run again once it has finished, even if it finished with an error.
  */
-import { Cancelled, type Unavailable, UserError } from '../../core/errors.ts'
+import { Cancelled, Unavailable, UserError } from '../../core/errors.ts'
 import { createTranslate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { UnreadResult } from '../../core/observed.ts'
@@ -26,39 +26,26 @@ import { withSharedResources } from '../../proxmox/cache.ts'
 import { concernsOneCall } from '../../proxmox/errors/errors.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
 import { GuestTurns } from './locking/guest-turns.ts'
-import { describeEnd, recoverFromFailedRead, type WorkerEnd, type WorkerPosition } from './read-back.ts'
+import { describeEnd, recoverFromFailedRead, type WorkerEnd } from './read-back.ts'
 import type { Run } from './run.ts'
-import type { RunScope } from './run-options.ts'
 
 type Context = RunContext<unknown, WorkerStrings>
 
 /** Runs `request` as sequential part number `position.n`, and shows its steps on the parent's card. */
 export async function runPart(parent: Run, position: { n: number; of: number }, request: JobRequest): Promise<Outcome> {
-  const { scope, card } = parent
+  const { card, record } = parent
   card.part = { ...position, worker: request.worker }
   const context = createPartContext(parent, position.n, request)
-  const end = await runWorker(request, context, { part: position.n }, scope)
-  await context.endExpectation({ succeeded: true })
-  card.updateFields(numberFields(position.n, end.outcome.fields ?? []))
-  card.part = undefined
-
-  if (end.unread) parent.unreadParts.push(end.unread)
-  return describeEnd(end, scope)
-}
-
-/** Runs a part's worker. Other errors than an unread result are left to the job, whose worker may handle them. */
-async function runWorker(
-  { worker }: JobRequest,
-  context: Context,
-  at: WorkerPosition,
-  scope: RunScope,
-): Promise<WorkerEnd> {
-  try {
-    return { outcome: await worker.run(context) }
-  } catch (error) {
+  const outcome = await request.worker.run(context).catch((error: unknown) => {
     if (!(error instanceof UnreadResult)) throw error
-    return recoverFromFailedRead(error, at, scope)
-  }
+    // The job has more to do, so treat this like any other read that fails on the way.
+    throw error.cause ?? new Unavailable('read-failed', { service: `Proxmox ${record.cluster}`, cause: error })
+  })
+
+  await context.endExpectation({ succeeded: true })
+  card.updateFields(numberFields(position.n, outcome.fields ?? []))
+  card.part = undefined
+  return outcome
 }
 
 /**
@@ -121,7 +108,13 @@ async function tryPart(
 ): Promise<PartResult> {
   const { record, ports } = scope
   try {
-    const end = await runWorker(request, context, { part, isParallel: true }, scope)
+    const end = await request.worker.run(context).then(
+      (outcome): WorkerEnd => ({ outcome }),
+      (error: unknown) => {
+        if (!(error instanceof UnreadResult)) throw error
+        return recoverFromFailedRead(error, part, scope)
+      },
+    )
     const { warnings = [], isSkipped } = describeEnd(end, scope)
     const allWarnings = [...warnings, ...tasks.takeWarnings(`${part}/`)]
     return isSkipped ? { warnings: allWarnings, isSkipped } : { warnings: allWarnings }

@@ -82,7 +82,7 @@ export class RunSteps extends StepRunner {
     return inStorageTurn(this.#run.scope, { step: this.#toId(name), load }, work)
   }
 
-  // Each part has verified its own result, or reports in a warning that it couldn't.
+  // Each part has verified its own result. A parallel part that couldn't says so in a warning.
   runPart(position: { n: number; of: number }, job: JobRequest): Promise<Verified<Outcome>> {
     return runPart(this.#run, position, job) as Promise<Verified<Outcome>>
   }

@@ -13,7 +13,6 @@ import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { createTranslate, interpolate } from '../../core/language.ts'
 import type { Message, MessageError } from '../../core/message.ts'
-import type { Reason } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import {
@@ -57,8 +56,6 @@ export class Run {
   readonly retries: LockRetries
   /** When this process took the job, by `performance.now`. */
   readonly openedAtMs = performance.now()
-  /** Why each part couldn't read its result back. Any entry makes the result of the whole job unknown. */
-  readonly unreadParts: Reason[] = []
   /** The error code passed to `askToStop`, if it has been called. */
   #stopCode: string | undefined
 
@@ -85,7 +82,7 @@ export class Run {
     // The job completed although a user asked to cancel it, so say that first.
     if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.tasks.stopFailures)
 
-    return describeEnd({ outcome: { ...outcome, warnings }, unread: this.unreadParts[0] ?? unread }, this.scope)
+    return describeEnd({ outcome: { ...outcome, warnings }, unread }, this.scope)
   }
 
   /** Aborts the run, so that its next step throws `reason`. If called more than once, the first reason is used. */
@@ -235,7 +232,7 @@ export class Run {
       return { outcome: await this.scope.worker.run(context) }
     } catch (error) {
       this.#throwIfInterrupted(context)
-      return recoverFromFailedRead(error, { part: wholeJob }, this.scope)
+      return recoverFromFailedRead(error, wholeJob, this.scope)
     }
   }
 

@@ -16,7 +16,6 @@ import {
 } from '../../cluster/hosts/packages/install-packages.ts'
 import { listNodesWithView } from '../../cluster/hosts/quorum.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
-import { failIfUnread } from '../../cluster/nodes/fail-if-unread.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { Verified } from '../../core/step-runner.ts'
@@ -64,7 +63,7 @@ export async function findWork(context: UpdateContext, node: string, iteration: 
       wasDrained: (await drains.list(job.cluster)).some((drain) => drain.node === node),
     }
   }
-  return failIfUnread(context.step.verify('refresh', read, { key: iteration }))
+  return context.step.verify('refresh', read, { key: iteration, hasChangesAfter: true })
 }
 
 export async function readPendingKernel(proxmox: Proxmox, node: string): Promise<string | undefined> {

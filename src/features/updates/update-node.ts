@@ -20,7 +20,6 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
 import type { PowerCommandCheck } from '../../cluster/hosts/node-presence.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
-import { failIfUnread } from '../../cluster/nodes/fail-if-unread.ts'
 import { describeStay } from '../../cluster/nodes/maintenance/move-guests.ts'
 import { stopGuestsStartedByBoot, type UnwantedGuest } from '../../cluster/nodes/onboot.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
@@ -278,12 +277,7 @@ export class NodeUpdate {
     const isIdle = payload.isSingleNode && (phase === 'drain' || phase === 'undrain')
     if (!isIdle) await this.#showState(translate(phase), 'busy')
     const n = partNumber(payload.nodes, this.#node, phase)
-    // A part whose result is unknown would let the job go on, but the update must stop before its next change.
-    const run: Worker['run'] = (part) => failIfUnread(request.worker.run(part))
-    return step.runPart(
-      { n, of: payload.nodes.length * phases.length },
-      { ...request, worker: { ...request.worker, run } },
-    )
+    return step.runPart({ n, of: payload.nodes.length * phases.length }, request)
   }
 
   /** Runs `work` as a part with its own stored steps, by wrapping it in a job of the update's own worker. */

@@ -164,16 +164,45 @@ describe.concurrent('a result that could not be read back', () => {
     }),
   )
   const warning = { name: 'Warning', value: expect.stringContaining('got timeout') }
-  const whole = toWorker(({ step }) =>
-    step.runPart({ n: 1, of: 1 }, unverified.job({})).then((part) => step.finish(part, {})),
-  )
 
-  test.each([
-    ['a job', unverified],
-    ['a part', whole],
-  ])('by %s is a warning with the reason, under a title that claims nothing', async (_, toy) => {
-    const { readCard } = await runJob(toy)
+  test('by a job is a warning with the reason, under a title that claims nothing', async () => {
+    const { readCard } = await runJob(unverified)
     expect(await readCard()).toMatchObject({ state: 'warning', title: 'Set: sent, result unknown', fields: [warning] })
+  })
+
+  const forbidden = new PveError(
+    { ...call, method: 'GET' },
+    { endpoint: '', status: 403, reason: '', text: '', fields: {} },
+  )
+  const setAndRead = (options = {}) =>
+    toWorker(async ({ step }) => {
+      await step.change('set', buildChange())
+      return step.verify('set', () => Promise.reject(forbidden), { key: 'read-back', ...options })
+    })
+
+  test('keeps on the card what was read before', async () => {
+    const address = { name: 'Address', value: '192.0.2.7' }
+    const card = await (await runJob(setAndRead({ soFar: { fields: [address] } }))).readCard()
+
+    expect(card).toMatchObject({ state: 'warning', title: 'Set: sent, result unknown' })
+    expect(card.fields).toContainEqual(address)
+  })
+
+  test('fails a job that has more to change', async () => {
+    const { readCard } = await runJob(setAndRead({ hasChangesAfter: true }))
+    expect(await readCard()).toMatchObject({ state: 'failed' })
+  })
+
+  test('by a part fails the job before its next part', async () => {
+    let hasGoneOn = false
+    const whole = toWorker(async ({ step }) => {
+      const first = await step.runPart({ n: 1, of: 2 }, setAndRead().job({}))
+      hasGoneOn = true
+      return first
+    })
+
+    expect(await (await runJob(whole)).readCard()).toMatchObject({ state: 'failed' })
+    expect(hasGoneOn).toBe(false)
   })
 
   test('by one of several parallel parts is a warning of that part', async () => {
@@ -183,21 +212,4 @@ describe.concurrent('a result that could not be read back', () => {
     })
     expect(await (await runJob(bulk)).readCard()).toMatchObject({ state: 'warning', fields: [warning] })
   })
-})
-
-test('what a job has read before its read-back failed stays on its card', async () => {
-  const address = { name: 'Address', value: '192.0.2.7' }
-  const forbidden = new PveError(
-    { method: 'GET', path: '/' },
-    { endpoint: '', status: 403, reason: '', text: '', fields: {} },
-  )
-  const toy = toWorker(async ({ step }) => {
-    await step.change('set', buildChange())
-    return step.verify('set', () => Promise.reject(forbidden), { key: 'read-back', soFar: { fields: [address] } })
-  })
-
-  const card = await (await runJob(toy)).readCard()
-
-  expect(card).toMatchObject({ state: 'warning', title: 'Set: sent, result unknown' })
-  expect(card.fields).toContainEqual(address)
 })
