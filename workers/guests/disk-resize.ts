@@ -3,11 +3,11 @@
  * file system inside it.
  *
  * The payload holds the final size instead of the increase, so repeating the job after a crash can't grow the disk
- * twice. `growDisk` waits for the resize task if Proxmox starts one, which it does for containers and, since Proxmox VE
- * 8, for VMs.
+ * twice. `requestDiskSize` waits for the resize task if Proxmox starts one, which it does for containers and, since
+ * Proxmox VE 8, for VMs.
  */
 import { z } from 'zod'
-import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
+import { requestDiskSize, requireDiskSize } from '../../src/cluster/guests/disks/disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   describeGuestNow,
@@ -17,26 +17,37 @@ import {
   locateGuest,
 } from '../../src/cluster/guests/guest-job.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './disk-resize.text.ts'
 
+const ResizePayload = GuestId.extend({ disk: z.string(), bytes: z.number(), digest: z.string().optional() })
+
+type Context = RunContext<z.output<typeof ResizePayload>, typeof text.en>
+
 export default defineWorker({
-  payload: GuestId.extend({ disk: z.string(), bytes: z.number(), digest: z.string().optional() }),
+  payload: ResizePayload,
   permissions: diskPermissions,
   onCancel: 'finish-task',
   locks: listGuestLocks,
   text,
   steps: ['find', 'resize'],
   async run(context) {
-    const { payload, translate, strings } = context
-    const bytes = await growDisk(context, await locateGuest(context), payload)
-    return {
-      verified: known(bytes),
-      values: { guest: guestTitle(payload), disk: payload.disk, size: formatSize(payload.bytes) },
-      fields: optionalField(strings.guests.nextStep, payload.kind === 'qemu' && translate('inside')),
-    }
+    const guest = await locateGuest(context)
+    await requestDiskSize(context, guest, context.payload)
+    return context.step.verify('resize', () => checkDisk(context, guest), { key: 'read-back' })
   },
   leftovers: describeGuestNow,
 })
+
+/** Throws unless the configuration shows the new size. */
+async function checkDisk(context: Context, guest: GuestRef): Promise<OutcomeWith<'guest' | 'disk' | 'size'>> {
+  const { payload, proxmox, translate, strings } = context
+
+  await requireDiskSize(proxmox, guest, payload)
+  return {
+    values: { guest: guestTitle(payload), disk: payload.disk, size: formatSize(payload.bytes) },
+    fields: optionalField(strings.guests.nextStep, payload.kind === 'qemu' && translate('inside')),
+  }
+}

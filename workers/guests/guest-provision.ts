@@ -11,7 +11,13 @@
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
-import { describeStartedGuest, startNewGuest, waitForAddress } from '../../src/cluster/guests/create/first-start.ts'
+import {
+  describeStartedGuest,
+  type GuestReport,
+  readUnstartedState,
+  startNewGuest,
+  waitForAddress,
+} from '../../src/cluster/guests/create/first-start.ts'
 import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { hasCreatedGuest, hasGuestOfEarlierRun, resumeOrCreate } from '../../src/cluster/guests/create/own-guest.ts'
@@ -21,32 +27,38 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { createPermissions, guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { bestEffort, known } from '../../src/core/observed.ts'
+import type { Field } from '../../src/core/message.ts'
+import { bestEffort } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
-import { defineWorker } from '../../src/core/worker.ts'
-import storageDownload, { describeLeftFile, downloadEffect } from '../storage/storage-download.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
+import storageDownload, { describeLeftFile, downloadTask } from '../storage/storage-download.ts'
 import { text } from './guest-provision.text.ts'
 
+const ProvisionPayload = z.object({
+  kind: z.enum(['qemu', 'lxc']),
+  name: z.string(),
+  node: z.string(),
+  vmid: z.int().min(100).optional(),
+  /** The image or template to download. Omitted if the node already has it. */
+  download: storageDownload.payload.optional(),
+  /** The parameters for the Proxmox API call that creates the guest. */
+  params: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).optional()),
+  /** The size to grow a VM's disk to. Initially, the disk is only as large as its image. */
+  diskBytes: z.number().optional(),
+  start: z.boolean(),
+  /** The guest's static IP address. If omitted, it gets one through DHCP. */
+  address: z.string().optional(),
+  /** The name of the account that accepts the SSH key. */
+  user: z.string().optional(),
+  /** Seconds until a temporary guest expires. Omitted for a permanent guest. */
+  lifetime: z.int().optional(),
+})
+
+type Context = RunContext<z.output<typeof ProvisionPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    kind: z.enum(['qemu', 'lxc']),
-    name: z.string(),
-    node: z.string(),
-    vmid: z.int().min(100).optional(),
-    /** The image or template to download. Omitted if the node already has it. */
-    download: storageDownload.payload.optional(),
-    /** The parameters for the Proxmox API call that creates the guest. */
-    params: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).optional()),
-    /** The size to grow a VM's disk to. Initially, the disk is only as large as its image. */
-    diskBytes: z.number().optional(),
-    start: z.boolean(),
-    /** The guest's static IP address. If omitted, it gets one through DHCP. */
-    address: z.string().optional(),
-    /** The name of the account that accepts the SSH key. */
-    user: z.string().optional(),
-    /** Seconds until a temporary guest expires. Omitted for a permanent guest. */
-    lifetime: z.int().optional(),
-  }),
+  payload: ProvisionPayload,
   permissions: [
     ...createPermissions,
     ...storageDownload.permissions!,
@@ -63,47 +75,24 @@ export default defineWorker({
   text,
   steps: ['download', 'choose', 'create', 'resize', 'start', 'address'],
   async run(context) {
-    const { payload, proxmox, step, strings, translate } = context
-    const { kind, name, params, download, diskBytes, user } = payload
+    const { payload, step } = context
+    const { name, diskBytes } = payload
 
     // Create the guest, unless this is a retry and the failed run has already created it.
-    const guest = await resumeOrCreate(context, async () => {
-      if (download)
-        await step.waitForTask('download', await step.startTask('download', downloadEffect(context, download)))
-      return createGuest(context, { kind, action: 'create', params })
-    })
-    const { vmid, node } = guest
-    const values = { guest: guestTitle({ ...guest, name }), node }
-
+    const guest = await resumeOrCreate(context, () => downloadAndCreate(context))
     // For a temporary guest, store the expiry reminder. `fields` then holds the date to show.
     const fields = await scheduleExpiry(context, { ...guest, name })
     if (diskBytes !== undefined) {
       await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
-
-      // Tell the user if the disk ended up larger than requested. The command can't predict this, because Proxmox only
-      // lists the size of the image file, not of the disk inside it.
-      const config = await bestEffort(proxmox.guestConfig(guest), 'it only adds a note to the card')
-      const bytes = parseConfig(config ?? {}).disks.find(({ key }) => key === 'scsi0')?.bytes ?? 0
-      if (bytes > diskBytes)
-        fields.push({ name: translate('actualDisk'), value: translate('largerImage', { size: formatSize(bytes) }) })
+      fields.push(...(await describeLargerDisk(context, guest, diskBytes)))
     }
-    if (!payload.start)
-      return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, strings)] }
+
+    const describe = () => describeGuest(context, guest, fields)
+    const soFar = { fields }
+    if (!payload.start) return step.verify('create', describe, { key: 'result', soFar })
 
     await startNewGuest(context, guest)
-    return step.run('address', async () => {
-      const address = payload.address ?? (await waitForAddress(context, guest))
-      const startOutcome = await describeStartedGuest(context, guest, { address, user })
-      if (address === undefined && startOutcome.warnings.length === 0)
-        startOutcome.warnings.push(interpolate(strings.newGuest.noAddress, { name, vmid }))
-
-      return {
-        ...startOutcome,
-        values,
-        fields: [...fields, ...startOutcome.fields],
-        actions: [guestButton('vm show', vmid, strings)],
-      }
-    })
+    return step.verify('address', describe, { soFar })
   },
   async leftovers(context) {
     const { download } = context.payload
@@ -111,3 +100,56 @@ export default defineWorker({
     return [...(await describeCreationLeftovers(context)), ...files]
   },
 })
+
+async function downloadAndCreate(context: Context): Promise<GuestRef> {
+  const { kind, params, download } = context.payload
+  if (download) await context.step.task('download', downloadTask(context, download))
+  return createGuest(context, { kind, action: 'create', params })
+}
+
+/**
+ * Returns a field if the disk ended up larger than requested. The command can't predict this, because Proxmox only
+ * lists the size of the image file, not of the disk inside it.
+ */
+async function describeLargerDisk(
+  { proxmox, translate }: Context,
+  vm: GuestRef,
+  wantedBytes: number,
+): Promise<Field[]> {
+  const config = await bestEffort(proxmox.guestConfig(vm), 'it only adds a note to the card')
+  const bytes = parseConfig(config ?? {}).disks.find(({ key }) => key === 'scsi0')?.bytes ?? 0
+  if (bytes <= wantedBytes) return []
+  return [{ name: translate('actualDisk'), value: translate('largerImage', { size: formatSize(bytes) }) }]
+}
+
+/**
+ * Reads the finished guest's state, and builds the job's result.
+ * @throws UserError if the guest was started and has stopped again
+ */
+async function describeGuest(
+  context: Context,
+  guest: GuestRef,
+  fields: Field[],
+): Promise<OutcomeWith<'guest' | 'node'>> {
+  const { payload, strings } = context
+
+  const report = payload.start ? await reportStartedGuest(context, guest) : await readUnstartedState(context, guest)
+  return {
+    values: { guest: guestTitle({ ...guest, name: payload.name }), node: guest.node },
+    fields: [...fields, ...report.fields],
+    warnings: report.warnings,
+    actions: [guestButton(payload.start ? 'vm show' : 'vm start', guest.vmid, strings)],
+  }
+}
+
+/** Reports the guest's status and how to log in, with a warning if it runs normally but has no address. */
+async function reportStartedGuest(context: Context, guest: GuestRef): Promise<GuestReport> {
+  const { payload, strings } = context
+
+  const address = payload.address ?? (await waitForAddress(context, guest))
+  const { fields, warnings } = await describeStartedGuest(context, guest, { address, user: payload.user })
+  if (address === undefined && warnings.length === 0) {
+    warnings.push(interpolate(strings.newGuest.noAddress, { name: payload.name, vmid: guest.vmid }))
+  }
+  return { fields, warnings }
+}

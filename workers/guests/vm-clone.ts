@@ -15,10 +15,11 @@ import { hasCreatedGuest } from '../../src/cluster/guests/create/own-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker, type RunContext } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import type { GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './vm-clone.text.ts'
+
+type Context = RunContext<ClonePayload, typeof text.en>
 
 export default defineWorker({
   payload: ClonePayload,
@@ -33,38 +34,37 @@ export default defineWorker({
   text,
   steps: ['find', 'choose', 'clone', 'check', 'onboot'],
   async run(context) {
-    const { payload, translate, strings } = context
     const clone = await cloneGuest(context)
     await clearOnboot(context, clone)
-
-    const { kind, vmid, node } = clone
-    const values = { guest: guestTitle({ kind, vmid, name: payload.name }), created: translate(kind), node }
-    return { verified: known(clone), values, actions: [guestButton('vm start', vmid, strings)] }
+    return context.step.verify('onboot', () => checkClone(context, clone), { key: 'read-back' })
   },
   leftovers: describeLeftGuests,
 })
 
-type Context = RunContext<ClonePayload, { steps: { onboot: string }; done: string }>
-
-/** The iteration in which we read `onboot` back. The write uses iteration 1. */
-const readBackIteration = 2
-
-/**
- * Turns off `onboot` if the clone has inherited it. Proxmox's clone request has no parameter for that.
- * @throws UserError if Proxmox accepts the change but the configuration doesn't show it
- */
-async function clearOnboot({ proxmox, step }: Context, clone: GuestRef): Promise<void> {
-  const isDone = async (): Promise<boolean> => !parseConfig(await proxmox.guestConfig(clone)).startsOnBoot
-  const result = await step.change('onboot', {
+/** Turns off `onboot` if the clone has inherited it. Proxmox's clone request has no parameter for that. */
+async function clearOnboot(context: Context, clone: GuestRef): Promise<void> {
+  await context.step.change('onboot', {
     call: `PUT /nodes/{node}/${clone.kind}/{vmid}/config`,
     id: String(clone.vmid),
-    isDone,
-    send: () => proxmox.updateGuest(clone, { onboot: false }),
+    isDone: async () => !(await startsOnBoot(context, clone)),
+    send: () => context.proxmox.updateGuest(clone, { onboot: false }),
     // A clone that was finished despite a cancellation must not start at boot either.
     tidiesUp: true,
   })
-  if (result === 'there') return
+}
 
-  const isCleared = await step.run('onboot', isDone, readBackIteration)
-  if (!isCleared) throw new UserError('not-there-after', { what: 'onboot' })
+const startsOnBoot = async ({ proxmox }: Context, clone: GuestRef): Promise<boolean> =>
+  parseConfig(await proxmox.guestConfig(clone)).startsOnBoot
+
+/**
+ * Reads the clone's configuration back, and builds the job's result.
+ * @throws UserError if the clone would still start at boot
+ */
+async function checkClone(context: Context, clone: GuestRef): Promise<OutcomeWith<'guest' | 'created' | 'node'>> {
+  const { payload, translate, strings } = context
+  const { kind, vmid, node } = clone
+  if (await startsOnBoot(context, clone)) throw new UserError('not-there-after', { what: 'onboot' })
+
+  const values = { guest: guestTitle({ kind, vmid, name: payload.name }), created: translate(kind), node }
+  return { values, actions: [guestButton('vm start', vmid, strings)] }
 }

@@ -1,7 +1,6 @@
 /**
- * The worker that creates a VM with an empty disk and, optionally, an ISO image to install from. It fills in any
- * missing settings, creates the VM, starts it if requested, and reports the result. A Windows VM gets a second CD-ROM
- * with the VirtIO disk drivers, if their image is available.
+ * The worker that creates a VM with an empty disk and, optionally, an ISO image to install from. A Windows VM gets a
+ * second CD-ROM drive with the VirtIO disk drivers, if their image is available.
  *
  * `vm create` sends a complete payload. A blueprint (a file that describes a whole cluster) may be adding the node or
  * the storage in the same run, so it leaves the storage type, the bridge and any drivers that it can't find itself for
@@ -12,13 +11,14 @@
  */
 import { z } from 'zod'
 import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
-import { readStartedState, startNewGuest, type VerifiedGuest } from '../../src/cluster/guests/create/first-start.ts'
+import { readStartedState, readUnstartedState, startNewGuest } from '../../src/cluster/guests/create/first-start.ts'
 import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { hasCreatedGuest } from '../../src/cluster/guests/create/own-guest.ts'
 import {
   driversUrl,
   presets,
+  type VmSpec,
   vmOptions,
   wantsDrivers,
   warnOfWindowsImage,
@@ -28,42 +28,45 @@ import { createPermissions, guestButton } from '../../src/cluster/guests/guest-j
 import { chooseBridge } from '../../src/cluster/guests/network.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { findDrivers } from '../../src/cluster/storage/iso.ts'
-import { optionalField } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './vm-create.text.ts'
 
+const VmPayload = z.object({
+  name: z.string(),
+  node: z.string(),
+  storage: z.string(),
+  storageType: z.string().optional(),
+  bridge: z.string().optional(),
+  diskGiB: z.int().min(1),
+  cores: z.int().min(1),
+  memoryMiB: z.int().min(16),
+  iso: z.string().optional(),
+  /** The virtual hardware preset. Defaults to `linux`. */
+  preset: z.enum(presets).optional(),
+  /** The ISO image with the Windows drivers. */
+  drivers: z.string().optional(),
+  /**
+   * Whether to search the node's storages for the drivers image. A blueprint sets this if it can't find the image
+   * itself.
+   */
+  findDrivers: z.boolean().optional(),
+  vmid: z.int().min(100).optional(),
+  pool: z.string().optional(),
+  tags: z.string().optional(),
+  vlan: z.int().optional(),
+  /**
+   * For a temporary VM, the seconds until Quorum asks whether it's still needed. If omitted, the VM doesn't expire.
+   */
+  lifetime: z.int().optional(),
+  /** Whether to start the VM after creating it. Defaults to false. */
+  start: z.boolean().optional(),
+})
+
+type Context = RunContext<z.output<typeof VmPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    name: z.string(),
-    node: z.string(),
-    storage: z.string(),
-    storageType: z.string().optional(),
-    bridge: z.string().optional(),
-    diskGiB: z.int().min(1),
-    cores: z.int().min(1),
-    memoryMiB: z.int().min(16),
-    iso: z.string().optional(),
-    /** The virtual hardware preset. Defaults to `linux`. */
-    preset: z.enum(presets).optional(),
-    /** The ISO image with the Windows drivers. */
-    drivers: z.string().optional(),
-    /**
-     * Whether to search the node's storages for the drivers image. A blueprint sets this if it can't find the image
-     * itself.
-     */
-    findDrivers: z.boolean().optional(),
-    vmid: z.int().min(100).optional(),
-    pool: z.string().optional(),
-    tags: z.string().optional(),
-    vlan: z.int().optional(),
-    /**
-     * For a temporary VM, the seconds until Quorum asks whether it's still needed. If omitted, the VM doesn't expire.
-     */
-    lifetime: z.int().optional(),
-    /** Whether to start the VM after creating it. Defaults to false. */
-    start: z.boolean().optional(),
-  }),
+  payload: VmPayload,
   permissions: [...createPermissions, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   // Lock the name as well. Otherwise two concurrent jobs could create VMs with the same name without any warning.
   locks: listNamingLocks,
@@ -73,63 +76,78 @@ export default defineWorker({
   text,
   steps: ['drivers', 'choose', 'create', 'start', 'check'],
   async run(context) {
-    const { payload, proxmox, step, translate, strings } = context
-
-    const drivers = payload.drivers ?? (await searchForDrivers())
-    const { version } = await proxmox.capabilities()
-    const storageType = payload.storageType ?? (await readStorageType())
-    const bridge = payload.bridge ?? chooseBridge(await proxmox.bridges(payload.node))
-    const params = vmOptions({ ...payload, drivers, version, storageType, bridge })
-
-    const guest = await createGuest(context, { kind: 'qemu', action: 'create', params })
-    if (payload.start) await startNewGuest(context, guest)
-    return step.run('check', finish)
-
-    async function searchForDrivers(): Promise<string | undefined> {
-      if (!payload.findDrivers) return undefined
-      const volid = await step.run('drivers', async () => {
-        const { storages } = await proxmox.resources()
-        // Use `null` for "not found", because step results are stored as JSON, which can't represent `undefined`.
-        return (await findDrivers(proxmox, storages, payload.node))?.volid ?? null
-      })
-      return volid ?? undefined
-    }
-
-    async function readStorageType(): Promise<string> {
-      return findStorage(await proxmox.storageConfig(), payload.storage, context.job.cluster).type
-    }
-
-    /** Verifies the new VM, schedules its expiry if it's temporary, and builds the job's result. */
-    async function finish() {
-      const { name, iso, preset } = payload
-      const { vmid, node } = guest
-
-      // A VM that wasn't started needs no further check, because `createGuest` has already read its configuration back.
-      // If we started the VM and it has stopped again, `readStartedState` throws and the job fails.
-      const stoppedResult: VerifiedGuest = { verified: known(guest), fields: [], warnings: [] }
-      const { verified, fields, warnings } = payload.start ? await readStartedState(context, guest) : stoppedResult
-
-      // The installation image is in drive `ide2`, and the Windows drivers are in `ide0`.
-      fields.push(...optionalField(translate('after'), suggestEjecting(vmid, { ide2: iso, ide0: drivers })))
-      fields.push(...(await scheduleExpiry(context, { ...guest, name })))
-      if (wantsDrivers(preset) && !drivers) warnings.push(translate('noDrivers', { node, vmid, url: driversUrl }))
-      warnings.push(...warnOfWindowsImage(payload, strings))
-
-      const nextCommands = payload.start ? (['vm screen', 'vm show'] as const) : (['vm start'] as const)
-      const actions = nextCommands.map((command) => guestButton(command, vmid, strings))
-      return { verified, values: { name, vmid, node }, fields, actions, warnings }
-    }
+    const spec = await completeSpec(context)
+    const vm = await createGuest(context, { kind: 'qemu', action: 'create', params: vmOptions(spec) })
+    if (context.payload.start) await startNewGuest(context, vm)
+    return context.step.verify('check', () => finishVm(context, vm, spec))
   },
   // A failed job doesn't delete the VM. List what was left behind, so that the user doesn't create it a second time.
   leftovers: describeCreationLeftovers,
 })
 
+/** Looks up the settings that the payload leaves open. */
+async function completeSpec(context: Context): Promise<VmSpec> {
+  const { payload, proxmox } = context
+
+  const drivers = payload.drivers ?? (await searchForDrivers(context))
+  const { version } = await proxmox.capabilities()
+  const storageType = payload.storageType ?? (await readStorageType(context))
+  const bridge = payload.bridge ?? chooseBridge(await proxmox.bridges(payload.node))
+  return { ...payload, drivers, version, storageType, bridge }
+}
+
+/** Returns the volume ID of the drivers image, if the payload asks for a search and the node has the image. */
+async function searchForDrivers({ payload, proxmox, step }: Context): Promise<string | undefined> {
+  if (!payload.findDrivers) return undefined
+
+  const volid = await step.run('drivers', async () => {
+    const { storages } = await proxmox.resources()
+    const image = await findDrivers(proxmox, storages, payload.node)
+    // Step results are stored as JSON, which has no `undefined`.
+    return image?.volid ?? null
+  })
+  return volid ?? undefined
+}
+
+async function readStorageType({ payload, proxmox, job }: Context): Promise<string> {
+  return findStorage(await proxmox.storageConfig(), payload.storage, job.cluster).type
+}
+
 /**
- * Returns the chat commands that eject the VM's discs, or an empty string if it has none. We suggest ejecting them
- * because a VM with a disc inserted can't start on a node that doesn't have the disc's storage.
+ * Schedules the VM's expiry if it's temporary, reads the VM's state, and builds the job's result.
+ * @throws UserError if the VM was started and has stopped again
  */
-function suggestEjecting(vmid: number, discByDrive: Record<string, string | undefined>): string {
-  const drives = Object.keys(discByDrive).filter((drive) => discByDrive[drive])
-  if (drives.length === 1) return `\`/pve vm cdrom ${vmid} eject\``
-  return drives.map((drive) => `\`/pve vm cdrom ${vmid} eject drive:${drive}\``).join(', ')
+async function finishVm(context: Context, vm: GuestRef, spec: VmSpec): Promise<OutcomeWith<'name' | 'vmid' | 'node'>> {
+  const { payload, translate, strings } = context
+  const { name } = payload
+  const { vmid, node } = vm
+
+  const expiryFields = await scheduleExpiry(context, { ...vm, name })
+  const readState = payload.start ? readStartedState : readUnstartedState
+  const { fields, warnings } = await readState(context, vm)
+
+  const ejectCommands = suggestEjecting(vmid, spec)
+  if (ejectCommands) fields.push({ name: translate('after'), value: ejectCommands })
+  fields.push(...expiryFields)
+
+  const lacksDrivers = wantsDrivers(spec.preset) && !spec.drivers
+  if (lacksDrivers) warnings.push(translate('noDrivers', { node, vmid, url: driversUrl }))
+  warnings.push(...warnOfWindowsImage(spec, strings))
+
+  const actions = payload.start
+    ? [guestButton('vm screen', vmid, strings), guestButton('vm show', vmid, strings)]
+    : [guestButton('vm start', vmid, strings)]
+  return { values: { name, vmid, node }, fields, warnings, actions }
+}
+
+/**
+ * Returns the chat commands that eject the VM's discs, if it has any. We suggest ejecting them because a VM with a disc
+ * inserted can't start on a node that doesn't have the disc's storage.
+ */
+function suggestEjecting(vmid: number, { iso, drivers }: VmSpec): string | undefined {
+  if (!iso && !drivers) return undefined
+
+  const eject = `/pve vm cdrom ${vmid} eject`
+  // With two discs, each command must name its drive: `ide2` has the installation image, and `ide0` the drivers.
+  return iso && drivers ? `\`${eject} drive:ide2\`, \`${eject} drive:ide0\`` : `\`${eject}\``
 }

@@ -9,7 +9,13 @@
  */
 import { parseList, parseOptions, printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
-import { describeStartedGuest, startNewGuest, waitForAddress } from '../../src/cluster/guests/create/first-start.ts'
+import {
+  describeStartedGuest,
+  type GuestReport,
+  readUnstartedState,
+  startNewGuest,
+  waitForAddress,
+} from '../../src/cluster/guests/create/first-start.ts'
 import { TemplatePayload } from '../../src/cluster/guests/create/from-template.ts'
 import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
@@ -20,16 +26,12 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { configPermissions, guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { guestAgentPermission, printNewNic } from '../../src/cluster/guests/network.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker, type RunContext } from '../../src/core/worker.ts'
+import type { Field } from '../../src/core/message.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './vm-from-template.text.ts'
 
-/**
- * The iteration of the `configure` step in which we read the settings back. Step results are stored per iteration, and
- * the write uses iteration 1, so reusing that number would return the write's stored result.
- */
-const readBackIteration = 2
+type Context = RunContext<TemplatePayload, typeof text.en>
 
 export default defineWorker({
   payload: TemplatePayload,
@@ -49,50 +51,42 @@ export default defineWorker({
   text,
   steps: ['find', 'choose', 'clone', 'check', 'configure', 'resize', 'start', 'address'],
   async run(context) {
-    const { payload, step, strings } = context
-    const { name, user } = payload
+    const { payload, step } = context
 
-    const guest = await resumeOrCreate(context, () => cloneGuest(context))
+    const vm = await resumeOrCreate(context, () => cloneGuest(context))
     // Schedule the expiry first, so that Quorum asks whether a temporary VM is still needed even if a later step fails.
-    const fields = await scheduleExpiry(context, { ...guest, name })
-    await applySettings(context, guest)
-    if (payload.resize) await growDisk(context, guest, payload.resize)
+    const expiryFields = await scheduleExpiry(context, { ...vm, name: payload.name })
+    await applySettings(context, vm)
+    if (payload.resize) await growDisk(context, vm, payload.resize)
 
-    const values = { guest: guestTitle({ ...guest, name }), node: guest.node }
-    const actions = [guestButton(payload.start ? 'vm show' : 'vm start', guest.vmid, strings)]
-    if (!payload.start) return { verified: known(guest), values, fields, actions }
+    const describe = () => describeVm(context, vm, expiryFields)
+    const soFar = { fields: expiryFields }
+    // `cloneGuest` has already run a `check` step, so this one needs a key of its own.
+    if (!payload.start) return step.verify('check', describe, { key: 'result', soFar })
 
-    await startNewGuest(context, guest)
-    return step.run('address', async () => {
-      // Use the static address from the payload if there is one. Only a guest agent can report a DHCP address, so don't
-      // wait for one if the VM has no agent.
-      const address = payload.address ?? (payload.hasAgent ? await waitForAddress(context, guest) : undefined)
-      // If there is still no address after a minute, it's shown as unknown. If the VM has stopped again, this throws.
-      const started = await describeStartedGuest(context, guest, { address, user })
-      return { ...started, values, fields: [...fields, ...started.fields], actions }
-    })
+    await startNewGuest(context, vm)
+    return step.verify('address', describe, { soFar })
   },
   // A failed job doesn't delete the clone. List what was left behind, so that the user doesn't create it a second time.
   leftovers: describeCreationLeftovers,
 })
 
-type Context = RunContext<TemplatePayload, { steps: { configure: string }; done: string }>
-
 /**
- * Sends the settings that differ from the template's, then reads the configuration back to verify them.
+ * Sends the settings that differ from the template's, then reads the configuration back to check them.
  * @throws UserError if Proxmox accepts the settings but they don't appear in the VM's configuration
  */
-async function applySettings({ payload, proxmox, step }: Context, guest: GuestRef): Promise<void> {
-  const readMissing = async () => findMissingSettings(payload, await proxmox.guestConfig(guest))
+async function applySettings({ payload, proxmox, step }: Context, vm: GuestRef): Promise<void> {
+  const readMissing = async () => findMissingSettings(payload, await proxmox.guestConfig(vm))
+  const readMissingKeys = async () => Object.keys(await readMissing())
 
   await step.change('configure', {
     call: 'PUT /nodes/{node}/qemu/{vmid}/config',
-    id: String(guest.vmid),
-    isDone: async () => Object.keys(await readMissing()).length === 0,
-    send: async () => proxmox.updateGuest(guest, await readMissing()),
+    id: String(vm.vmid),
+    isDone: async () => (await readMissingKeys()).length === 0,
+    send: async () => proxmox.updateGuest(vm, await readMissing()),
   })
 
-  const missingKeys = await step.run('configure', async () => Object.keys(await readMissing()), readBackIteration)
+  const missingKeys = await step.run('configure', readMissingKeys, 'read-back')
   if (missingKeys.length > 0) throw new UserError('not-there-after', { what: missingKeys.join(', ') })
 }
 
@@ -113,4 +107,37 @@ function findMissingSettings({ settings, nic }: TemplatePayload, config: GuestCo
  * Normalizes a setting's value for comparison. Proxmox sorts options and tags and may lowercase them, so comparing the
  * raw strings could make a saved setting look as if it were missing.
  */
-const normalize = (value = ''): string => [...new Set(parseList(value.toLowerCase()))].sort().join()
+function normalize(value = ''): string {
+  const items = new Set(parseList(value.toLowerCase()))
+  return [...items].sort().join()
+}
+
+/**
+ * Reads the finished VM's state, and builds the job's result.
+ * @throws UserError if the VM was started and has stopped again
+ */
+async function describeVm(
+  context: Context,
+  vm: GuestRef,
+  expiryFields: Field[],
+): Promise<OutcomeWith<'guest' | 'node'>> {
+  const { payload, strings } = context
+
+  const report = payload.start ? await reportStartedVm(context, vm) : await readUnstartedState(context, vm)
+  return {
+    values: { guest: guestTitle({ ...vm, name: payload.name }), node: vm.node },
+    fields: [...expiryFields, ...report.fields],
+    warnings: report.warnings,
+    actions: [guestButton(payload.start ? 'vm show' : 'vm start', vm.vmid, strings)],
+  }
+}
+
+/** Reports the VM's status and how to log in. If it has no address after a minute, the address is shown as unknown. */
+async function reportStartedVm(context: Context, vm: GuestRef): Promise<GuestReport> {
+  const { address: staticAddress, hasAgent, user } = context.payload
+
+  // Only a guest agent can report an address from DHCP, so don't wait for one if the VM has no agent.
+  const needsToWait = staticAddress === undefined && hasAgent
+  const address = needsToWait ? await waitForAddress(context, vm) : staticAddress
+  return describeStartedGuest(context, vm, { address, user })
+}

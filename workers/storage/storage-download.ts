@@ -14,14 +14,13 @@ import { isDriversIso, suggestPreset } from '../../src/cluster/storage/iso.ts'
 import { compressions, findAnnouncedPacking } from '../../src/cluster/storage/packed-files.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { formButton } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
+import { type Action, formButton } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { TaskRequest } from '../../src/core/step-runner.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { isDiskImage } from '../../src/core/values/disk-images.ts'
 import type { HiddenUrls } from '../../src/core/values/hidden-urls.ts'
-import { defineWorker, type Leftover, type OutcomeWith } from '../../src/core/worker.ts'
+import { defineWorker, type Leftover, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 import { text } from './storage-download.text.ts'
 
@@ -37,8 +36,10 @@ const Download = z.object({
   from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
 })
 
-/** Describes the download for `step.startTask`: how to start its task, and how to recognize the task after a crash. */
-export const downloadEffect = (
+type Context = RunContext<z.output<typeof Download>, typeof text.en>
+
+/** Describes the download for `step.task`: how to start its task, and how to recognize the task after a crash. */
+export const downloadTask = (
   { proxmox, urls }: { proxmox: ProxmoxWriter; urls: HiddenUrls },
   { node, storage, content, name, checksum, compression, from }: z.output<typeof Download>,
 ): TaskRequest => ({
@@ -59,17 +60,17 @@ export const downloadEffect = (
 })
 
 /**
- * Reports what a failed job's download left behind: the complete file, or nothing (`step` is then reported as undone).
+ * Reports what a failed job's download left behind: the complete file, or nothing (the step is then reported as undone).
  * Proxmox only gives a file its final name once it is complete.
  */
 export async function describeLeftFile(
   proxmox: ProxmoxWriter,
   { node, storage, content, name }: z.output<typeof Download>,
-  step: string,
+  stepName: string,
 ): Promise<Leftover[]> {
   const volid = `${storage}:${content}/${name}`
   const volume = await findVolume(proxmox, node, volid)
-  return [volume ? `${volid} (${formatSize(volume.size)})` : { undone: step }]
+  return [volume ? `${volid} (${formatSize(volume.size)})` : { undone: stepName }]
 }
 
 export default defineWorker({
@@ -83,61 +84,73 @@ export default defineWorker({
   text,
   steps: ['look', 'fetch', 'check'],
   async run(context) {
-    const { payload, proxmox, step, addCardFields, strings, translate, userError } = context
-    const { node, storage, content, name, checksum, compression, from } = payload
-    const volid = `${storage}:${content}/${name}`
-
-    await step.run('look', async () => {
-      if (!('url' in from)) return
-      const announced = await proxmox.urlFacts(node, await context.urls.reveal(from.url))
-      const { mime, size } = announced
-      if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw userError('is-html', { mime })
-
-      // Check what the server says about compression, because a URL such as `/download?id=7` doesn't show it. Container
-      // templates are supposed to stay compressed.
-      const compressedExtension = findAnnouncedPacking(announced)
-      const wouldStayCompressed = compressedExtension !== undefined && compression === undefined && content !== 'vztmpl'
-      if (wouldStayCompressed) throw userError('is-packed', { ending: compressedExtension, name, url: from.url })
-
-      if (size === undefined) return
-      await addCardFields([{ name: strings.labels.size, value: formatSize(size) }])
-
-      const { storages } = await proxmox.resources()
-      const target = storages.find((entry) => entry.storage === storage && entry.node === node)
-      const freeBytes = target?.total === undefined ? undefined : target.total - (target.used ?? 0)
-      if (freeBytes !== undefined && freeBytes < size) {
-        throw userError('too-big', { size: formatSize(size), free: formatSize(freeBytes), storage })
-      }
-    })
-
-    const upid = await step.startTask('fetch', downloadEffect(context, payload))
-    await step.waitForTask('fetch', upid)
-
-    return step.run('check', async () => {
-      const volume = await findVolume(proxmox, node, volid)
-      if (!volume) throw new UserError('not-there-after', { what: volid })
-
-      const outcome: OutcomeWith<'volid' | 'size'> = {
-        verified: known(volume.size),
-        values: { volid, size: formatSize(volume.size) },
-      }
-      if (checksum) outcome.fields = [{ name: translate('verified'), value: checksum.algorithm }]
-      // Proxmox verifies a template against the checksum in its own template list.
-      const isVerified = checksum !== undefined || 'template' in from
-      outcome.warnings = isVerified ? [] : [translate('unverified')]
-
-      if (isDiskImage(name) || (content === 'iso' && name.endsWith('.iso') && !isDriversIso(volid))) {
-        // For a local storage, include the node in the command, since other nodes may have a different file with this
-        // ID.
-        const isShared = (await proxmox.resources()).storages.some((entry) => entry.storage === storage && entry.shared)
-        const parts = ['vm create', `${content === 'iso' ? 'iso' : 'image'}:${volid}`]
-        const preset = content === 'iso' ? suggestPreset(name) : undefined
-        if (preset) parts.push(`preset:${preset}`)
-        if (!isShared) parts.push(`node:${node}`)
-        outcome.actions = [formButton(parts.join(' '), translate('createVm'))]
-      }
-      return outcome
-    })
+    const { payload, step } = context
+    await step.run('look', () => checkUrl(context))
+    await step.task('fetch', downloadTask(context, payload))
+    return step.verify('check', () => checkFile(context))
   },
   leftovers: ({ payload, proxmox }) => describeLeftFile(proxmox, payload, 'fetch'),
 })
+
+/** Throws if the URL's server announces a web page, a file that would stay compressed, or one that won't fit. */
+async function checkUrl(context: Context): Promise<void> {
+  const { payload, proxmox, addCardFields, strings, userError } = context
+  const { node, storage, content, name, compression, from } = payload
+  if (!('url' in from)) return
+
+  const announced = await proxmox.urlFacts(node, await context.urls.reveal(from.url))
+  const { mime, size } = announced
+  if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw userError('is-html', { mime })
+
+  // Check what the server says about compression, because a URL such as `/download?id=7` doesn't show it. Container
+  // templates are supposed to stay compressed.
+  const compressedExtension = findAnnouncedPacking(announced)
+  const wouldStayCompressed = compressedExtension !== undefined && compression === undefined && content !== 'vztmpl'
+  if (wouldStayCompressed) throw userError('is-packed', { ending: compressedExtension, name, url: from.url })
+
+  if (size === undefined) return
+  await addCardFields([{ name: strings.labels.size, value: formatSize(size) }])
+
+  const { storages } = await proxmox.resources()
+  const target = storages.find((entry) => entry.storage === storage && entry.node === node)
+  const freeBytes = target?.total === undefined ? undefined : target.total - (target.used ?? 0)
+  if (freeBytes !== undefined && freeBytes < size) {
+    throw userError('too-big', { size: formatSize(size), free: formatSize(freeBytes), storage })
+  }
+}
+
+/** Throws unless the storage has the file, and warns if no checksum was compared. */
+async function checkFile(context: Context): Promise<OutcomeWith<'volid' | 'size'>> {
+  const { payload, proxmox, translate } = context
+  const { node, storage, content, name, checksum, from } = payload
+  const volid = `${storage}:${content}/${name}`
+
+  const volume = await findVolume(proxmox, node, volid)
+  if (!volume) throw new UserError('not-there-after', { what: volid })
+
+  const outcome: OutcomeWith<'volid' | 'size'> = {
+    values: { volid, size: formatSize(volume.size) },
+  }
+  if (checksum) outcome.fields = [{ name: translate('verified'), value: checksum.algorithm }]
+  // Proxmox verifies a template against the checksum in its own template list.
+  const isVerified = checksum !== undefined || 'template' in from
+  outcome.warnings = isVerified ? [] : [translate('unverified')]
+
+  const canCreateVm = isDiskImage(name) || (content === 'iso' && name.endsWith('.iso') && !isDriversIso(volid))
+  if (canCreateVm) outcome.actions = [await buildCreateButton(context, volid)]
+  return outcome
+}
+
+/** Builds a button that opens the form of `vm create` with the downloaded image filled in. */
+async function buildCreateButton({ payload, proxmox, translate }: Context, volid: string): Promise<Action> {
+  const { node, storage, content, name } = payload
+
+  const words = ['vm create', `${content === 'iso' ? 'iso' : 'image'}:${volid}`]
+  const preset = content === 'iso' ? suggestPreset(name) : undefined
+  if (preset) words.push(`preset:${preset}`)
+
+  // For a local storage, include the node in the command, since other nodes may have a different file with this ID.
+  const isShared = (await proxmox.resources()).storages.some((entry) => entry.storage === storage && entry.shared)
+  if (!isShared) words.push(`node:${node}`)
+  return formButton(words.join(' '), translate('createVm'))
+}

@@ -93,18 +93,15 @@ export const taskType = ({ kind }: Pick<GuestRef, 'kind'>, action: string): stri
 
 /**
  * Starts a guest's task and waits for it to finish. After a crash, it finds the task that it already started, by node,
- * `type` and VMID, instead of calling `send` again. Pass `iteration` if a job runs the same step several times.
+ * `type` and VMID, instead of calling `send` again. In a loop, pass `iteration`, which becomes the step's key.
  * @throws UserError if the task fails
  */
-export async function runTask<Step extends string>(
+export function runTask<Step extends string>(
   { step }: WithSteps<NoInfer<Step>>,
-  step: Step,
+  stepName: Step,
   { guest, type, send, iteration }: { guest: GuestRef; type: string; send(): Promise<string>; iteration?: number },
 ): Promise<TaskEnd> {
-  return step.waitForTask(
-    step,
-    await step.startTask(step, { node: guest.node, types: [type], id: String(guest.vmid), send }, iteration),
-  )
+  return step.task(stepName, { node: guest.node, types: [type], id: String(guest.vmid), send }, iteration)
 }
 
 /**

@@ -1,4 +1,4 @@
-/** The step in which a job that creates a guest stores the VMID that it has chosen, for the code that reads it. */
+/** The steps in which a job that creates a guest stores that guest's VMID, for the code that reads it. */
 import { defineStep, type StoredSteps } from '../steps.ts'
 
 export interface ChosenGuest {
@@ -8,14 +8,20 @@ export interface ChosenGuest {
   unread?: string[]
 }
 
-/** The `choose` step. Each attempt is stored as its own iteration. */
+/** The `choose` step. Its key is the number of the attempt to find a free VMID. */
 export const chooseGuest = defineStep('choose').returning<ChosenGuest>()
 
+/** The step in which `job retry` stores the guest that the failed job left behind, or `null` if it left none. */
+export const findEarlierGuest = defineStep('choose', 'earlier-guest').returning<
+  (ChosenGuest & { kind: 'qemu' | 'lxc' }) | null
+>()
+
 /**
- * Returns the guest chosen in the job's last attempt, or `undefined` if there is none. The VMIDs of earlier attempts
- * are ignored because they belong to someone else.
+ * Returns the guest that the job chose in its last attempt or took over from a failed job, or `undefined` if there is
+ * none. The VMIDs of earlier attempts are ignored because they belong to someone else.
  */
 export function findChosenGuest(results: StoredSteps): ChosenGuest | undefined {
-  const attempts = results.listNumbers('choose')
-  return attempts.flatMap((attempt) => results.get(chooseGuest.withKey(attempt)) ?? []).at(-1)
+  const lastAttempt = results.listNumbers('choose').at(-1)
+  if (lastAttempt !== undefined) return results.get(chooseGuest.withKey(lastAttempt))
+  return results.get(findEarlierGuest) ?? undefined
 }

@@ -20,7 +20,7 @@ import { type ClosedNodes, listMostOpen, refuseClosedChoice } from './closed-nod
 import { type CurrentWork, placeGuest } from './placement.ts'
 
 /** What a new VM needs from its node. */
-interface Requirements {
+export interface Requirements {
   cores: number
   memoryBytes: number
   /** The requested storage. If omitted, any storage that can hold disk images will do. */

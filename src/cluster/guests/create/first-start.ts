@@ -8,78 +8,81 @@
 
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
-import { optionalField } from '../../../core/message.ts'
-import { known, observe } from '../../../core/observed.ts'
+import type { Field } from '../../../core/message.ts'
+import { type Observed, observe } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { quoteForShell } from '../../../core/shell.ts'
-import type { StoredSteps } from '../../../core/steps.ts'
+import { defineStep, type StoredSteps } from '../../../core/steps.ts'
 import { findChosenGuest } from '../../../core/work/chosen-guest.ts'
-import type { Outcome } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { describeStatus } from '../describe-guest.ts'
-import { runTask, taskType, type WithSteps } from '../guest-job.ts'
+import { taskType, type WithSteps } from '../guest-job.ts'
 import { readCondition, warnOfCondition } from '../read-condition.ts'
 
+/** What the job's card says about the state of the new guest. */
+export interface GuestReport {
+  fields: Field[]
+  warnings: string[]
+}
+
+type ReportContext = WithSteps<never, { name: string }> & { strings: Strings }
+
+/** The step that stores whether the guest was running before the job tried to start it. */
+const wasRunningStep = defineStep('start', 'was-running').returning<boolean>()
+
 const addressPolling = { intervalMs: 2000, timeoutMs: 60_000 }
-/**
- * The `start` step runs twice: this iteration stores whether the guest was already running, and iteration 1 starts it.
- */
-const precheckIteration = 0
 
 /**
- * Runs the `start` step. Skips the start if the guest is already running, as when a user started it before a retry.
+ * Starts the guest, unless it is already running, as when a user started it before a retry.
  * @throws UserError if the start fails
  */
-export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef): Promise<void> {
-  const { proxmox, step } = context
-  const wasRunning = await step.run(
-    'start',
-    async () => (await proxmox.guestState(guest)).status !== 'stopped',
-    precheckIteration,
-  )
+export async function startNewGuest({ proxmox, step }: WithSteps<'start'>, guest: GuestRef): Promise<void> {
+  const wasRunning = await step.run(wasRunningStep, async () => {
+    const { status } = await proxmox.guestState(guest)
+    return status !== 'stopped'
+  })
   if (wasRunning) return
 
-  await runTask(context, 'start', {
-    guest,
-    type: taskType(guest, 'start'),
+  await step.task('start', {
+    node: guest.node,
+    types: [taskType(guest, 'start')],
+    id: String(guest.vmid),
     send: () => proxmox.guestPower(guest, 'start'),
   })
 }
 
 /** Waits up to a minute for the guest to report an IP address, and returns the first one, if any. */
-export async function waitForAddress(
-  { proxmox, pollUntil }: WithSteps<never>,
-  guest: GuestRef,
-): Promise<string | undefined> {
-  const addresses = await pollUntil(async () => {
-    const reported = await observe(proxmox.guestAddresses(guest))
-    if (reported.isKnown) return reported.value.length > 0 ? reported.value : undefined
-
-    // Stop polling if we lack the privilege. Before Proxmox VE 9, tokens from `quorum setup` can't query the guest
-    // agent.
-    return reported.reason.kind === 'privilege' ? [] : undefined
+export async function waitForAddress(context: WithSteps<never>, guest: GuestRef): Promise<string | undefined> {
+  const addresses = await context.pollUntil(async () => {
+    const reported = await observe(context.proxmox.guestAddresses(guest))
+    return isWorthAskingAgain(reported) ? undefined : reported
   }, addressPolling)
-  return addresses?.[0]
+
+  return addresses?.isKnown ? addresses.value[0] : undefined
 }
 
-export type VerifiedGuest = Required<Pick<Outcome, 'verified' | 'fields' | 'warnings'>>
+function isWorthAskingAgain(addresses: Observed<string[]>): boolean {
+  if (addresses.isKnown) return addresses.value.length === 0
+
+  // Waiting won't bring a missing privilege. Before Proxmox VE 9, tokens from `quorum setup` can't ask the guest agent.
+  return addresses.reason.kind !== 'privilege'
+}
 
 /**
- * Reads the state of the started guest, and returns it as card fields and warnings.
+ * Reports the status of the started guest, or a warning if it isn't working normally.
  * @throws UserError `stopped-after-start` if the guest has already stopped again
  */
-export async function readStartedState(
-  context: WithSteps<never, { name: string }> & { strings: Strings },
-  guest: GuestRef,
-): Promise<VerifiedGuest> {
+export async function readStartedState(context: ReportContext, guest: GuestRef): Promise<GuestReport> {
   const { payload, proxmox, strings } = context
-  const reading = await readCondition(proxmox, guest)
-  if (reading.condition === 'stopped') throw new UserError('stopped-after-start', { vmid: guest.vmid })
 
-  const warnings = warnOfCondition(context, { ...guest, name: payload.name }, reading)
-  const fields = optionalField(strings.labels.status, warnings.length === 0 && describeStatus(reading.status, strings))
-  // `verified` is the job's evidence that it has checked the result on the cluster.
-  return { verified: known(reading), fields, warnings }
+  const state = await readCondition(proxmox, guest)
+  if (state.condition === 'stopped') throw new UserError('stopped-after-start', { vmid: guest.vmid })
+
+  const warnings = warnOfCondition(context, { vmid: guest.vmid, name: payload.name }, state)
+  if (warnings.length > 0) return { fields: [], warnings }
+
+  const statusField = { name: strings.labels.status, value: describeStatus(state.status, strings) }
+  return { fields: [statusField], warnings: [] }
 }
 
 /**
@@ -87,18 +90,29 @@ export async function readStartedState(
  * @throws UserError `stopped-after-start`
  */
 export async function describeStartedGuest(
-  context: WithSteps<never, { name: string }> & { strings: Strings },
+  context: ReportContext,
   guest: GuestRef,
-  { address, user }: { address: string | undefined; user: string | undefined },
-): Promise<VerifiedGuest> {
+  login: { address: string | undefined; user: string | undefined },
+): Promise<GuestReport> {
   const { strings } = context
-  const started = await readStartedState(context, guest)
-  const fields = [
-    ...started.fields,
-    { name: strings.guests.address, value: address ?? strings.common.unknown },
-    ...optionalField(strings.newGuest.login, address && user && `\`ssh ${quoteForShell(`${user}@${address}`)}\``),
-  ]
-  return { ...started, fields }
+  const { address, user } = login
+  const { fields, warnings } = await readStartedState(context, guest)
+
+  fields.push({ name: strings.guests.address, value: address ?? strings.common.unknown })
+  if (address && user) {
+    const destination = quoteForShell(`${user}@${address}`)
+    fields.push({ name: strings.newGuest.login, value: `\`ssh ${destination}\`` })
+  }
+  return { fields, warnings }
+}
+
+/**
+ * Confirms that a new guest that wasn't started exists. There is nothing to report about its state.
+ * @throws Proxmox's error if it has no configuration for the guest
+ */
+export async function readUnstartedState({ proxmox }: WithSteps<never>, guest: GuestRef): Promise<GuestReport> {
+  await proxmox.guestConfig(guest)
+  return { fields: [], warnings: [] }
 }
 
 /**
@@ -106,7 +120,9 @@ export async function describeStartedGuest(
  * again. Returns an empty array if the job didn't get that far.
  */
 export function describeMissingStart(results: StoredSteps, strings: Strings): string[] {
-  const vmid = findChosenGuest(results)?.vmid
-  if (vmid === undefined || !results.has('start', precheckIteration)) return []
-  return [interpolate(strings.newGuest.onlyStartLeft, { vmid })]
+  const guest = findChosenGuest(results)
+  const hasReachedStart = results.get(wasRunningStep) !== undefined
+  if (!guest || !hasReachedStart) return []
+
+  return [interpolate(strings.newGuest.onlyStartLeft, { vmid: guest.vmid })]
 }

@@ -12,9 +12,10 @@ import { UserError } from '../../../core/errors.ts'
 import { readResources } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
+import type { GuestPlacement } from '../../../core/order.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { arg, type DiskArgument, formatSize, GiB, MiB } from '../../../core/values/args.ts'
-import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
+import type { GuestNetwork, GuestRef, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import type { Iso } from '../../storage/iso.ts'
 import { checkAddresses } from '../address-check.ts'
 import { printOptions } from '../config/grammar.ts'
@@ -24,14 +25,14 @@ import type { WithStrings } from '../guest-command.ts'
 import { chooseConnection, describeNic, nicArgs, refuseUnfitBridge } from '../network.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
 import { formatTags } from '../tags.ts'
-import { chooseNode, warnOfLowMemory } from './choose-node.ts'
+import { chooseNode, type Requirements, warnOfLowMemory } from './choose-node.ts'
 import { pickStorage } from './choose-storage.ts'
 import { readClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import { parseSshKeys } from './cloud-init.ts'
 import { checkRoom, refuseInactiveStorages, refuseUnacceptedGuest, withRoomWarnings } from './creation-checks.ts'
 import { warnOfNamesakes } from './namesakes.ts'
 import { createNetworkTest } from './node-networks.ts'
-import { readCurrentWork, toStorageLock } from './placement.ts'
+import { type CurrentWork, readCurrentWork, toStorageLock } from './placement.ts'
 
 /** The arguments that have the same meaning and default in `vm create` and `ct create`. */
 export const newGuestArgs = {
@@ -83,8 +84,31 @@ interface GuestLayout {
 export interface PlannedGuest extends GuestLayout {
   /** All storages in the cluster, so that callers can search them for other files, such as the Windows drivers. */
   storages: StorageOnNode[]
-  /** The parts of the plan that are common to all kinds of new guest. */
-  plan: Pick<RunPlan, 'defaults' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
+  plan: SharedPlan
+}
+
+/** The members of the plan that are the same for all kinds of new guest. */
+type SharedPlan = Pick<
+  RunPlan,
+  'defaults' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'
+>
+
+/** The node and storage that get the guest. */
+interface Location {
+  node: string
+  storage: StorageOnNode
+  /** The requested ISO image, as found on that node. */
+  iso: Iso | undefined
+  /** The memory and storage that the guest will use. Later plans count them even before the guest exists. */
+  placement: GuestPlacement
+  /** The drawbacks of this location. */
+  warnings: string[]
+}
+
+interface Network {
+  bridge: string
+  vlan: number | undefined
+  warnings: string[]
 }
 
 type Context = WithStrings<'title' | 'running', 'name' | 'node', NewGuestArgs>
@@ -94,93 +118,141 @@ type Context = WithStrings<'title' | 'running', 'name' | 'node', NewGuestArgs>
  * @throws UserError if no node can host the guest, or if its VMID, bridge or SSH key can't be used
  */
 export async function planNewGuest(context: Context, kind: GuestRef['kind'], wanted: Hardware): Promise<PlannedGuest> {
-  const { args, proxmox, translate, strings, signal } = context
-  const { name } = args
+  const { args, proxmox, signal } = context
 
-  const sshKeys = args.key && parseSshKeys(args.key)
+  const sshKeys = args.key ? parseSshKeys(args.key) : undefined
   const memoryMiB = Math.floor(wanted.memory / MiB)
   if (memoryMiB < minMemoryMiB) throw new UserError('too-little-memory')
-
-  const hardware = { ...wanted, memory: memoryMiB * MiB }
-  const { chosen, storage, resources, warnings } = await chooseLocation(context, kind, hardware)
-  const node = chosen.node.name
-  await refuseInactiveStorages(context, [storage])
-  const roomWarnings = await checkRoom(context, storage, { bytes: wanted.disk.bytes, kind })
-
-  const [networks] = await Promise.all([
-    proxmox.guestNetworks(node, { signal }),
-    refuseUnacceptedGuest(context, resources.nodes, args),
-  ])
-  // `networks` is empty if the API token isn't allowed to see the bridges. In that case we use the default bridge
-  // without validating it, and add a warning.
-  const { bridge, vlan } = chooseConnection(networks, args)
-  if (args.bridge !== undefined || networks.length > 0) refuseUnfitBridge(networks, node, { bridge, vlan })
-  if (networks.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
-
-  const layout: GuestLayout = {
-    kind,
-    node,
-    storage: storage.storage,
-    storageType: storage.type,
-    iso: chosen.iso,
-    cores: wanted.cores,
-    memoryMiB,
-    diskGiB: Math.ceil(wanted.disk.bytes / GiB),
-    tags: await formatTags(proxmox, args.tags, signal),
-    bridge,
-    vlan,
-    sshKeys,
-  }
-
-  let plan: PlannedGuest['plan'] = {
-    title: translate('title', { name, node }),
-    running: translate('running', { name, node }),
-    node,
-    defaults: { node, storage: storage.storage },
-    // Lets later plans count the guest before it exists, and makes its job take turns with others on the same storage.
-    placement: { ...chosen.placement, name, storages: [toStorageLock(storage)] },
-    fields: describeLayout(layout, args, strings),
-    warnings,
-  }
-
-  // Proxmox allows two guests to have the same IP address or name. We don't reject either, but we do require a
-  // confirmation. For a duplicate address, that only applies if both guests will be running on the same network.
-  const addresses = parseFixedAddresses({ net0: printNic(layout, args) })
-  plan = await checkAddresses(context, plan, { addresses, isRunningAfter: args.start ?? true })
-  plan = warnOfNamesakes(withRoomWarnings(plan, roomWarnings), { name, guests: resources.guests }, strings)
-  return { ...layout, storages: resources.storages, plan }
-}
-
-/** Chooses the guest's node and a storage on that node, and returns them with warnings about any drawbacks. */
-async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores, memory, disk, iso, nodes }: Hardware) {
-  const { args, proxmox, cluster, strings, signal } = context
 
   // Prefetch data that we'll need later. This only saves round trips and doesn't affect the result. The `memo` cache
   // only exists on the clients that are used for planning.
   proxmox.memo?.readAhead(proxmox.managerStatus({ signal }), proxmox.capabilities())
   const [resources, work] = await Promise.all([readResources(proxmox, signal), readCurrentWork(context)])
+
+  const hardware = { ...wanted, memory: memoryMiB * MiB }
+  const location = await chooseLocation(context, kind, hardware, { resources, work })
+  await refuseInactiveStorages(context, [location.storage])
+  const roomWarnings = await checkRoom(context, location.storage, { bytes: wanted.disk.bytes, kind })
+
+  const [nodeNetworks] = await Promise.all([
+    proxmox.guestNetworks(location.node, { signal }),
+    refuseUnacceptedGuest(context, resources.nodes, args),
+  ])
+  const network = chooseNetwork(context, location.node, nodeNetworks)
+
+  const layout: GuestLayout = {
+    kind,
+    node: location.node,
+    storage: location.storage.storage,
+    storageType: location.storage.type,
+    iso: location.iso,
+    cores: wanted.cores,
+    memoryMiB,
+    diskGiB: Math.ceil(wanted.disk.bytes / GiB),
+    tags: await formatTags(proxmox, args.tags, signal),
+    bridge: network.bridge,
+    vlan: network.vlan,
+    sshKeys,
+  }
+
+  const basePlan = buildPlan(context, layout, location.placement, [...location.warnings, ...network.warnings])
+  const plan = await addWarningsToConfirm(context, basePlan, { layout, roomWarnings, guests: resources.guests })
+  return { ...layout, storages: resources.storages, plan }
+}
+
+/** Chooses the guest's node, and a storage on that node. */
+async function chooseLocation(
+  context: Context,
+  kind: GuestRef['kind'],
+  hardware: Hardware,
+  { resources, work }: { resources: Resources; work: CurrentWork },
+): Promise<Location> {
+  const { args, proxmox, cluster, strings } = context
+
   // Find the nodes that shouldn't get new guests, because they're in maintenance, drained or not ready.
   const closed = await readClosedNodes(context, resources.nodes)
+  const eligible = resources.nodes.filter(({ name }) => hardware.nodes === undefined || hardware.nodes.includes(name))
+  const required = listRequirements(context, kind, hardware)
+  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, eligible, cluster, closed, work })
+
+  const node = chosen.node.name
+  const storage = pickStorage(resources.storages, node, { kind, storage: args.storage, disk: hardware.disk })
+  return {
+    node,
+    storage,
+    iso: chosen.iso,
+    placement: { ...chosen.placement, name: args.name, storages: [toStorageLock(storage)] },
+    warnings: [
+      ...warnOfClosedNode(node, closed, strings),
+      ...warnOfLocalStorage(storage, resources, strings),
+      ...warnOfLowMemory(chosen.node, hardware.memory, strings),
+    ],
+  }
+}
+
+/** Returns what a node must have to host the guest. */
+function listRequirements(context: Context, kind: GuestRef['kind'], hardware: Hardware): Requirements {
+  const { args } = context
+  const required: Requirements = {
+    // A container's `cores` is only a limit, so it also starts on a node that has fewer.
+    cores: kind === 'lxc' ? 1 : hardware.cores,
+    memoryBytes: hardware.memory,
+    storage: hardware.disk.storage ?? args.storage,
+    iso: hardware.iso,
+  }
 
   // A bridge or VLAN that the user specified may only exist on some nodes, which narrows the choice.
-  const hasTypedNetwork = args.bridge !== undefined || args.vlan !== undefined
-  const hasNetworks = hasTypedNetwork ? createNetworkTest(context, (all) => [chooseConnection(all, args)]) : undefined
-  // A container's `cores` is only a limit, so it also starts on a node that has fewer.
-  const required = {
-    cores: kind === 'lxc' ? 1 : cores,
-    memoryBytes: memory,
-    storage: disk.storage ?? args.storage,
-    iso,
-    hasNetworks,
+  if (args.bridge !== undefined || args.vlan !== undefined) {
+    required.hasNetworks = createNetworkTest(context, (nodeNetworks) => [chooseConnection(nodeNetworks, args)])
   }
-  const eligible = resources.nodes.filter(({ name }) => nodes === undefined || nodes.includes(name))
-  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, eligible, cluster, closed, work })
-  const node = chosen.node.name
-  const storage = pickStorage(resources.storages, node, { kind, storage: args.storage, disk })
+  return required
+}
 
-  const warnings = [...warnOfClosedNode(node, closed, strings), ...warnOfLocalStorage(storage, resources, strings)]
-  warnings.push(...warnOfLowMemory(chosen.node, memory, strings))
-  return { chosen, storage, resources, warnings }
+/**
+ * Chooses the guest's bridge and VLAN.
+ * @param nodeNetworks empty if the API token isn't allowed to see the bridges. We then use the default bridge without
+ *   validating it, and add a warning.
+ * @throws UserError `unknown-bridge`, `vlan-not-allowed`
+ */
+function chooseNetwork({ args, strings }: Context, node: string, nodeNetworks: readonly GuestNetwork[]): Network {
+  const { bridge, vlan } = chooseConnection(nodeNetworks, args)
+  const canSeeBridges = nodeNetworks.length > 0
+  if (canSeeBridges || args.bridge !== undefined) refuseUnfitBridge(nodeNetworks, node, { bridge, vlan })
+
+  const warnings = canSeeBridges ? [] : [interpolate(strings.newGuest.bridgesUnknown, { node, bridge })]
+  return { bridge, vlan, warnings }
+}
+
+function buildPlan(context: Context, layout: GuestLayout, placement: GuestPlacement, warnings: string[]): SharedPlan {
+  const { args, translate, strings } = context
+  const { node, storage } = layout
+  return {
+    title: translate('title', { name: args.name, node }),
+    running: translate('running', { name: args.name, node }),
+    node,
+    defaults: { node, storage },
+    placement,
+    fields: describeLayout(layout, args, strings),
+    warnings,
+  }
+}
+
+/**
+ * Adds the warnings that the user must confirm: an IP address or a name that another guest has, and a disk that only
+ * fits while it isn't full. Proxmox allows all three, so we don't reject them.
+ */
+async function addWarningsToConfirm(
+  context: Context,
+  plan: SharedPlan,
+  facts: { layout: GuestLayout; roomWarnings: string[]; guests: Resources['guests'] },
+): Promise<SharedPlan> {
+  const { args, strings } = context
+
+  // A duplicate address only needs a confirmation if both guests will be running on the same network.
+  const addresses = parseFixedAddresses({ net0: printNic(facts.layout, args) })
+  const withAddresses = await checkAddresses(context, plan, { addresses, isRunningAfter: args.start ?? true })
+  const withRoom = withRoomWarnings(withAddresses, facts.roomWarnings)
+  return warnOfNamesakes(withRoom, { name: args.name, guests: facts.guests }, strings)
 }
 
 /** Formats the guest's network settings as a Proxmox option string, such as `bridge=vmbr0,tag=10`. */

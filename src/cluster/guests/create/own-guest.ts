@@ -9,7 +9,7 @@
 
 import { UserError } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import { defineStep } from '../../../core/steps.ts'
+import { findEarlierGuest } from '../../../core/work/chosen-guest.ts'
 import { firstJobOf } from '../../../engine/jobs/runs.ts'
 import type { TaskFilter } from '../../../proxmox/calls/task.ts'
 import { isMissingGuestConfig } from '../../../proxmox/errors/faults.ts'
@@ -26,12 +26,6 @@ export interface NewGuestPayload {
 }
 
 type Context = Pick<WithSteps<never, NewGuestPayload>, 'payload' | 'proxmox' | 'job'>
-
-/**
- * The step that stores the guest that a failed run left behind, or `null`. It is stored as iteration 0 of `choose`,
- * because the attempts to create a guest use iterations 1 and up.
- */
-const findEarlierGuest = defineStep('choose', 0).returning<GuestRef | null>()
 
 export const jobMarker = (job: string): string => `Quorum job ${job}`
 
@@ -50,7 +44,7 @@ export const isCreatedBy = async (proxmox: Proxmox, guest: GuestRef, job: string
  * @throws UserError `vmid-taken` if it is someone else's. The job then tries another VMID, unless the user specified
  *   it.
  */
-export async function verifyOwnGuest({ payload, proxmox, job }: Context, guest: GuestRef): Promise<void> {
+export async function requireOwnGuest({ payload, proxmox, job }: Context, guest: GuestRef): Promise<void> {
   const config = await proxmox.guestConfig(guest)
   if (hasMarker(config, job.id)) return
 

@@ -1,7 +1,6 @@
 import { UserError } from '../../../core/errors.ts'
-import type { ChangeRequest } from '../../../core/step-runner.ts'
 import { formatSize, MiB } from '../../../core/values/args.ts'
-import type { GuestRef } from '../../../proxmox/port.ts'
+import type { GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import { type Drive, type HostPath, sourceOf, type UnusedDisk, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import type { GuestFacts } from '../guest.ts'
@@ -49,30 +48,49 @@ export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, typedKey
 export const describeDrive = (drive: Drive): string =>
   drive.bytes ? `${sourceOf(drive)}, ${formatSize(drive.bytes)}` : sourceOf(drive)
 
-/** The iteration of the `resize` step that stores the initial size check. The resize itself is iteration 1. */
-const precheckIteration = 0
+interface DiskSize {
+  /** The disk's configuration key, such as `scsi0`. */
+  disk: string
+  bytes: number
+  /** If given, Proxmox rejects the request unless the guest's configuration still has this digest. */
+  digest?: string | undefined
+}
+
+/** Grows a disk in the middle of a job, and throws unless the configuration then shows the new size. */
+export async function growDisk(context: WithSteps<'resize'>, guest: GuestRef, size: DiskSize): Promise<void> {
+  await requestDiskSize(context, guest, size)
+  await requireDiskSize(context.proxmox, guest, size)
+}
 
 /**
- * Grows a disk to `bytes` as a job step, unless it is already that large. We send the absolute size, because a relative
- * one such as `+10G` would grow the disk twice if the step were repeated after a crash.
- * @returns `bytes`, after confirming from the configuration that the disk is at least that large
+ * Runs the `resize` step, unless the disk is already that large. We send the absolute size, because a relative one such
+ * as `+10G` would grow the disk twice if the step were repeated after a crash.
  */
-export async function growDisk(
-  context: WithSteps<'resize'> & { applyOnce(step: 'resize', change: ChangeRequest): Promise<unknown> },
-  guest: GuestRef,
-  { disk, bytes, digest }: { disk: string; bytes: number; digest?: string | undefined },
-): Promise<number> {
+export async function requestDiskSize(context: WithSteps<'resize'>, guest: GuestRef, size: DiskSize): Promise<void> {
   const { proxmox, step } = context
-  const isDone = async () =>
-    (parseConfig(await proxmox.guestConfig(guest)).disks.find(({ key }) => key === disk)?.bytes ?? 0) >= bytes
-  if (await step.run('resize', isDone, precheckIteration)) return bytes
+  const { disk, bytes, digest } = size
+
+  const isDone = () => hasDiskSize(proxmox, guest, size)
+  if (await step.run('resize', isDone, 'was-large-enough')) return
+
   const send = () => proxmox.resizeDisk(guest, { disk, size: `${Math.ceil(bytes / MiB)}M`, digest })
   // Resizing starts a task for containers and since Proxmox VE 8. Otherwise it takes effect immediately.
   const hasTask = guest.kind === 'lxc' || (await proxmox.capabilities()).version.major >= 8
-  if (hasTask) await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })
-  // There is no task to find after a crash, so `step.change` asks `isDone` whether the request was already applied.
-  else
+  if (hasTask) {
+    await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })
+  } else {
     await step.change('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
-  if (!(await isDone())) throw new UserError('not-there-after', { what: `${disk}: ${formatSize(bytes)}` })
-  return bytes
+  }
+}
+
+/** Throws `not-there-after` if the configuration shows a smaller disk. */
+export async function requireDiskSize(proxmox: Proxmox, guest: GuestRef, size: DiskSize): Promise<void> {
+  if (await hasDiskSize(proxmox, guest, size)) return
+  throw new UserError('not-there-after', { what: `${size.disk}: ${formatSize(size.bytes)}` })
+}
+
+async function hasDiskSize(proxmox: Proxmox, guest: GuestRef, size: DiskSize): Promise<boolean> {
+  const { disks } = parseConfig(await proxmox.guestConfig(guest))
+  const currentBytes = disks.find(({ key }) => key === size.disk)?.bytes ?? 0
+  return currentBytes >= size.bytes
 }

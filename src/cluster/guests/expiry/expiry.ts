@@ -14,9 +14,7 @@ import { type RunContext, wholeJobId } from '../../../core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../../proxmox/port.ts'
 import { type GuestId, toGuestId } from '../guest-job.ts'
 
-/**
- * A temporary guest, or a snapshot that is kept for a limited time. See docs/develop/architecture.md, "Expiry dates".
- */
+/** A temporary guest, or a snapshot that is kept for a limited time. */
 export interface Expiry extends GuestId {
   /** The name of the snapshot that expires. If omitted, the guest itself expires. */
   snapshot?: string | undefined
