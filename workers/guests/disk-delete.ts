@@ -18,7 +18,6 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './disk-delete.text.ts'
@@ -42,10 +41,10 @@ export default defineWorker({
       send: () => proxmox.updateGuest(guest, { delete: disk, digest }),
     })
 
-    return step.run('check', async () => {
+    return step.verify('check', async () => {
       const isListed = (await findVolume(proxmox, guest.node, volid)) !== undefined
       if (isListed) throw new UserError('still-set', { what: volid, vmid })
-      return { verified: known({ isListed }), values: { guest: guestTitle(payload), volid } }
+      return { values: { guest: guestTitle(payload), volid } }
     })
   },
   leftovers: describeGuestNow,

@@ -21,18 +21,22 @@ import {
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './disk-move.text.ts'
 
+const MovePayload = GuestId.extend({
+  disk: z.string(),
+  storage: z.string(),
+  format: z.string().optional(),
+  digest: z.string().optional(),
+})
+
+type Context = RunContext<z.output<typeof MovePayload>, typeof text.en>
+
 export default defineWorker({
-  payload: GuestId.extend({
-    disk: z.string(),
-    storage: z.string(),
-    format: z.string().optional(),
-    digest: z.string().optional(),
-  }),
+  payload: MovePayload,
   permissions: [...diskPermissions, readPermissions.storages],
   locks: listGuestLocks,
   text,
@@ -45,16 +49,24 @@ export default defineWorker({
     const send = () => proxmox.moveDisk(guest, disk, { storage, format, digest, delete: true })
     await runTask(context, 'move', { guest, type: guest.kind === 'qemu' ? 'qmmove' : 'move_volume', send })
 
-    return step.run('check', async () => {
-      const { drives } = parseConfig(await proxmox.guestConfig(guest))
-      const movedDisk = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
-      if (movedDisk?.storage !== storage) throw new UserError('not-there-after', { what: `${disk}: ${storage}` })
-      if (format !== undefined && formatOf(movedDisk) !== format) {
-        throw new UserError('not-there-after', { what: `${disk}: ${format}` })
-      }
-
-      return { verified: known(movedDisk.volid), values: { guest: guestTitle(payload), disk, storage } }
-    })
+    return step.verify('check', () => checkDisk(context, guest))
   },
   leftovers: async (context) => [...(await describeGuestNow(context)), ...(await describeLeftCopies(context))],
 })
+
+/** Throws unless the configuration shows the disk on its new storage and in its new format. */
+async function checkDisk(
+  { payload, proxmox }: Context,
+  guest: GuestRef,
+): Promise<OutcomeWith<'guest' | 'disk' | 'storage'>> {
+  const { disk, storage, format } = payload
+
+  const { drives } = parseConfig(await proxmox.guestConfig(guest))
+  const movedDisk = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
+  if (movedDisk?.storage !== storage) throw new UserError('not-there-after', { what: `${disk}: ${storage}` })
+  if (format !== undefined && formatOf(movedDisk) !== format) {
+    throw new UserError('not-there-after', { what: `${disk}: ${format}` })
+  }
+
+  return { values: { guest: guestTitle(payload), disk, storage } }
+}

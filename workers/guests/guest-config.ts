@@ -25,8 +25,8 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './guest-config.text.ts'
 
 /** Matches the configuration keys of disks and container mount points, such as `scsi0` or `mp1`. */
@@ -36,8 +36,12 @@ const diskKeyPattern = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
 const findRename = (changes: readonly ConfigChange[]): ConfigChange | undefined =>
   changes.find(({ key }) => key === 'name' || key === 'hostname')
 
+const ConfigPayload = GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) })
+
+type Context = RunContext<z.output<typeof ConfigPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) }),
+  payload: ConfigPayload,
   permissions: [...configPermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
   locks(payload) {
     const name = findRename(payload.changes)?.value
@@ -46,49 +50,18 @@ export default defineWorker({
   text,
   steps: ['find', 'change', 'check'],
   async run(context) {
-    const { payload, proxmox, step, translate, strings } = context
+    const { payload, proxmox, step } = context
     const { changes, digest } = payload
     const guest = await locateGuest(context)
 
-    const findMissingChange = async () => {
-      const config = await proxmox.guestConfig(guest)
-      return changes.find((setting) => !hasChange(config, setting))
-    }
     await step.change('change', {
       call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
       id: String(guest.vmid),
-      isDone: async () => !(await findMissingChange()),
+      isDone: async () => !(await findMissingChange(context, guest)),
       send: () => proxmox.updateGuest(guest, { ...paramsOfChanges(changes), digest }),
     })
 
-    // Verify that the changes were saved. For a running guest, also report which of them only apply after a reboot.
-    return step.run('check', async () => {
-      const [missing, pending, { status }] = await Promise.all([
-        findMissingChange(),
-        proxmox.pendingChanges(guest),
-        proxmox.guestState(guest),
-      ])
-      if (missing) throw new UserError('not-there-after', { what: `${missing.label}: ${missing.after}` })
-
-      const rename = findRename(changes)
-      // The cluster's guest list lags behind, so wait for the new name to appear before the user's next command.
-      if (rename) await waitUntilListed(context, ({ name }) => name === rename.after)
-
-      const verified = known({ status, pendingKeys: pending.map(({ key }) => key) })
-      const values = { guest: guestTitle(payload) }
-      if (status === 'stopped') return { verified, values }
-
-      const isPending = ({ key }: ConfigChange) => isCloudInitKey(key) || pending.some((entry) => entry.key === key)
-      return {
-        verified,
-        values,
-        fields: changes.map((setting) => ({
-          name: setting.label,
-          value: translate(isPending(setting) ? 'pending' : 'live', { change: `${setting.before} → ${setting.after}` }),
-        })),
-        actions: changes.some(isPending) ? rebootButtons(guest.vmid, strings) : [],
-      }
-    })
+    return step.verify('check', () => checkChanges(context, guest))
   },
   /**
    * Lists the changes that a failed job did make. Proxmox keeps a change even if it couldn't apply it to the running
@@ -111,3 +84,38 @@ export default defineWorker({
     return mayHaveAllocated ? [...descriptions, ...(await describeLeftCopies({ payload, proxmox, job }))] : descriptions
   },
 })
+
+/** Throws unless the changes were saved. For a running guest, also reports which of them only apply after a reboot. */
+async function checkChanges(context: Context, guest: GuestRef): Promise<OutcomeWith<'guest'>> {
+  const { payload, proxmox, translate, strings } = context
+  const { changes } = payload
+
+  const [missing, pending, { status }] = await Promise.all([
+    findMissingChange(context, guest),
+    proxmox.pendingChanges(guest),
+    proxmox.guestState(guest),
+  ])
+  if (missing) throw new UserError('not-there-after', { what: `${missing.label}: ${missing.after}` })
+
+  const rename = findRename(changes)
+  // The cluster's guest list lags behind, so wait for the new name to appear before the user's next command.
+  if (rename) await waitUntilListed(context, ({ name }) => name === rename.after)
+
+  const values = { guest: guestTitle(payload) }
+  if (status === 'stopped') return { values }
+
+  const isPending = ({ key }: ConfigChange) => isCloudInitKey(key) || pending.some((entry) => entry.key === key)
+  return {
+    values,
+    fields: changes.map((setting) => ({
+      name: setting.label,
+      value: translate(isPending(setting) ? 'pending' : 'live', { change: `${setting.before} → ${setting.after}` }),
+    })),
+    actions: changes.some(isPending) ? rebootButtons(guest.vmid, strings) : [],
+  }
+}
+
+async function findMissingChange({ payload, proxmox }: Context, guest: GuestRef): Promise<ConfigChange | undefined> {
+  const config = await proxmox.guestConfig(guest)
+  return payload.changes.find((setting) => !hasChange(config, setting))
+}

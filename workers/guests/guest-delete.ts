@@ -11,56 +11,41 @@
  */
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import { text } from './guest-delete.text.ts'
 
 /** How long a deleted guest may still appear in the cluster's guest list. */
 const goneTimeoutMs = 20_000
 
+const DeletePayload = z.object({
+  vmid: z.int().min(100),
+  kind: z.enum(['qemu', 'lxc']),
+  name: z.string(),
+  /** The digest of the configuration at the time the user confirmed the deletion. */
+  digest: z.string().optional(),
+})
+
+type Context = RunContext<z.output<typeof DeletePayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    vmid: z.int().min(100),
-    kind: z.enum(['qemu', 'lxc']),
-    name: z.string(),
-    /** The digest of the configuration at the time the user confirmed the deletion. */
-    digest: z.string().optional(),
-  }),
+  payload: DeletePayload,
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
   interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: ({ vmid }) => [`guest:${vmid}`],
   text,
   steps: ['find', 'delete', 'check'],
-  async run({ payload, proxmox, job, step, pollUntil, userError }) {
-    const { vmid, kind, name, digest } = payload
-    const { node } = await step.run('find', async () => {
-      const guest = await findSameGuest(proxmox, payload, job.cluster)
-      const [config, state] = await Promise.all([proxmox.guestConfig(guest), proxmox.guestState(guest)])
-      if (config.digest !== digest || state.haManaged) throw userError('changed-since', { name, vmid })
-      if (state.status !== 'stopped') throw userError('still-running', { name, vmid })
-      return { node: guest.node }
-    })
+  async run(context) {
+    const { payload, proxmox, step } = context
+    const { vmid, kind } = payload
 
-    const upid = await step.startTask('delete', {
+    const { node } = await step.run('find', () => findConfirmedGuest(context))
+    await step.task('delete', {
       node,
       types: [kind === 'qemu' ? 'qmdestroy' : 'vzdestroy'],
       id: String(vmid),
       send: () => proxmox.deleteGuest({ node, kind, vmid }, { purge: true, 'destroy-unreferenced-disks': false }),
     })
-    await step.waitForTask('delete', upid)
-
-    return step.run('check', async () => {
-      const isGone = async () => {
-        const { guests } = await proxmox.resources()
-        // Compare the node and name too, because another job may already have reused the VMID for a new guest.
-        const isListed = guests.some((guest) => guest.vmid === vmid && guest.node === node && guest.name === name)
-        return isListed ? undefined : true
-      }
-      const isDeleted = await pollUntil(isGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
-      if (!isDeleted) throw userError('still-there', { name, vmid })
-
-      return { verified: known({ isDeleted }), values: { guest: guestTitle(payload) } }
-    })
+    return step.verify('check', () => waitUntilGone(context, node))
   },
   async leftovers({ payload, proxmox, translate }) {
     const guest = (await proxmox.resources()).guests.find(
@@ -69,3 +54,31 @@ export default defineWorker({
     return guest ? [translate('left', { guest: guestTitle(payload), node: guest.node })] : []
   },
 })
+
+/** Returns the guest's node. Throws unless the guest is stopped and is still what the user confirmed. */
+async function findConfirmedGuest({ payload, proxmox, job, userError }: Context): Promise<{ node: string }> {
+  const { vmid, name, digest } = payload
+
+  const guest = await findSameGuest(proxmox, payload, job.cluster)
+  const [config, state] = await Promise.all([proxmox.guestConfig(guest), proxmox.guestState(guest)])
+  if (config.digest !== digest || state.haManaged) throw userError('changed-since', { name, vmid })
+  if (state.status !== 'stopped') throw userError('still-running', { name, vmid })
+  return { node: guest.node }
+}
+
+/** Waits for the guest to disappear from the cluster's guest list, and throws `still-there` if it doesn't. */
+async function waitUntilGone(context: Context, node: string): Promise<OutcomeWith<'guest'>> {
+  const { payload, proxmox, pollUntil, userError } = context
+  const { vmid, name } = payload
+
+  const isGone = async () => {
+    const { guests } = await proxmox.resources()
+    // Compare the node and name too, because another job may already have reused the VMID for a new guest.
+    const isListed = guests.some((guest) => guest.vmid === vmid && guest.node === node && guest.name === name)
+    return isListed ? undefined : true
+  }
+  const isDeleted = await pollUntil(isGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
+  if (!isDeleted) throw userError('still-there', { name, vmid })
+
+  return { values: { guest: guestTitle(payload) } }
+}

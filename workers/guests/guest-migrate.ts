@@ -16,20 +16,24 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { migrateGuest } from '../../src/cluster/ha/migration.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './guest-migrate.text.ts'
 
+const MigratePayload = GuestId.extend({
+  target: z.string(),
+  /** Whether the guest was running when the migration was planned. */
+  running: z.boolean(),
+  /** Whether to migrate disks on local storage too. */
+  localDisks: z.boolean(),
+  /** The storage on the target node to put the local disks on. */
+  storage: z.string().optional(),
+})
+
+type Context = RunContext<z.output<typeof MigratePayload>, typeof text.en>
+
 export default defineWorker({
-  payload: GuestId.extend({
-    target: z.string(),
-    /** Whether the guest was running when the migration was planned. */
-    running: z.boolean(),
-    /** Whether to migrate disks on local storage too. */
-    localDisks: z.boolean(),
-    /** The storage on the target node to put the local disks on. */
-    storage: z.string().optional(),
-  }),
+  payload: MigratePayload,
   permissions: [
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
     { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
@@ -40,21 +44,25 @@ export default defineWorker({
   text,
   steps: ['find', 'move', 'check'],
   async run(context) {
-    const { payload, proxmox, step, strings } = context
-    const { target, running } = payload
+    const { payload, step } = context
     const guest = await locateGuest(context)
     // The guest can already be on the target if it was migrated by an earlier attempt whose progress Redis has lost.
-    if (guest.node !== target) await migrateGuest(context, guest, payload)
-    return step.run('check', async () => {
-      const { status } = await proxmox.guestState({ ...guest, node: target })
-      const hasStopped = running && status === 'stopped'
-      return {
-        verified: known(status),
-        values: { guest: guestTitle(payload), target },
-        warnings: running ? await warnUnlessWorking(context, [payload]) : [],
-        actions: hasStopped ? [guestButton('vm start', guest.vmid, strings)] : [],
-      }
-    })
+    if (guest.node !== payload.target) await migrateGuest(context, guest, payload)
+    return step.verify('check', () => checkOnTarget(context, guest))
   },
   leftovers: describeGuestNow,
 })
+
+/** Reads the guest's state on the target node, and warns if it was running and no longer works. */
+async function checkOnTarget(context: Context, guest: GuestRef): Promise<OutcomeWith<'guest' | 'target'>> {
+  const { payload, proxmox, strings } = context
+  const { target, running } = payload
+
+  const { status } = await proxmox.guestState({ ...guest, node: target })
+  const hasStopped = running && status === 'stopped'
+  return {
+    values: { guest: guestTitle(payload), target },
+    warnings: running ? await warnUnlessWorking(context, [payload]) : [],
+    actions: hasStopped ? [guestButton('vm start', guest.vmid, strings)] : [],
+  }
+}

@@ -30,8 +30,7 @@ import { describeFailingMove } from '../../src/cluster/guests/stranded/move-retr
 import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { isHaMoving, mayHaStart } from '../../src/core/evidence/ha-protection.ts'
-import { known } from '../../src/core/observed.ts'
-import type { TaskEnd } from '../../src/core/step-runner.ts'
+import type { TaskEnd, Verified } from '../../src/core/step-runner.ts'
 import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import type { Guest, GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './guest-power.text.ts'
@@ -97,35 +96,24 @@ export default defineWorker({
   text,
   steps: ['find', 'act', 'check'],
   async run(context) {
-    const { payload, proxmox, step } = context
-    const { vmid, kind, action, timeoutSeconds, force } = payload
+    const { payload, step } = context
+    const { vmid, kind, action } = payload
 
-    const initial = await step.run('find', () => readInitialState(context))
-    const { node, before, isSkipped, wasFrozen } = initial
-    // Only the children of a bulk job are skipped. Their titles are never shown, so this one is a placeholder.
-    if (isSkipped) return { verified: known(initial), title: guestTitle(payload), isSkipped }
+    // This is a `verify`, because in two cases the job sends nothing and this reading is its result.
+    const initial = await step.verify('find', () => readInitialState(context))
+    const { node, before, isSkipped } = initial
+    // Only the parts of a bulk job are skipped. Their titles are never shown, so this one is a placeholder.
+    if (isSkipped) return step.finish(initial, { title: guestTitle(payload), isSkipped })
 
     // Report a broken guest's condition instead of starting it, since Proxmox would just say that it's running.
     if (action === 'start' && before && unstartableConditions.includes(before.condition))
-      return describeResult(context, before, node)
+      return step.finish(initial, describeResult(context, before, node))
 
     const guest = { node, kind, vmid }
-    const upid = await step.startTask('act', {
-      node,
-      types: listTaskTypes(kind, action),
-      id: String(vmid),
-      send: () => proxmox.guestPower(guest, action, { timeout: timeoutSeconds, forceStop: force }),
-    })
-    const end = await waitForPowerTask(context, guest, upid)
-    if (end.kind === 'overruled') return describeForcedStop(context)
+    const end = await runPowerTask(context, guest)
+    if (end.kind === 'overruled') return step.finish(end.isStopped, describeForcedStop(context))
 
-    return step.run('check', async () => {
-      if (isDoneByHa(end.task)) return waitForHa(context, guest, end.task)
-
-      if (wasFrozen) await checkNotFrozenAgain(context, guest)
-      if (action === 'reboot') return waitForReboot(context, guest, end.task)
-      return describeResult(context, await checkState(context, guest), node)
-    })
+    return step.verify('check', () => checkResult(context, guest, end.task, initial))
   },
   async leftovers(context) {
     const { payload, results, translate, isCancelled } = context
@@ -179,34 +167,56 @@ async function findGuestAfterHaMove(context: Context): Promise<Guest> {
 const describeFailure = ({ payload, proxmox, job }: Context, node: string): Promise<string> =>
   describeFailingMove(proxmox, { sid: sidOf(payload), name: payload.name, node }, job.language)
 
-/** Waits for the task. Returns `overruled` if it failed because of a forced stop, and rethrows any other error. */
-async function waitForPowerTask(
+/** Runs the task. Returns `overruled` if it failed because of a forced stop, and rethrows any other error. */
+async function runPowerTask(
   context: Context,
   guest: GuestRef,
-  upid: string,
-): Promise<{ kind: 'finished'; task: TaskEnd } | { kind: 'overruled' }> {
+): Promise<{ kind: 'finished'; task: TaskEnd } | { kind: 'overruled'; isStopped: Verified<true> }> {
+  const { payload, proxmox, step } = context
+  const { action, timeoutSeconds, force } = payload
+
+  const upid = await step.startTask('act', {
+    node: guest.node,
+    types: listTaskTypes(guest.kind, action),
+    id: String(guest.vmid),
+    send: () => proxmox.guestPower(guest, action, { timeout: timeoutSeconds, forceStop: force }),
+  })
   try {
-    return { kind: 'finished', task: await context.step.waitForTask('act', upid) }
+    return { kind: 'finished', task: await step.waitForTask('act', upid) }
   } catch (error) {
-    if (await wasForcedOff(context, guest, error)) return { kind: 'overruled' }
-    throw error
+    // A forced stop, whether from Quorum or Proxmox's web interface, first interrupts a waiting shutdown or reboot.
+    const isInterrupted = error instanceof UserError && /interrupt/.test(error.raw ?? '')
+    if (!isInterrupted || !isGracefulAction(action)) throw error
+
+    const isStopped = await step.verify('act', () => waitForForcedStop(context, guest, error), { key: 'forced-stop' })
+    return { kind: 'overruled', isStopped }
   }
 }
 
-/**
- * Returns whether a shutdown or reboot task failed because someone forced the guest off. A forced stop, whether from
- * Quorum or Proxmox's web interface, first interrupts the waiting task.
- */
-async function wasForcedOff(
-  { payload, proxmox, pollUntil }: Context,
+/** Waits for the guest to stop. If it doesn't, nobody has forced it off, so this throws the task's own error. */
+async function waitForForcedStop(
+  { proxmox, pollUntil }: Context,
   guest: GuestRef,
-  error: unknown,
-): Promise<boolean> {
-  const isInterrupted = error instanceof UserError && /interrupt/.test(error.raw ?? '')
-  if (!isInterrupted || !isGracefulAction(payload.action)) return false
-
+  taskError: UserError,
+): Promise<true> {
   const checkStopped = async () => judgeState(await proxmox.guestState(guest)).condition === 'stopped' || undefined
-  return (await pollUntil(checkStopped, { intervalMs: 1000, timeoutMs: forcedStopTimeoutMs })) ?? false
+  const isStopped = await pollUntil(checkStopped, { intervalMs: 1000, timeoutMs: forcedStopTimeoutMs })
+  if (!isStopped) throw taskError
+  return isStopped
+}
+
+/** Finds out whether the action has worked, now that its task has succeeded. */
+async function checkResult(
+  context: Context,
+  guest: GuestRef,
+  task: TaskEnd,
+  initial: InitialState,
+): Promise<PowerOutcome> {
+  if (isDoneByHa(task)) return waitForHa(context, guest, task)
+
+  if (initial.wasFrozen) await checkNotFrozenAgain(context, guest)
+  if (context.payload.action === 'reboot') return waitForReboot(context, guest, task)
+  return describeResult(context, await checkState(context, guest), guest.node)
 }
 
 /**
@@ -233,11 +243,11 @@ async function waitForHa(context: Context, guest: GuestRef, task: TaskEnd): Prom
     return failStart(context, userError('ha-start-failed', { name, vmid }, { raw: end.startError }))
 
   const values = { guest: guestTitle(payload), now: translate('waiting') }
-  if (end.kind === 'disarmed') return { verified: known(end.reading), values, warnings: [translate('disarmed')] }
+  if (end.kind === 'disarmed') return { values, warnings: [translate('disarmed')] }
 
   const warnings = [translate('late', { vmid })]
   if (end.startError !== undefined) warnings.push(end.startError)
-  return { verified: known(end.reading), values, warnings }
+  return { values, warnings }
 }
 
 /** Waits for the guest to start again after the reboot task. Throws `not-back` if it doesn't. */
@@ -305,10 +315,10 @@ function describeResult(
   // Proxmox can't tell whether the operating system boots, so offer a screenshot.
   const isBooting = kind === 'qemu' && (action === 'start' || action === 'reset')
   const actions = isBooting ? [guestButton('vm screen', vmid, strings)] : []
-  return { verified: known(reading), values: { guest: guestTitle(payload), now }, fields, warnings, actions }
+  return { values: { guest: guestTitle(payload), now }, fields, warnings, actions }
 }
 
 function describeForcedStop({ payload, translate }: Context): PowerOutcome {
   const values = { guest: guestTitle(payload), now: translate('did-stop') }
-  return { verified: known('stopped'), values, warnings: [translate('overruled')] }
+  return { values, warnings: [translate('overruled')] }
 }

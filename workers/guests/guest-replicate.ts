@@ -13,56 +13,62 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { GuestId, locateGuest } from '../../src/cluster/guests/guest-job.ts'
 import { buildReplicationRequest, replicationPermissions } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import type { ReplicationRun } from '../../src/proxmox/replies/health.ts'
 import { text } from './guest-replicate.text.ts'
 
 const waitMinutes = 30
 
+/** `replication` is the replication job's ID, such as `100-0`. With `mayEnable`, a disabled job is enabled first. */
+const ReplicatePayload = GuestId.extend({ replication: z.string(), mayEnable: z.boolean() })
+
+type Context = RunContext<z.output<typeof ReplicatePayload>, typeof text.en>
+
 export default defineWorker({
-  /** `replication` is the replication job's ID, such as `100-0`. With `mayEnable`, a disabled job is enabled first. */
-  payload: GuestId.extend({ replication: z.string(), mayEnable: z.boolean() }),
+  payload: ReplicatePayload,
   permissions: replicationPermissions,
   locks: ({ replication }) => [`replication:${replication}`],
   text,
   steps: ['find', 'enable', 'schedule', 'wait'],
   async run(context) {
-    const { payload, proxmox, job, step, pollUntil, userError } = context
+    const { payload, proxmox, job, step } = context
     const { replication: id } = payload
     const { node } = await locateGuest(context)
-    const readRun = async (): Promise<ReplicationRun> => {
-      const runs = await proxmox.replicationRuns(node)
-      const run = runs.find((candidate) => candidate.id === id)
-      if (!run) throw new UserError('not-there-after', { what: id })
-      return run
-    }
 
     if (payload.mayEnable) {
       await step.change('enable', {
         call: `PUT /cluster/replication/${id}`,
-        isDone: async () => !(await readRun()).isDisabled,
+        isDone: async () => !(await readRun(context, node)).isDisabled,
         send: () => proxmox.enableReplication(id),
       })
     }
 
-    // Whether the latest attempt began after the user entered the command.
-    const hasBegun = ({ lastTrySeconds }: ReplicationRun): boolean => lastTrySeconds >= job.ordered.at
     await step.change('schedule', buildReplicationRequest(proxmox, { node, id, sinceSeconds: job.ordered.at }))
-
-    return step.run('wait', async () => {
-      const findFinishedRun = async (): Promise<ReplicationRun | undefined> => {
-        const run = await readRun()
-        return hasBegun(run) && !run.isRunning ? run : undefined
-      }
-      const finishedRun = await pollUntil(findFinishedRun, { intervalMs: 2000, timeoutMs: waitMinutes * 60_000 })
-      if (!finishedRun) throw userError('replication-slow', { minutes: waitMinutes })
-      if (finishedRun.hasFailed) throw userError('replication-failed', { node, id }, { raw: finishedRun.error })
-
-      return {
-        verified: known(finishedRun.lastTrySeconds),
-        values: { guest: guestTitle(payload), target: finishedRun.target },
-      }
-    })
+    return step.verify('wait', () => waitForReplication(context, node))
   },
 })
+
+/** Waits for the replication to finish, and throws if it fails or takes too long. */
+async function waitForReplication(context: Context, node: string): Promise<OutcomeWith<'guest' | 'target'>> {
+  const { payload, job, pollUntil, userError } = context
+  const { replication: id } = payload
+
+  const findFinishedRun = async (): Promise<ReplicationRun | undefined> => {
+    const run = await readRun(context, node)
+    // Ignore an attempt that began before the user entered the command.
+    const hasBegun = run.lastTrySeconds >= job.ordered.at
+    return hasBegun && !run.isRunning ? run : undefined
+  }
+  const finishedRun = await pollUntil(findFinishedRun, { intervalMs: 2000, timeoutMs: waitMinutes * 60_000 })
+  if (!finishedRun) throw userError('replication-slow', { minutes: waitMinutes })
+  if (finishedRun.hasFailed) throw userError('replication-failed', { node, id }, { raw: finishedRun.error })
+
+  return { values: { guest: guestTitle(payload), target: finishedRun.target } }
+}
+
+async function readRun({ payload, proxmox }: Context, node: string): Promise<ReplicationRun> {
+  const runs = await proxmox.replicationRuns(node)
+  const run = runs.find(({ id }) => id === payload.replication)
+  if (!run) throw new UserError('not-there-after', { what: payload.replication })
+  return run
+}

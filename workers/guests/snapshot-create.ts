@@ -21,25 +21,29 @@ import {
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { commandButton } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './snapshot-create.text.ts'
 
+const SnapshotPayload = GuestId.extend({
+  snapshot: z.string(),
+  withMemory: z.boolean(),
+  description: z.string().optional(),
+  /** For a temporary snapshot: seconds until we ask in the chat channel whether to delete it. */
+  lifetime: z.int().optional(),
+})
+
+type Context = RunContext<z.output<typeof SnapshotPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: GuestId.extend({
-    snapshot: z.string(),
-    withMemory: z.boolean(),
-    description: z.string().optional(),
-    /** For a temporary snapshot: seconds until we ask in the chat channel whether to delete it. */
-    lifetime: z.int().optional(),
-  }),
+  payload: SnapshotPayload,
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
   onCancel: 'finish-task',
   locks: listGuestLocks,
   text,
   steps: ['find', 'take', 'check'],
   async run(context) {
-    const { payload, proxmox, step, strings } = context
+    const { payload, proxmox, step } = context
     const { snapshot } = payload
     const guest = await locateGuest(context)
 
@@ -55,16 +59,7 @@ export default defineWorker({
       send: () => proxmox.createSnapshot(guest, params),
     })
 
-    return step.run('check', async () => {
-      const createdSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
-      if (!createdSnapshot) throw new UserError('not-there-after', { what: snapshot })
-      return {
-        verified: known(createdSnapshot.takenAt),
-        values: { guest: guestTitle(payload), snapshot },
-        fields: await scheduleExpiry(context, payload, snapshot),
-        actions: [commandButton(`vm rollback ${guest.vmid} ${snapshot}`, strings.guests.buttons['vm rollback'])],
-      }
-    })
+    return step.verify('check', () => checkSnapshot(context, guest))
   },
   async leftovers(context) {
     const { payload, proxmox, job } = context
@@ -76,3 +71,17 @@ export default defineWorker({
     return lines
   },
 })
+
+/** Throws unless the snapshot exists, and schedules its expiry if it's temporary. */
+async function checkSnapshot(context: Context, guest: GuestRef): Promise<OutcomeWith<'guest' | 'snapshot'>> {
+  const { payload, proxmox, strings } = context
+  const { snapshot } = payload
+
+  const createdSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
+  if (!createdSnapshot) throw new UserError('not-there-after', { what: snapshot })
+  return {
+    values: { guest: guestTitle(payload), snapshot },
+    fields: await scheduleExpiry(context, payload, snapshot),
+    actions: [commandButton(`vm rollback ${guest.vmid} ${snapshot}`, strings.guests.buttons['vm rollback'])],
+  }
+}

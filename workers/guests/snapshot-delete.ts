@@ -17,7 +17,6 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './snapshot-delete.text.ts'
 
@@ -35,8 +34,8 @@ export default defineWorker({
     const guest = await locateGuest(context)
 
     const exists = async () => (await readGuestSnapshot(proxmox, guest, snapshot)) !== undefined
-    const wasListed = await step.run('delete', exists)
-    if (!wasListed) return { verified: known({ wasListed }), values, isSkipped: true }
+    const wasListed = await step.verify('delete', exists)
+    if (!wasListed) return step.finish(wasListed, { values, isSkipped: true })
 
     await runTask(context, 'delete', {
       guest,
@@ -44,9 +43,9 @@ export default defineWorker({
       send: () => proxmox.deleteSnapshot(guest, snapshot),
     })
 
-    const isListed = await step.run('check', exists)
+    const isListed = await step.verify('check', exists)
     if (isListed) throw new UserError('still-set', { what: snapshot, vmid })
-    return { verified: known({ isListed }), values }
+    return step.finish(isListed, { values })
   },
   leftovers: describeGuestNow,
 })

@@ -20,8 +20,8 @@ import {
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
 import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 import { text } from './snapshot-rollback.text.ts'
 
@@ -31,8 +31,12 @@ import { text } from './snapshot-rollback.text.ts'
  */
 const startTimeoutMs = 60_000
 
+const RollbackPayload = GuestId.extend({ snapshot: z.string(), start: z.boolean() })
+
+type Context = RunContext<z.output<typeof RollbackPayload>, typeof text.en>
+
 export default defineWorker({
-  payload: GuestId.extend({ snapshot: z.string(), start: z.boolean() }),
+  payload: RollbackPayload,
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot', 'VM.PowerMgmt'] }],
   onCancel: 'finish-task',
   interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
@@ -40,35 +44,40 @@ export default defineWorker({
   text,
   steps: ['find', 'rollback', 'check'],
   async run(context) {
-    const { payload, proxmox, job, step, pollUntil, strings } = context
+    const { payload, proxmox, step } = context
     const { snapshot, start } = payload
     const guest = await locateGuest(context)
 
     const send = () => proxmox.rollBack(guest, snapshot, { start: start || undefined })
     await runTask(context, 'rollback', { guest, type: taskType(guest, 'rollback'), send })
 
-    return step.run('check', async () => {
-      const targetSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
-      // `isCurrent` means that the guest's present state is based on this snapshot.
-      if (!targetSnapshot?.isCurrent) throw new UserError('not-there-after', { what: snapshot })
-
-      // Resolves to `true` once the guest runs, or to the error of a failed start. Either one ends the polling.
-      const hasStartedOrFailed = async () =>
-        (await proxmox.guestState(guest)).status !== 'stopped' || readStartError(proxmox, guest, job.ordered.at)
-      if (start) await pollUntil(hasStartedOrFailed, { intervalMs: 1000, timeoutMs: startTimeoutMs })
-
-      // Rolling back to a snapshot that includes memory starts the VM automatically.
-      const warnings = start || targetSnapshot.hasMemory ? await warnUnlessWorking(context, [payload]) : []
-
-      const { status } = await proxmox.guestState(guest)
-      return {
-        verified: known(status),
-        values: { guest: guestTitle(payload), snapshot },
-        fields: [{ name: strings.labels.status, value: describeStatus(status, strings) }],
-        warnings,
-        actions: status === 'stopped' ? [guestButton('vm start', guest.vmid, strings)] : [],
-      }
-    })
+    return step.verify('check', () => checkRollback(context, guest))
   },
   leftovers: describeGuestNow,
 })
+
+/** Throws unless the guest is at the snapshot, and warns if it should be running but isn't working. */
+async function checkRollback(context: Context, guest: GuestRef): Promise<OutcomeWith<'guest' | 'snapshot'>> {
+  const { payload, proxmox, job, pollUntil, strings } = context
+  const { snapshot, start } = payload
+
+  const targetSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
+  // `isCurrent` means that the guest's present state is based on this snapshot.
+  if (!targetSnapshot?.isCurrent) throw new UserError('not-there-after', { what: snapshot })
+
+  // Resolves to `true` once the guest runs, or to the error of a failed start. Either one ends the polling.
+  const hasStartedOrFailed = async () =>
+    (await proxmox.guestState(guest)).status !== 'stopped' || readStartError(proxmox, guest, job.ordered.at)
+  if (start) await pollUntil(hasStartedOrFailed, { intervalMs: 1000, timeoutMs: startTimeoutMs })
+
+  // Rolling back to a snapshot that includes memory starts the VM automatically.
+  const warnings = start || targetSnapshot.hasMemory ? await warnUnlessWorking(context, [payload]) : []
+
+  const { status } = await proxmox.guestState(guest)
+  return {
+    values: { guest: guestTitle(payload), snapshot },
+    fields: [{ name: strings.labels.status, value: describeStatus(status, strings) }],
+    warnings,
+    actions: status === 'stopped' ? [guestButton('vm start', guest.vmid, strings)] : [],
+  }
+}

@@ -18,13 +18,12 @@ import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
 import { createErrorFactory, UserError } from '../../src/core/errors.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
 import { defineStep } from '../../src/core/steps.ts'
 import { formatSize } from '../../src/core/values/args.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import { PveError } from '../../src/proxmox/errors/errors.ts'
 import { readStorageAddStage } from '../../src/proxmox/errors/faults.ts'
 import { text } from './storage-add.text.ts'
@@ -36,24 +35,28 @@ const lunError = createErrorFactory(text.en.errors)
  * the cluster later, so the job stores it.
  */
 type SideEffect = 'overwritten' | 'perhapsOverwritten' | 'mounted'
-/** Stores the side effect for `leftovers`. It uses iteration 2 of the `add` step, because 1 is the request itself. */
-const rememberSideEffect = defineStep('add', 2).returning<SideEffect>()
+/** Stores the side effect for `leftovers`. */
+const rememberSideEffect = defineStep('add', 'side-effect').returning<SideEffect>()
+
+const StoragePayload = z.object({
+  id: z.string(),
+  type: z.enum(storageTypes),
+  params: z.record(z.string(), z.union([z.string(), z.boolean()])),
+  /** The kind of secret to ask the user for, if the storage needs one. */
+  secret: z.enum(['password', 'keyring']).optional(),
+  /**
+   * The LUN as it was when the job was planned. `holds` is `ours` if it has the volume group and will be kept, or
+   * `unproved` if it may hold other data and will be erased. If `size` is missing, the LUN wasn't visible yet, and
+   * `holds` reflects what the requester agreed to.
+   */
+  lun: z.object({ volid: z.string(), size: z.number().optional(), holds: z.enum(['ours', 'unproved']) }).optional(),
+  node: z.string(),
+})
+
+type Context = RunContext<z.output<typeof StoragePayload>, typeof text.en>
 
 export default defineWorker({
-  payload: z.object({
-    id: z.string(),
-    type: z.enum(storageTypes),
-    params: z.record(z.string(), z.union([z.string(), z.boolean()])),
-    /** The kind of secret to ask the user for, if the storage needs one. */
-    secret: z.enum(['password', 'keyring']).optional(),
-    /**
-     * The LUN as it was when the job was planned. `holds` is `ours` if it has the volume group and will be kept, or
-     * `unproved` if it may hold other data and will be erased. If `size` is missing, the LUN wasn't visible yet, and
-     * `holds` reflects what the requester agreed to.
-     */
-    lun: z.object({ volid: z.string(), size: z.number().optional(), holds: z.enum(['ours', 'unproved']) }).optional(),
-    node: z.string(),
-  }),
+  payload: StoragePayload,
   permissions: [
     readPermissions.storages,
     readPermissions.cluster,
@@ -63,57 +66,73 @@ export default defineWorker({
   locks: () => ['storage'],
   text,
   steps: ['look', 'secret', 'add', 'reach'],
-  async run({ payload, proxmox, step, secret, pollUntil, strings, translate }) {
-    const { id, params, lun, node, secret: purpose } = payload
-    const exists = () => isStorageThere(proxmox, payload)
-    const alreadyExists = await exists()
-    // Check that the export, iSCSI target, volume group or pool exists before we ask for a secret.
-    if (!alreadyExists) await step.run('look', () => refuseMissing(proxmox, payload))
+  async run(context) {
+    const { payload, proxmox, step } = context
+    const { id, lun, node } = payload
 
-    const user = String(params.username ?? params['fs-name'] ?? 'admin')
-    const secretValue =
-      purpose === undefined || alreadyExists
-        ? undefined
-        : await secret('secret', { purpose: `storage-${purpose}`, label: translate(purpose, { who: user, id }) })
+    const exists = () => isStorageThere(proxmox, payload)
+    const isMissing = !(await exists())
+    // Check that the export, iSCSI target, volume group or pool exists before we ask for a secret.
+    if (isMissing) await step.run('look', () => refuseMissing(proxmox, payload))
+    const secret = isMissing ? await askForSecret(context) : undefined
 
     // Don't store this check as a step, so that the LUN is inspected again after a crash.
-    const vg = String(params.vgname)
-    const currentLun = lun && !alreadyExists ? await inspectPlannedLun(proxmox, { id, lun, vg, node }) : undefined
-    const request = {
-      storage: id,
-      type: payload.type,
-      ...paramsForLun(params, currentLun),
-      ...secretParams(payload, user, secretValue),
-    }
+    const vg = String(payload.params.vgname)
+    const currentLun = lun && isMissing ? await inspectPlannedLun(proxmox, { id, lun, vg, node }) : undefined
 
-    await step.change('add', {
-      call: 'POST /storage',
-      id,
-      isDone: exists,
-      send: async () => {
-        await proxmox.createStorage(request, { prefer: node }).catch(async (error) => {
-          const sideEffect = findSideEffect(error, currentLun)
-          if (sideEffect) await step.run(rememberSideEffect, async () => sideEffect)
-          // If a CIFS share turns out not to exist, report that instead of Proxmox's error.
-          throw (await findMissingShare(proxmox, payload)) ?? error
-        })
-      },
-    })
-
-    return step.run('reach', async () => {
-      const { summary, fields, warnings } = await checkEveryNode(id, { proxmox, strings, pollUntil })
-      if (currentLun?.holds === 'ours') {
-        const values = { lun: currentLun.volid, size: formatSize(currentLun.size), vg }
-        fields.push({ name: 'LUN', value: interpolate(strings.storage.groupKept, values) })
-      }
-      return { verified: known(summary), values: { id, nodes: summary }, fields, warnings }
-    })
+    const send = () => createStorage(context, currentLun, secret)
+    await step.change('add', { call: 'POST /storage', id, isDone: exists, send })
+    return step.verify('reach', () => checkStorage(context, currentLun))
   },
   async leftovers({ payload: { id, node, params }, results, translate }) {
     const sideEffect = results.get(rememberSideEffect)
     return sideEffect ? [translate(sideEffect, { id, node, base: String(params.base) })] : []
   },
 })
+
+/** Returns the name of the account that the password or Ceph key belongs to. */
+const getUser = ({ params }: Context['payload']): string => String(params.username ?? params['fs-name'] ?? 'admin')
+
+/** Asks the user for the storage's password or Ceph key, if it needs one. */
+async function askForSecret({ payload, step, translate }: Context): Promise<Secret | undefined> {
+  const { id, secret: kind } = payload
+  if (kind === undefined) return undefined
+
+  const label = translate(kind, { who: getUser(payload), id })
+  return step.askForSecret('secret', { purpose: `storage-${kind}`, label })
+}
+
+/** Sends the request. If it fails, stores what it did anyway. */
+async function createStorage(context: Context, lun: Lun | undefined, secret: Secret | undefined): Promise<void> {
+  const { payload, proxmox, step } = context
+  const request = {
+    storage: payload.id,
+    type: payload.type,
+    ...paramsForLun(payload.params, lun),
+    ...secretParams(payload, getUser(payload), secret),
+  }
+
+  try {
+    await proxmox.createStorage(request, { prefer: payload.node })
+  } catch (error) {
+    const sideEffect = findSideEffect(error, lun)
+    if (sideEffect) await step.run(rememberSideEffect, async () => sideEffect)
+    // If a CIFS share turns out not to exist, report that instead of Proxmox's error.
+    throw (await findMissingShare(proxmox, payload)) ?? error
+  }
+}
+
+/** Reports which nodes can use the storage, and whether an existing volume group was kept. */
+async function checkStorage(context: Context, lun: Lun | undefined): Promise<OutcomeWith<'id' | 'nodes'>> {
+  const { id, params } = context.payload
+
+  const { summary, fields, warnings } = await checkEveryNode(id, context)
+  if (lun?.holds === 'ours') {
+    const values = { lun: lun.volid, size: formatSize(lun.size), vg: String(params.vgname) }
+    fields.push({ name: 'LUN', value: interpolate(context.strings.storage.groupKept, values) })
+  }
+  return { values: { id, nodes: summary }, fields, warnings }
+}
 
 /**
  * Works out from a failed request's error message what Proxmox had already done, if anything. Proxmox mounts a share

@@ -8,7 +8,6 @@
 import { z } from 'zod'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './storage-delete.text.ts'
@@ -41,18 +40,17 @@ export default defineWorker({
       })
     }
 
-    const upid = await step.startTask('delete', {
+    await step.task('delete', {
       node,
       types: ['imgdel'],
       id: vmid === undefined ? storage : `${vmid}@${storage}`,
       send: () => proxmox.deleteVolume(node, volid),
     })
-    await step.waitForTask('delete', upid)
 
-    return step.run('check', async () => {
+    return step.verify('check', async () => {
       const isListed = (await findVolume(proxmox, node, volid)) !== undefined
       if (isListed) throw userError('volume-still-there', { volid, storage })
-      return { verified: known({ isListed }), values: { volid } }
+      return { values: { volid } }
     })
   },
   leftovers: async ({ payload: { node, volid }, proxmox, translate }) =>

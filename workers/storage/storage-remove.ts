@@ -10,29 +10,28 @@ import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import { text } from './storage-remove.text.ts'
 
+const RemovePayload = z.object({
+  id: z.string(),
+  type: z.string(),
+  /** The storage's settings when the job was planned. Jobs queued by an earlier release only have `type`. */
+  params: z.record(z.string(), z.union([z.string(), z.boolean()])).optional(),
+})
+
+type Context = RunContext<z.output<typeof RemovePayload>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({
-    id: z.string(),
-    type: z.string(),
-    /** The storage's settings when the job was planned. Jobs queued by an earlier release only have `type`. */
-    params: z.record(z.string(), z.union([z.string(), z.boolean()])).optional(),
-  }),
+  payload: RemovePayload,
   permissions: [readPermissions.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
   locks: () => ['storage'],
   text,
   steps: ['remove'],
-  async run({ payload, proxmox, step, pollUntil, userError }) {
-    const { id, type, params } = payload
-    // Throws `storage-other` if the name now belongs to a different storage.
-    const isRemoved = async (): Promise<boolean> => {
-      if (params) return !(await isStorageThere(proxmox, { id, type, params }))
-      const existing = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
-      if (existing && existing.type !== type) throw new UserError('storage-other', { id, type: existing.type })
-      return existing === undefined
-    }
+  async run(context) {
+    const { payload, proxmox, step, userError } = context
+    const { id } = payload
+    const isRemoved = () => isStorageRemoved(context)
 
     // Don't store this check as a step, so that it runs again after a crash.
     if (!(await isRemoved())) await refuseUsedStorage(proxmox, id)
@@ -44,13 +43,8 @@ export default defineWorker({
       send: () => proxmox.deleteStorage(id),
     })
 
-    const verified = await confirmChange(
-      { step, pollUntil },
-      'remove',
-      isRemoved,
-      userError('storage-still-there', { id }),
-    )
-    return { verified, values: { id } }
+    const readBack = await confirmChange(context, 'remove', isRemoved, userError('storage-still-there', { id }))
+    return step.finish(readBack, { values: { id } })
   },
   async leftovers({ payload: { id }, proxmox, translate }) {
     const exists = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
@@ -58,3 +52,13 @@ export default defineWorker({
     return exists ? [translate('left', { id }), { undone: 'remove' }] : []
   },
 })
+
+/** Returns whether the storage is gone. Throws `storage-other` if its name now belongs to a different storage. */
+async function isStorageRemoved({ payload, proxmox }: Context): Promise<boolean> {
+  const { id, type, params } = payload
+  if (params) return !(await isStorageThere(proxmox, { id, type, params }))
+
+  const existing = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
+  if (existing && existing.type !== type) throw new UserError('storage-other', { id, type: existing.type })
+  return existing === undefined
+}

@@ -12,7 +12,6 @@ import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { readStorage } from '../../src/cluster/storage/find-storage.ts'
 import { changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './storage-update.text.ts'
@@ -61,11 +60,11 @@ export default defineWorker({
       isDone: hasWantedSettings,
       send: () => proxmox.updateStorage(storage, params, { prefer: node }),
     })
-    return step.run('reach', async () => {
+    return step.verify('reach', async () => {
       if (!(await hasWantedSettings())) throw userError('storage-not-saved', { storage })
 
       const { summary, fields, warnings } = await checkEveryNode(storage, { proxmox, strings, pollUntil })
-      return { verified: known(summary), values: { storage, nodes: summary }, fields, warnings }
+      return { values: { storage, nodes: summary }, fields, warnings }
     })
   },
 })
