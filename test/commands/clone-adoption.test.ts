@@ -4,6 +4,7 @@ import { UserError } from '../../src/core/errors.ts'
 import type { TaskRequest } from '../../src/core/step-runner.ts'
 import type { RunContext } from '../../src/core/worker.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
+import { fakeSteps } from '../fixtures/fake-steps.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 /** Slow enough for a full clone of 16 GiB to be under way while it is looked at. */
@@ -33,16 +34,17 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
     payload: vmClone.payload.parse({ source: 9000, name: job, node: 'pve1', full: true }),
     job: { id: job, cluster: 'main', ordered: { node: 'pve1', at }, mayHaveActed: true },
     proxmox: harness.proxmox,
-    async runStep(step: string | { name: string }, work: () => Promise<unknown>) {
-      const result = await work()
-      if (typeof step !== 'string' && step.name === 'choose') chosen = (result as { vmid: number }).vmid
-      return result
-    },
-    async startTaskOnce(_: string, found: TaskRequest) {
-      look = found
-      throw new Stopped()
-    },
-    inStorageTurn: (_: unknown, work: () => Promise<unknown>) => work(),
+    step: fakeSteps({
+      async run(name: string, work: () => Promise<unknown>) {
+        const result = await work()
+        if (name === 'choose') chosen = (result as { vmid: number }).vmid
+        return result
+      },
+      async startTask(_: string, found: TaskRequest) {
+        look = found
+        throw new Stopped()
+      },
+    }),
     claim: async (name: string) => !claimedByOthers.includes(name),
     async pollUntil(work: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) {
       for (const end = Date.now() + timeoutMs; ;) {
@@ -51,7 +53,6 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
         await new Promise((resolve) => setTimeout(resolve, 50))
       }
     },
-    hasFinishedStep: () => false,
     addCardFields: async () => {},
     translate: (key: string) => key,
     userError: UserError.unchecked,

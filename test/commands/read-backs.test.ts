@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { UnreadResult } from '../../src/core/observed.ts'
 import { requireHealthy } from '../../src/features/updates/cluster-checks.ts'
 import { waitUntilRunning } from '../../src/features/updates/node-guests.ts'
 import { PveFault } from '../../src/simulator/base/fault.ts'
@@ -128,9 +129,10 @@ test('a change that cannot be read back is unknown', async () => {
     return carryOut()
   }
 
-  const { verified } = await run('ha-policy', { was: 'conditional', to: 'freeze' })
+  const job = run('ha-policy', { was: 'conditional', to: 'freeze' })
 
-  expect(verified).toMatchObject({ isKnown: false, reason: { detail: 'ipcc_send_rec failed' } })
+  await expect(job).rejects.toBeInstanceOf(UnreadResult)
+  await expect(job).rejects.toMatchObject({ reason: { detail: 'ipcc_send_rec failed' } })
 })
 
 test('a restart of chrony fails if its task ends well and the service is dead', async () => {

@@ -60,8 +60,8 @@ export const downloadTask = (
 })
 
 /**
- * Reports what a failed job's download left behind: the complete file, or nothing (the step is then reported as undone).
- * Proxmox only gives a file its final name once it is complete.
+ * Reports what a failed job's download left behind: the complete file, or nothing, in which case the step counts as
+ * undone. Proxmox only gives a file its final name once it is complete.
  */
 export async function describeLeftFile(
   proxmox: ProxmoxWriter,

@@ -81,23 +81,28 @@ test('a pasted stop is not "already done" for a guest that is only off for its r
 
 test('nothing is sent if the move does not end in time', async () => {
   await beginMove('migrate')
-  const startTaskOnce = vi.fn()
+  const startTask = vi.fn()
 
-  const job = runJob(harness, stopJob(), undefined, { startTaskOnce, pollUntil: async () => undefined })
+  const job = runJob(harness, stopJob(), undefined, {
+    stepMethods: { startTask },
+    pollUntil: async () => undefined,
+  })
 
   await expect(job).rejects.toMatchObject({ code: 'ha-moving' })
-  expect(startTaskOnce).not.toHaveBeenCalled()
+  expect(startTask).not.toHaveBeenCalled()
 })
 
 test('the job fails at once if the move begins just before the stop arrives', async () => {
   const { clock } = harness.sim.cluster
   const beganAt = clock.now()
-  async function startTaskOnce(_step: string, { send }: { send: () => Promise<string> }) {
+  async function startTask(_step: string, { send }: { send: () => Promise<string> }) {
     await beginMove('migrate')
     return send()
   }
 
-  await expect(runJob(harness, stopJob(), undefined, { startTaskOnce })).rejects.toMatchObject({ code: 'ha-moving' })
+  const job = runJob(harness, stopJob(), undefined, { stepMethods: { startTask } })
+
+  await expect(job).rejects.toMatchObject({ code: 'ha-moving' })
 
   expect(clock.now() - beganAt).toBeLessThan(30)
   await clock.advance(120)

@@ -270,6 +270,17 @@ describe('the retry of a VM from a template', () => {
     expect(await notesOf(job)).not.toContain('another client')
   })
 
+  test('names the clone of the failed run if it fails too', async () => {
+    const job = await failAndRetry()
+    site.beforeCall = ({ method }) => {
+      if (method === 'PUT') throw fail('got timeout')
+    }
+
+    await expect(job.run()).rejects.toThrow()
+
+    expect(await notesOf(job)).toContain('vm delete 100')
+  })
+
   test.each([
     ['is still being created', { lock: 'create' }],
     ["is somebody's clone of ours, which has no name in the list yet", { keys: { name: 'copy' }, createdAt: Infinity }],

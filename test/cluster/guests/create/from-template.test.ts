@@ -1,5 +1,6 @@
 /** What `vm create template:…` clones, what it changes in the clone, and what it refuses. */
 import { describe, expect, test } from 'vitest'
+import { UnreadResult } from '../../../../src/core/observed.ts'
 import { GiB } from '../../../../src/core/values/args.ts'
 import { fail } from '../../../../src/simulator/base/fault.ts'
 import { fieldOf, warningsOf } from '../../../commands/fixtures/ha-harness.ts'
@@ -198,6 +199,21 @@ test('the job fails if the disk has not grown after its task', async () => {
   }
   expect(await job.fail()).toBe('not-there-after')
 })
+
+test.each(['start:false', 'template:cloud start:false'])(
+  'the result of "%s" is unknown if the finished VM cannot be read',
+  async (args) => {
+    const job = await site.queue(args)
+    await job.run()
+    const [lastStep = ''] = Object.keys(job.steps).slice(-1)
+    delete job.steps[lastStep]
+    site.beforeCall = ({ path }) => {
+      if (path.endsWith('/100/config')) throw fail('ipcc_send_rec failed')
+    }
+
+    await expect(job.run()).rejects.toBeInstanceOf(UnreadResult)
+  },
+)
 
 describe('the result of a started VM', () => {
   const key = `key:"${sshKey}"`

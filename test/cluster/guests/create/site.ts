@@ -17,14 +17,14 @@ import { UserError } from '../../../../src/core/errors.ts'
 import { interpolateUnchecked } from '../../../../src/core/language.ts'
 import type { Field } from '../../../../src/core/message.ts'
 import type { ChangeRequest, TaskRequest } from '../../../../src/core/step-runner.ts'
-import { type Step, StoredSteps, toStepId } from '../../../../src/core/steps.ts'
+import { type StepKey, StoredSteps, toStepId } from '../../../../src/core/steps.ts'
 import { GiB } from '../../../../src/core/values/args.ts'
 import type { Outcome } from '../../../../src/core/worker.ts'
 import { explain } from '../../../../src/proxmox/explain.ts'
 import { Reply } from '../../../../src/simulator/base/reply.ts'
 import type { GuestConfig } from '../../../../src/simulator/model/guests.ts'
 import type { InterceptedCall } from '../../../../src/simulator/model/intercept.ts'
-import { runJob } from '../../../commands/fixtures/ha-harness.ts'
+import { type JobOverrides, runJob } from '../../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../../../commands/fixtures/harness.ts'
 import { MemoryConfigStore } from '../../../commands/fixtures/memory-config-store.ts'
 import type { TestSimOptions } from '../../../simulator/test-sim.ts'
@@ -212,33 +212,8 @@ class Job {
     this.#hasBegun = true
     return runJob(this.#site.harness, this.order, undefined, {
       job,
-      runStep: async (step: string | Step<string, unknown>, work: () => Promise<unknown>, iteration?: number) => {
-        const id = typeof step === 'string' ? toStepId(step, iteration) : toStepId(step.name, step.iteration)
-        this.steps[id] ??= { result: await work() }
-        return this.steps[id].result
-      },
-      applyOnce: async (step: string, { isDone, send }: ChangeRequest, iteration?: number) => {
-        const id = toStepId(step, iteration)
-        if (id in this.steps) return this.steps[id]!.result
-
-        const result = (await isDone()) ? 'there' : 'made'
-        if (result === 'made') await send()
-        this.steps[id] = { result }
-        return result
-      },
-      hasFinishedStep: (step: string, iteration?: number) => toStepId(step, iteration) in this.steps,
-      startTaskOnce: async (step: string, effect: TaskRequest, iteration?: number) => {
-        const id = toStepId(step, iteration)
-        const earlier = this.upids.get(id) ?? (job.mayHaveActed ? await this.#findTask(effect) : undefined)
-        const upid = earlier ?? (await this.#send(step, effect))
-        this.upids.set(id, upid)
-        return upid
-      },
+      stepMethods: this.#createStepMethods(job.mayHaveActed),
       claim: async (name: string) => !this.claimedByOthers.includes(name),
-      inStorageTurn: (turn: unknown, work: () => Promise<unknown>) => {
-        this.storageTurns.push(turn)
-        return work()
-      },
       addCardFields: async (fields: Field[]) => void this.cardFields.push(...fields),
       expiries: { add: async (_job: string, expiry: unknown) => void this.expiries.push(expiry) },
       translate: (key: string, values = {}) => interpolateUnchecked(texts[key]!, values),
@@ -252,8 +227,39 @@ class Job {
     throw new Error(`the job didn't fail with a user error: ${JSON.stringify(error)}`, { cause: error })
   }
 
-  async #send(step: string, effect: TaskRequest): Promise<string> {
-    const upid = await effect.send().catch((error: unknown) => {
+  #createStepMethods(mayHaveActed: boolean): JobOverrides['stepMethods'] {
+    return {
+      run: async (name: string, work: () => Promise<unknown>, key?: StepKey) => {
+        const id = toStepId(name, key)
+        this.steps[id] ??= { result: await work() }
+        return this.steps[id].result
+      },
+      change: async (name: string, { isDone, send }: ChangeRequest, key?: StepKey) => {
+        const id = toStepId(name, key)
+        if (id in this.steps) return this.steps[id]!.result
+
+        const result = (await isDone()) ? 'there' : 'made'
+        if (result === 'made') await send()
+        this.steps[id] = { result }
+        return result
+      },
+      hasFinished: (name: string, key?: StepKey) => toStepId(name, key) in this.steps,
+      startTask: async (name: string, task: TaskRequest, key?: StepKey) => {
+        const id = toStepId(name, key)
+        const earlier = this.upids.get(id) ?? (mayHaveActed ? await this.#findTask(task) : undefined)
+        const upid = earlier ?? (await this.#send(name, task))
+        this.upids.set(id, upid)
+        return upid
+      },
+      limitStorageLoad: (step: string, load: string, work: () => Promise<unknown>) => {
+        this.storageTurns.push({ step, load })
+        return work()
+      },
+    }
+  }
+
+  async #send(step: string, task: TaskRequest): Promise<string> {
+    const upid = await task.send().catch((error: unknown) => {
       throw explain(error, { cluster: 'main', user: this.#site.harness.sim.token.id }) ?? error
     })
     await this.afterSend?.(step, upid)
