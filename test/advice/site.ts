@@ -124,7 +124,8 @@ export class AdviceSite {
   type(line: string) {
     const { proxmox, sim } = this.harness
     const root = createLoginsByEnteredPassword(proxmox) as never
-    return done(this.harness, line, 'admin', { root, secret: async () => new Secret(String(sim.root.password)) })
+    const askForSecret = async () => new Secret(String(sim.root.password))
+    return done(this.harness, line, 'admin', { root, stepMethods: { askForSecret } })
   }
 
   say = (line: string) => this.harness.say(line, 'admin')

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { interpolate } from '../../src/core/language.ts'
 import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
+import { fakeSteps } from '../fixtures/fake-steps.ts'
 import { runJob, warningsOf } from './fixtures/ha-harness.ts'
 import { CommandHarness, type Enqueued } from './fixtures/harness.ts'
 
@@ -136,11 +137,12 @@ describe('a part', () => {
       payload: { name: 'site', parts: [{ worker: 'vm-create', title: name, payload }] },
       job: { id: 'j-2', language: 'en' },
       proxmox: harness.proxmox,
-      runStep: (_: string, work: () => Promise<unknown>) => work(),
-      runChild: async ({ n }: { n: number }) => {
-        parts.push(n)
-        return {}
-      },
+      step: fakeSteps({
+        runPart: async ({ n }: { n: number }) => {
+          parts.push(n)
+          return {}
+        },
+      }),
       addCardFields: async () => {},
       translate: (key: string) => key,
     } as never)
@@ -172,8 +174,7 @@ describe('a verdict', () => {
           { id: 'j-3.002', ...good },
         ],
       },
-      runStep: (_: string, work: () => Promise<unknown>) => work(),
-      runChild: async () => ({}),
+      step: fakeSteps({ runPart: async () => ({}) }),
       addCardFields: async () => {},
       translate: (key: keyof typeof strings, about?: object) => interpolate(strings[key], about as never),
     } as never)

@@ -1,9 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
-import type { TaskRequest } from '../../src/core/step-runner.ts'
 import type { RunContext } from '../../src/core/worker.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
+import { fakeSteps } from '../fixtures/fake-steps.ts'
 import { CommandHarness, strings } from './fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -29,12 +28,12 @@ async function start(patience: RunContext<unknown, never>['pollUntil']) {
     payload: guestPower.payload.parse({ vmid: 100, kind: 'qemu', name: 'web1', action: 'start' }),
     job: { id: 'j-1', cluster: 'main' },
     proxmox: harness.proxmox,
-    runStep: (_: string, work: () => Promise<unknown>) => work(),
-    startTaskOnce: (_: string, { send }: TaskRequest) => send(),
-    async waitForTask(_: string, upid: string) {
-      await harness.ended(upid)
-      return { upid, exit: 'OK', log: [], starttime: 0 }
-    },
+    step: fakeSteps({
+      async waitForTask(_: string, upid: string) {
+        await harness.ended(upid)
+        return { upid, exit: 'OK', log: [], starttime: 0 }
+      },
+    }),
     pollUntil: patience,
     strings: strings.en,
     translate: (key: string, values?: object) => (values ? `${key} ${JSON.stringify(values)}` : key),
@@ -67,7 +66,6 @@ test('the card names the node on which HA has started the VM', async () => {
     return look()
   })
   expect(outcome).toEqual({
-    verified: known({ status: 'running', condition: 'works' }),
     warnings: [],
     actions: [expect.objectContaining({ line: 'vm screen 100' })],
     values: { guest: 'VM 100 (web1)', now: 'did-start {"node":"pve2"}' },

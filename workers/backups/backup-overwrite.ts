@@ -23,7 +23,6 @@ import { expiryChange, parseExpiry } from '../../src/cluster/guests/expiry/expir
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, guestButton, listGuestLocks, runTask, taskType } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './backup-overwrite.text.ts'
 
@@ -65,12 +64,11 @@ export default defineWorker({
     const keepExpiry = expiryChange(proxmox, guest, before.expiresAt)
     await step.change('expiry', { ...keepExpiry, tidiesUp: true })
 
-    return step.run('check', async () => {
+    return step.verify('check', async () => {
       if (!(await keepExpiry.isDone())) throw new UserError('not-there-after', { what: strings.guests.expires })
 
       const { name, status } = await proxmox.guestState(guest)
       return {
-        verified: known({ name, status }),
         values: { guest: guestTitle({ ...guest, name }) },
         fields: [{ name: strings.labels.status, value: describeStatus(status, strings) }],
         warnings: await warnOfMissingSettings(context, guest),

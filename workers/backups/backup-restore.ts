@@ -20,7 +20,6 @@ import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { hasCreatedGuest } from '../../src/cluster/guests/create/own-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
-import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './backup-restore.text.ts'
 
@@ -34,15 +33,19 @@ export default defineWorker({
   text,
   steps: ['choose', 'create'],
   async run(context) {
-    const { payload, translate, strings } = context
+    const { proxmox, step, translate, strings } = context
     const guest = await restoreCopy(context)
-    return {
-      verified: known(guest),
-      values: { guest: guestTitle({ ...guest, name: payload.name }), node: guest.node },
+
+    const soFar = {
       fields: [{ name: translate('before'), value: translate('sameAddress') }],
-      warnings: await warnOfMissingSettings(context, guest),
       actions: [guestButton('vm start', guest.vmid, strings), guestButton('vm show', guest.vmid, strings)],
     }
+    async function readBack() {
+      const { name } = await proxmox.guestState(guest)
+      const values = { guest: guestTitle({ ...guest, name }), node: guest.node }
+      return { ...soFar, values, warnings: await warnOfMissingSettings(context, guest) }
+    }
+    return step.verify('create', readBack, { key: 'read-back', soFar })
   },
   leftovers: describeLeftGuests,
 })

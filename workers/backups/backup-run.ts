@@ -21,16 +21,9 @@ import {
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
-import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './backup-run.text.ts'
-
-/**
- * `locateGuest` stores the guest's location as iteration 1 of the `find` step. The guest's state needs its own
- * iteration, or `step.run` would return that stored location.
- */
-const stateIteration = 2
 
 export default defineWorker({
   payload: GuestId.extend({ storage: z.string(), mode: z.enum(['snapshot', 'suspend', 'stop']) }),
@@ -45,9 +38,8 @@ export default defineWorker({
     const guest = await locateGuest(context)
 
     // The `stop` and `suspend` modes interrupt a running guest, so we check afterwards that it is running again.
-    const interruptsGuest =
-      mode !== 'snapshot' &&
-      (await step.run('find', async () => isWorking(await proxmox.guestState(guest)), stateIteration))
+    const isRunning = async () => isWorking(await proxmox.guestState(guest))
+    const interruptsGuest = mode !== 'snapshot' && (await step.run('find', isRunning, 'running'))
 
     // Pass `remove: false`, or Proxmox would delete older backups according to the storage's retention settings.
     const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
@@ -57,13 +49,12 @@ export default defineWorker({
       send: () => proxmox.backUp(guest, params),
     })
 
-    return step.run('check', async () => {
+    return step.verify('check', async () => {
       const volumes = await proxmox.storageContents(guest.node, storage, 'backup')
       const backup = volumes.findLast((volume) => volume.vmid === vmid && (volume.ctime ?? 0) >= starttime)
       if (!backup) throw new UserError('not-there-after', { what: `${strings.guests.backup} (${storage})` })
 
       return {
-        verified: known(backup.volid),
         values: { guest: guestTitle(payload), storage },
         fields: [
           { name: strings.guests.backup, value: backupId(backup) },

@@ -11,7 +11,6 @@ import { backupPermissions } from '../../src/cluster/backups/backups.ts'
 import { jobMarker } from '../../src/cluster/guests/create/own-guest.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './backup-schedule.text.ts'
@@ -45,13 +44,12 @@ export default defineWorker({
       send: () => proxmox.createBackupJob({ ...payload, id, comment, 'notes-template': '{{guestname}}' }),
     })
 
-    return step.run('check', async () => {
+    return step.verify('check', async () => {
       const created = await findCreated()
       if (!created) throw new UserError('not-there-after', { what: id })
 
       const nextRunSeconds = created['next-run']
       return {
-        verified: known(created.id),
         values: { id: created.id },
         fields: optionalField(strings.guests.nextRun, nextRunSeconds && timestampMarkup(nextRunSeconds * 1000, job)),
       }

@@ -5,7 +5,6 @@
  * After a crash, we list the backup jobs again and only send the request if this one still exists.
  */
 import { z } from 'zod'
-import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { text } from './backup-unschedule.text.ts'
 
@@ -23,8 +22,9 @@ export default defineWorker({
       isDone,
       send: () => proxmox.deleteBackupJob(id),
     })
-    const isRemoved = await step.run('check', isDone)
+
+    const isRemoved = await step.verify('check', isDone)
     if (!isRemoved) throw userError('still-scheduled', { id })
-    return { verified: known({ isRemoved }), values: { id } }
+    return step.finish(isRemoved, { values: { id } })
   },
 })

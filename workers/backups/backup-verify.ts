@@ -13,21 +13,27 @@
  */
 import { findSharedDevices, isolationParams } from '../../src/cluster/backups/isolation.ts'
 import { needsRoot, restoreCopy, restorePermissions } from '../../src/cluster/backups/restore.ts'
+import { CustomTaskSteps } from '../../src/cluster/backups/task-steps.ts'
 import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { hasAgent } from '../../src/cluster/guests/guest.ts'
-import { runTask, taskType } from '../../src/cluster/guests/guest-job.ts'
+import { taskType } from '../../src/cluster/guests/guest-job.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { testCopyTag } from '../../src/cluster/guests/test-copy.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { TaskEnd } from '../../src/core/step-runner.ts'
-import { defineWorker, type RunContext, wholeJobId } from '../../src/core/worker.ts'
-import { cleanUpCopy, deleteCopy, deletePermissions, noteCopy } from '../../src/features/restore-tests/copy.ts'
+import { defineWorker, type OutcomeWith, type RunContext, wholeJobId } from '../../src/core/worker.ts'
+import {
+  cleanUpCopy,
+  deleteCopy,
+  deletePermissions,
+  noteCopy,
+  verifyCopyDeleted,
+} from '../../src/features/restore-tests/copy.ts'
 import { isFailure } from '../../src/features/restore-tests/history.ts'
 import { TestPayload } from '../../src/features/restore-tests/plan-test.ts'
 import { type RestoreTest, restoreTestLock, type TestCopy } from '../../src/features/restore-tests/restore-tests.ts'
@@ -65,47 +71,21 @@ export default defineWorker({
   text,
   steps: ['prepare', 'choose', 'create', 'measure', 'isolate', 'start', 'boot', 'save', 'stop', 'delete'],
   async run(context) {
-    const { payload, proxmox, job, step, translate } = context
+    const { step } = context
 
     // Check for room, save the test as unfinished, then restore the backup and record how long that took.
     const initialTest = await step.run('prepare', () => beginTest(context))
     const { copy, task } = await restore(context, initialTest)
+    const restoredTest = await step.run('measure', () => saveRestoreTime(context, initialTest, copy, task))
+
+    // Try to boot the copy, and record how far it got.
     const guest = { node: copy.node, kind: copy.kind, vmid: copy.vmid }
+    const bootResult = await boot(context, guest, restoredTest)
+    const test = await step.run('save', () => saveBootResult(context, restoredTest, guest, bootResult))
 
-    const restoredTest = await step.run('measure', async () => {
-      const endSeconds = task.endtime ?? (await proxmox.nodeTime(guest.node))
-      return updateTest(context, initialTest, {
-        level: 'restored',
-        restoreSeconds: Math.round(endSeconds - task.starttime),
-      })
-    })
-
-    // Try to boot the copy, and record how far it got. `reason: undefined` clears `unfinished` if the copy booted.
-    const { result, warnings, reached } = await boot(context, guest, restoredTest)
-    const test = await step.run('save', async () => {
-      if (!restoredTest || !reached) return undefined
-
-      const wasStarted = reached.reason !== 'shared-devices'
-      const screen = wasStarted ? await saveScreen(context, guest, restoredTest) : undefined
-      return updateTest(context, restoredTest, { reason: undefined, ...reached, screen })
-    })
-
-    // Delete the copy, whatever the result. The `1` is the iteration of the stop and delete steps (`cleanUp` uses 0).
-    if ((await deleteCopy(context, copy, 1)) === 'other-guest') throw new UserError('vmid-taken', { vmid: copy.vmid })
-
-    const texts = restoreTestTexts[job.language]
-    return {
-      verified: known(result),
-      values: { original: payload.original, result },
-      fields: [
-        { name: 'VMID', value: translate('deleted', { vmid: copy.vmid }) },
-        ...optionalField(texts.times, test && describeTimes(test, job.language)),
-        ...optionalField(texts.missingDisks, test?.missingDisks.join(', ')),
-        ...optionalField(texts.screen, test && describeMissingScreen(test, job.language)),
-      ],
-      warnings,
-      actions: test?.screen === 'saved' ? [screenButton(test, texts.screen)] : [],
-    }
+    // Delete the copy, whatever the result.
+    if ((await deleteCopy(context, copy)) === 'other-guest') throw new UserError('vmid-taken', { vmid: copy.vmid })
+    return verifyCopyDeleted(context, copy, describeTest(context, test, copy, bootResult))
   },
   cleanUp: cleanUpCopy,
   leftovers: describeLeftGuests,
@@ -128,6 +108,50 @@ async function beginTest({ payload, proxmox, job, restoreTests }: Context): Prom
   await restoreTests.store.saveTest(cluster, test)
   await restoreTests.store.prune(cluster, atSeconds)
   return test
+}
+
+async function saveRestoreTime(
+  context: Context,
+  test: RestoreTest | undefined,
+  copy: TestCopy,
+  task: TaskEnd,
+): Promise<RestoreTest | undefined> {
+  const endSeconds = task.endtime ?? (await context.proxmox.nodeTime(copy.node))
+  return updateTest(context, test, { level: 'restored', restoreSeconds: Math.round(endSeconds - task.starttime) })
+}
+
+async function saveBootResult(
+  context: Context,
+  test: RestoreTest | undefined,
+  guest: GuestRef,
+  { reached }: BootResult,
+): Promise<RestoreTest | undefined> {
+  if (!test || !reached) return undefined
+
+  const wasStarted = reached.reason !== 'shared-devices'
+  const screen = wasStarted ? await saveScreen(context, guest, test) : undefined
+  // `reason: undefined` clears `unfinished` if the copy booted.
+  return updateTest(context, test, { reason: undefined, ...reached, screen })
+}
+
+function describeTest(
+  { payload, job, translate }: Context,
+  test: RestoreTest | undefined,
+  copy: TestCopy,
+  { result, warnings }: BootResult,
+): OutcomeWith<'original' | 'result'> {
+  const texts = restoreTestTexts[job.language]
+  return {
+    values: { original: payload.original, result },
+    fields: [
+      { name: 'VMID', value: translate('deleted', { vmid: copy.vmid }) },
+      ...optionalField(texts.times, test && describeTimes(test, job.language)),
+      ...optionalField(texts.missingDisks, test?.missingDisks.join(', ')),
+      ...optionalField(texts.screen, test && describeMissingScreen(test, job.language)),
+    ],
+    warnings,
+    actions: test?.screen === 'saved' ? [screenButton(test, texts.screen)] : [],
+  }
 }
 
 /** Saves `changes` to the test record and returns the updated record. Does nothing if the job has no record. */
@@ -155,38 +179,44 @@ async function hasRestartedSince(proxmox: Proxmox, node: string, atSeconds: numb
 }
 
 /**
- * Returns a version of `step.waitForTask` that also saves a task's failure in the test record, with `reason`. A rejected
- * request or a task that has vanished isn't recorded, because it says nothing about the backup.
+ * Waits for the task that restores or starts the copy, and saves its failure in the test record. A task that has
+ * vanished isn't recorded, and neither is a rejected request, because they say nothing about the backup.
  */
-const createFailureRecordingWait =
-  (context: Context, test: RestoreTest | undefined, reason: RestoreTest['reason']): Context['waitForTask'] =>
-  async (step, upid) => {
-    try {
-      return await context.step.waitForTask(step, upid)
-    } catch (error) {
-      const hasTaskFailed = error instanceof UserError && !['task-vanished', 'vmid-taken'].includes(error.code)
-      if (hasTaskFailed) await updateTest(context, test, { reason, error: error.code })
-      throw error
-    }
+async function waitAndRecordFailure(
+  context: Context,
+  test: RestoreTest | undefined,
+  stepName: 'create' | 'start',
+  upid: string,
+): Promise<TaskEnd> {
+  try {
+    return await context.step.waitForTask(stepName, upid)
+  } catch (error) {
+    const hasTaskFailed = error instanceof UserError && !['task-vanished', 'vmid-taken'].includes(error.code)
+    const reason = stepName === 'create' ? 'restore-failed' : 'start-failed'
+    if (hasTaskFailed) await updateTest(context, test, { reason, error: error.code })
+    throw error
   }
+}
 
 /** Restores the backup as a new guest, and returns that copy along with the finished restore task. */
 async function restore(context: Context, test: RestoreTest | undefined): Promise<{ copy: TestCopy; task: TaskEnd }> {
-  // `restoreCopy` doesn't return its task, so we capture it by wrapping `step.waitForTask`. The wrapper also registers the
-  // copy before waiting, so that it can be deleted even if the restore fails.
+  // `restoreCopy` doesn't return its task, so we capture it by wrapping `step.waitForTask`. The wrapper also registers
+  // the copy before waiting, so that it can be deleted even if the restore fails.
   const restores: { copy: TestCopy; task: TaskEnd }[] = []
-  const waitForTask: Context['waitForTask'] = async (step, upid) => {
-    const copy = await noteCopy(context, upid)
-    const task = await createFailureRecordingWait(context, test, 'restore-failed')(step, upid)
-    restores.push({ copy, task })
-    return task
-  }
+  const step = new CustomTaskSteps(context.step, {
+    async waitForTask(_name, upid) {
+      const copy = await noteCopy(context, upid)
+      const task = await waitAndRecordFailure(context, test, 'create', upid)
+      restores.push({ copy, task })
+      return task
+    },
+  })
 
   // In a scheduled run, don't add fields to the chat message, or it would list the VMID of every copy.
-  const isChildJob = wholeJobId(context.job.id) !== context.job.id
-  const addCardFields = isChildJob ? async (): Promise<void> => {} : context.addCardFields
+  const isPart = wholeJobId(context.job.id) !== context.job.id
+  const addCardFields = isPart ? async (): Promise<void> => {} : context.addCardFields
 
-  await restoreCopy({ ...context, waitForTask, addCardFields }, [testCopyTag])
+  await restoreCopy({ ...context, step, addCardFields }, [testCopyTag])
   return restores.at(-1)!
 }
 
@@ -227,11 +257,13 @@ async function boot(context: Context, guest: GuestRef, test: RestoreTest | undef
 
   const forMs = payload.timeoutSeconds * 1000 + copyHandlingMs
   await expectChanges([{ kinds: copyEventKinds, guests: [sidOf(guest)] }], { forMs })
-  await runTask({ ...context, waitForTask: createFailureRecordingWait(context, test, 'start-failed') }, 'start', {
-    guest,
-    type: taskType(guest, 'start'),
+  const upid = await step.startTask('start', {
+    node: guest.node,
+    types: [taskType(guest, 'start')],
+    id: String(guest.vmid),
     send: () => proxmox.guestPower(guest, 'start'),
   })
+  await waitAndRecordFailure(context, test, 'start', upid)
   return step.run('boot', () => (canAnswer ? waitForAgent(context, guest) : waitWithoutAgent(context, guest)))
 }
 

@@ -7,9 +7,8 @@
  * After a crash, the job waits for the stop or delete task that it has already started instead of starting another.
  * It repeats the check that the copy is gone, and the removal of the copy from Quorum's records.
  */
-import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import { deleteCopy, deletePermissions } from '../../src/features/restore-tests/copy.ts'
+import { deleteCopy, deletePermissions, verifyCopyDeleted } from '../../src/features/restore-tests/copy.ts'
 import { restoreTestLock, TestCopy } from '../../src/features/restore-tests/restore-tests.ts'
 import { text } from './restore-test-cleanup.text.ts'
 
@@ -22,10 +21,9 @@ export default defineWorker({
   async run(context) {
     const { payload, translate } = context
     const values = { vmid: payload.vmid }
-    // The `1` is the iteration under which the stop and delete steps are stored. This job only needs one.
-    const state = await deleteCopy(context, payload, 1)
-    return state === 'gone'
-      ? { verified: known(state), values }
-      : { verified: known(state), title: translate('otherGuest', values) }
+
+    const state = await deleteCopy(context, payload)
+    const outcome = state === 'gone' ? { values } : { title: translate('otherGuest', values) }
+    return verifyCopyDeleted(context, payload, outcome)
   },
 })

@@ -2,7 +2,7 @@
  * Performs one run of a restore test schedule (see `backup test schedule`). It tests the backups of a list of guests,
  * one at a time, until the list is finished or the schedule's time window ends.
  *
- * Each test is planned when its turn comes, and runs as a `backup-verify` child job, which restores and boots a
+ * Each test is planned when its turn comes, and runs `backup-verify` as a part, which restores and boots a
  * temporary copy of the guest. If a copy doesn't fit or a test fails, we continue with the next guest. If a copy can't
  * be deleted, we stop the run, so that copies don't pile up.
  *
@@ -15,7 +15,7 @@ import { GuestId } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { commandButton, optionalField } from '../../src/core/message.ts'
-import { bestEffort, known, observe } from '../../src/core/observed.ts'
+import { bestEffort, observe } from '../../src/core/observed.ts'
 import { defineStep } from '../../src/core/steps.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { defineWorker, type Leftover, type OutcomeWith, partJobId, type RunContext } from '../../src/core/worker.ts'
@@ -77,7 +77,9 @@ export default defineWorker({
 
       results.push(await step.run(finishTest.withKey(n), () => testGuest(context, { n, vmid }, prepared)))
     }
-    return describeRun(context, results)
+
+    const savedResults = await step.verify('test', () => readSavedResults(context, results), { key: 'read-back' })
+    return step.finish(savedResults, describeRun(context, savedResults))
   },
   cleanUp: cleanUpCopy,
   /** Reports which tests' copies are gone and which may still exist, after the run has failed or been cancelled. */
@@ -90,19 +92,19 @@ export default defineWorker({
       if (typeof prepared !== 'object' || 'skipCode' in prepared) continue
 
       // A test is only stored as finished after its copy has been deleted, so all of its changes are undone. For an
-      // unfinished test, check the cluster as if this were its child job.
-      const childContext = {
+      // unfinished test, check the cluster as if this were its part.
+      const partContext = {
         ...context,
         payload: prepared,
         job: { ...job, id: partJobId(job.id, n) },
         results: results.part(n),
       }
-      const childLeftovers = results.has('test', n)
+      const partLeftovers = results.has('test', n)
         ? copySteps.map((undone) => ({ undone }))
-        : await describeLeftGuests(childContext)
-      for (const entry of childLeftovers) {
+        : await describeLeftGuests(partContext)
+      for (const entry of partLeftovers) {
         if (typeof entry === 'string') leftovers.push(entry)
-        // The steps of child job `n` are recorded with a prefix, as in `2/create`. The entry without a prefix covers
+        // The steps of part `n` are recorded with a prefix, as in `2/create`. The entry without a prefix covers
         // the stop and delete steps that this job runs itself after a failed test.
         else leftovers.push({ undone: `${n}/${entry.undone}` }, entry)
       }
@@ -164,12 +166,23 @@ async function testGuest(
     if (copy) await deleteCopy(context, copy, n)
   }
 
-  // The child job saves its record under its own job ID, unless it failed before the test began.
+  // The part saves its record under its own job ID, unless it failed before the test began.
   const test = (await store.history(job.cluster, vmid)).tests.find(({ id }) => id === partJobId(job.id, n))
   if (test) return test
 
   await store.saveSkip(job.cluster, vmid, { atSeconds: await proxmox.nodeTime('localhost'), code: skipCode })
   return { skipCode }
+}
+
+/** Reads the tests' records back, so that the card only reports a test that `backup test list` knows too. */
+function readSavedResults({ job, restoreTests }: Context, results: readonly GuestResult[]): Promise<GuestResult[]> {
+  async function readSaved(result: GuestResult): Promise<GuestResult> {
+    if ('skipCode' in result) return result
+
+    const { tests } = await restoreTests.store.history(job.cluster, result.vmid)
+    return tests.find(({ id }) => id === result.id) ?? { skipCode: 'unread' }
+  }
+  return Promise.all(results.map(readSaved))
 }
 
 /** Builds the run's final chat message, with a table of results and buttons that open screenshots. */
@@ -205,7 +218,6 @@ function describeRun(
 
   const waitingCount = payload.guestCount - results.length
   const outcome: OutcomeWith<'booted' | 'count'> = {
-    verified: known(results),
     values: { booted, count: results.length },
     fields: optionalField(translate('waiting'), waitingCount && String(waitingCount)),
     warnings,

@@ -3,18 +3,18 @@
  * settings.
  *
  * The command has already turned whatever is missing from the cluster into a list of ordinary jobs ("parts"), such as
- * `cluster-join` or `vm-create`. This job holds the locks of all parts, runs them in order as child jobs, and stops at
- * the first failure. It skips anything that someone else has created in the meantime.
+ * `cluster-join` or `vm-create`. This job holds the locks of all parts, runs them in order, and stops at the first
+ * failure. It skips anything that someone else has created in the meantime.
  *
- * After a crash, each child job resumes from its own stored steps, so the finished ones change nothing and the
+ * After a crash, each part resumes from its own stored steps, so the finished ones change nothing and the
  * interrupted one continues.
  */
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { interpolateUnchecked } from '../../src/core/language.ts'
-import { known } from '../../src/core/observed.ts'
 import { listLeftoversOfParts } from '../../src/core/parts.ts'
-import { defineWorker, type JobRequest, type Outcome, type Worker } from '../../src/core/worker.ts'
+import { defineWorker, type JobRequest, type RunContext, type Worker } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import type { Job } from '../../src/features/blueprints/step.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
@@ -42,10 +42,13 @@ const workerNames = Object.keys(workers) as Job['worker'][]
 const partSchema = z.object({ worker: z.enum(workerNames), title: z.string(), payload: z.unknown() })
 type Part = z.output<typeof partSchema>
 
+const payloadSchema = z.object({ name: z.string(), parts: z.array(partSchema).min(1) })
+type Context = RunContext<z.output<typeof payloadSchema>, typeof text.en>
+
 const toJobRequest = ({ worker, payload }: Part): JobRequest => workers[worker].job(payload)
 
 export default defineWorker({
-  payload: z.object({ name: z.string(), parts: z.array(partSchema).min(1) }),
+  payload: payloadSchema,
   permissions: Object.values(workers).flatMap(({ permissions }) => permissions ?? []),
   parts: (payload) => payload.parts.map(toJobRequest),
   locks: (payload) => [
@@ -53,38 +56,62 @@ export default defineWorker({
   ],
   text,
   steps: ['parts'],
-  async run({ payload, proxmox, job, step, addCardFields, translate }) {
+  async run(context) {
+    const { payload, proxmox, step } = context
+
     const warnings: string[] = []
-    const verifications: Outcome['verified'][] = []
-    for (const [i, part] of payload.parts.entries()) {
-      const name = numbered(part.title, i)
-      await addCardFields([{ name, value: translate('running') }])
-      const markUnfinished = async (error: unknown): Promise<never> => {
-        await addCardFields([{ name, value: translate('unfinished') }])
-        throw error
-      }
-
-      // Store this check, so that after a crash we don't mistake the child's half-finished work for someone else's.
-      const exists = await step.run('parts', () => existsAlready(proxmox, part), i + 1).catch(markUnfinished)
-      if (exists) {
-        verifications.push(known({ exists }))
-        await addCardFields([{ name, value: translate('existed') }])
-        continue
-      }
-
-      const request = toJobRequest(part)
-      const outcome = await step.runPart({ n: i + 1, of: payload.parts.length }, request).catch(markUnfinished)
-      // The worker depends on the payload, so the placeholders in its text can't be checked at compile time.
-      const doneText = interpolateUnchecked(request.worker.text[job.language].done, outcome.values)
-      // Prefer the part's own title, which it has if its result couldn't be verified.
-      await addCardFields([{ name, value: outcome.title ?? `${translate('done')}: ${doneText}` }])
-      verifications.push(outcome.verified)
-      warnings.push(...(outcome.warnings ?? []))
+    const skipped: Part[] = []
+    for (const [index, part] of payload.parts.entries()) {
+      const result = await applyPart(context, part, index)
+      if (result === 'existed') skipped.push(part)
+      else warnings.push(...result.warnings)
     }
-    return { verified: known(verifications), values: { name: payload.name, count: payload.parts.length }, warnings }
+
+    // Each part that ran has verified its own result, which leaves the skipped ones.
+    const outcome = { values: { name: payload.name, count: payload.parts.length }, warnings }
+    const readBack = await step.verify('parts', () => requireExisting(proxmox, skipped), {
+      key: 'read-back',
+      soFar: outcome,
+    })
+    return step.finish(readBack, outcome)
   },
   leftovers: ({ payload, ...rest }) => listLeftoversOfParts(payload.parts.map(toJobRequest), rest),
 })
+
+/** Runs a part unless its result already exists, and shows its progress in a field of the card. */
+async function applyPart(context: Context, part: Part, index: number): Promise<'existed' | { warnings: string[] }> {
+  const { payload, proxmox, job, step, addCardFields, translate } = context
+  const n = index + 1
+  const show = (value: string) => addCardFields([{ name: numbered(part.title, index), value }])
+  async function showUnfinished(error: unknown): Promise<never> {
+    await show(translate('unfinished'))
+    throw error
+  }
+
+  await show(translate('running'))
+  // Store this check, so that after a crash we don't mistake the part's half-finished work for someone else's.
+  const exists = await step.run('parts', () => existsAlready(proxmox, part), n).catch(showUnfinished)
+  if (exists) {
+    await show(translate('existed'))
+    return 'existed'
+  }
+
+  const request = toJobRequest(part)
+  const outcome = await step.runPart({ n, of: payload.parts.length }, request).catch(showUnfinished)
+  // The worker depends on the payload, so the placeholders in its text can't be checked at compile time.
+  const doneText = interpolateUnchecked(request.worker.text[job.language].done, outcome.values)
+  // Prefer the part's own title, which it has if its result couldn't be verified.
+  await show(outcome.title ?? `${translate('done')}: ${doneText}`)
+  return { warnings: outcome.warnings ?? [] }
+}
+
+/** @throws UserError if the result of one of these parts is gone */
+async function requireExisting(proxmox: Proxmox, parts: readonly Part[]): Promise<'exist'> {
+  for (const part of parts) {
+    if (!(await existsAlready(proxmox, part))) throw new UserError('not-there-after', { what: part.title })
+  }
+  return 'exist'
+}
 
 /**
  * Returns whether the VM, cluster or downloaded file that this part would create already exists. Returns `false` for

@@ -5,20 +5,18 @@
  * This job runs the drills in order and compares each report with the expectations. It stops after the first failed
  * drill, to avoid disturbing a faulty cluster any further.
  *
- * Each drill is a child job that stores its own progress. After a crash, finished drills keep their verdict and don't
+ * Each drill is a part that stores its own progress. After a crash, finished drills keep their verdict and don't
  * take a node down again, and the interrupted drill continues.
  */
 import { z } from 'zod'
 import { cleanUpAfterStop } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { createTranslate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
-import { known } from '../../src/core/observed.ts'
 import { listLeftoversOfParts } from '../../src/core/parts.ts'
-import { defineWorker, partJobId } from '../../src/core/worker.ts'
+import { defineWorker, partJobId, type RunContext } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import { drillJobTexts } from '../../src/features/drills/job/texts.ts'
 import { reportFailedJob } from '../../src/features/drills/report/failed-job.ts'
-import type { DrillReport } from '../../src/features/drills/report/report.ts'
 import drill from '../drills/drill.ts'
 import { text } from './blueprint-validate.text.ts'
 
@@ -32,79 +30,48 @@ const expectedDrill = z.object({
 })
 type ExpectedDrill = z.output<typeof expectedDrill>
 
+const payloadSchema = z.object({ name: z.string(), drills: z.array(expectedDrill).min(1) })
+type Context = RunContext<z.output<typeof payloadSchema>, typeof text.en>
+
 export default defineWorker({
-  payload: z.object({ name: z.string(), drills: z.array(expectedDrill).min(1) }),
+  payload: payloadSchema,
   permissions: drill.permissions ?? [],
   parts: ({ drills }) => drills.map((expected) => drill.job(expected.drill)),
   locks: ({ drills }) => [...new Set(drills.flatMap((expected) => drill.locks(expected.drill)))],
   text,
   steps: ['drills'],
-  async run({ payload, job, drills, step, readStopRequest, addCardFields, translate }) {
-    const { name } = payload
+  async run(context) {
+    const { payload, step, readStopRequest, addCardFields, translate } = context
     const fields: Field[] = payload.drills.map(({ title }, i) => ({
       name: numbered(title, i),
       value: translate('waits'),
     }))
-    const warnings: string[] = []
-    let passedCount = 0
-    let verdict: 'passed' | 'failed' | 'endedEarly' = 'passed'
 
     for (const [i, expected] of payload.drills.entries()) {
-      const field = fields[i]!
-      await addCardFields([{ ...field, value: translate('running') }])
-      // Run the drill. It saves its report under the child job's ID, where we look it up to get the verdict.
-      await step.runPart({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill)).catch(async (error) => {
-        await addCardFields([{ ...field, value: translate('unfinished') }])
+      const n = i + 1
+      const name = numbered(expected.title, i)
+      await addCardFields([{ name, value: translate('running') }])
+      await step.runPart({ n, of: payload.drills.length }, drill.job(expected.drill)).catch(async (error) => {
+        await addCardFields([{ name, value: translate('unfinished') }])
         throw error
       })
 
-      const drillId = partJobId(job.id, i + 1)
-      const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === drillId)
-      const { passed, lines } = await step.run(
-        'drills',
-        async () => compareWithReport(expected, await findReport(), drillId),
-        i + 1,
-      )
-
+      // This only reads Quorum's own store, so an unreachable cluster can't end the job before its next drill.
+      const comparison = await step.verify('drills', () => compareWithReport(context, expected, n), { key: n })
+      const { passed, lines } = comparison
       // Don't report a cancelled drill as failed, because it doesn't show that anything is wrong with the cluster.
-      if (!passed) verdict = (await readStopRequest()) ? 'endedEarly' : 'failed'
-      field.value = [translate(verdict), ...lines].join('\n')
+      const failure = !passed && (await readStopRequest()) ? 'endedEarly' : 'failed'
+      const result = translate(passed ? 'passed' : failure)
+
+      const field = { name, value: [result, ...lines].join('\n') }
+      fields[i] = field
       await addCardFields([field])
-      if (!passed) {
-        warnings.push(`${expected.title}: ${lines.join('; ')}`)
-        break
-      }
-      passedCount++
+      if (passed && n < payload.drills.length) continue
+
+      const warnings = passed ? [] : [`${expected.title}: ${lines.join('; ')}`]
+      return step.finish(comparison, { values: { name: payload.name, result }, fields, warnings })
     }
-
-    const result = translate(verdict)
-    return { verified: known({ passedCount }), values: { name, result }, fields, warnings }
-
-    /**
-     * Compares a drill's report with the expectations, and returns the verdict with lines of text that explain it. To
-     * pass, every expected guest must recover on the right node in time, and the drill itself must have passed.
-     */
-    function compareWithReport({ expect, within }: ExpectedDrill, report: DrillReport | undefined, id: string) {
-      const guests = expect.map(({ sid, name, to }) => {
-        const observed = report?.guests.find((guest) => guest.sid === sid)
-        const node = observed?.to
-        const seconds = observed?.downSeconds
-        const values = { name, to, within }
-
-        const isInTime = seconds !== undefined && seconds <= within
-        if (node === to && isInTime) return { isMet: true, line: translate('met', { ...values, seconds }) }
-
-        const seen = node === undefined ? translate('nowhere') : translate('ran', { node, seconds: seconds ?? '?' })
-        return { isMet: false, line: translate('missed', { ...values, seen }) }
-      })
-
-      const lines = guests.map(({ line }) => line)
-      const areAllMet = guests.every(({ isMet }) => isMet)
-      const isAsPredicted = report?.verdict === 'passed'
-      if (report?.stop !== undefined) lines.push(translate('stopped', { why: report.stop }))
-      else if (areAllMet && !isAsPredicted) lines.push(translate('other', { id }))
-      return { passed: areAllMet && isAsPredicted, lines }
-    }
+    throw new RangeError('the payload has no drills')
   },
   /** Writes the report of an interrupted drill, and clears Ceph's `noout` flag if a drill left it set. */
   async cleanUp(context, upids, results, failure) {
@@ -124,3 +91,33 @@ export default defineWorker({
       rest,
     ),
 })
+
+/**
+ * Compares a drill's report with the expectations, and returns the verdict with lines of text that explain it. To
+ * pass, every expected guest must recover on the right node in time, and the drill itself must have passed.
+ */
+async function compareWithReport({ job, drills, translate }: Context, { expect, within }: ExpectedDrill, n: number) {
+  // The drill has saved its report under the ID of its part.
+  const id = partJobId(job.id, n)
+  const report = (await drills.list(job.cluster)).find((candidate) => candidate.id === id)
+
+  const guests = expect.map(({ sid, name, to }) => {
+    const observed = report?.guests.find((guest) => guest.sid === sid)
+    const node = observed?.to
+    const seconds = observed?.downSeconds
+    const values = { name, to, within }
+
+    const isInTime = seconds !== undefined && seconds <= within
+    if (node === to && isInTime) return { isMet: true, line: translate('met', { ...values, seconds }) }
+
+    const seen = node === undefined ? translate('nowhere') : translate('ran', { node, seconds: seconds ?? '?' })
+    return { isMet: false, line: translate('missed', { ...values, seen }) }
+  })
+
+  const lines = guests.map(({ line }) => line)
+  const areAllMet = guests.every(({ isMet }) => isMet)
+  const isAsPredicted = report?.verdict === 'passed'
+  if (report?.stop !== undefined) lines.push(translate('stopped', { why: report.stop }))
+  else if (areAllMet && !isAsPredicted) lines.push(translate('other', { id }))
+  return { passed: areAllMet && isAsPredicted, lines }
+}

@@ -21,9 +21,10 @@ import { nameKey } from '../guests/guest.ts'
 import { createPermissions } from '../guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
 import { backupPermissions } from './backups.ts'
+import { CustomTaskSteps } from './task-steps.ts'
 
-/** The step iteration under which adding the bind mounts is stored. The restore itself uses 1 and up. */
-const configIteration = 0
+/** The key of the step that adds the bind mounts, which running jobs have stored. The restore itself uses 1 and up. */
+const bindMountsKey = 0
 
 /** What to restore, and where. */
 export const RestorePayload = z.object({
@@ -92,22 +93,21 @@ export function restoreLine(order: RestorePayload, vmid: number | undefined, opt
  */
 export async function withRestoreRights<Step extends string, Payload extends RestorePayload>(
   context: Context<Step, Payload>,
-  step: Step,
+  stepName: Step,
   restore: (context: Context<Step, Payload>) => Promise<GuestRef>,
 ): Promise<GuestRef> {
   const { payload, job, root, step } = context
   if (!needsRoot(payload)) return restore(context)
 
   const loginTarget = { host: payload.node, cluster: job.cluster }
-  const proxmox = await logInAsRoot(root, loginTarget, await readRootPassword(context, step, loginTarget))
+  const proxmox = await logInAsRoot(root, loginTarget, await readRootPassword(context, stepName, loginTarget))
 
   try {
     // Pass the root client as `by`, so that `step.startTask` looks for an earlier attempt among root's tasks.
-    const guest = await restore({
-      ...context,
-      proxmox,
-      startTaskOnce: (name, options, iteration) => step.startTask(name, { ...options, by: proxmox }, iteration),
+    const rootSteps = new CustomTaskSteps(step, {
+      startTask: (name, task, key) => step.startTask(name, { ...task, by: proxmox }, key),
     })
+    const guest = await restore({ ...context, proxmox, step: rootSteps })
 
     // Add the bind mounts. `step.change` sends nothing if the guest has them all, which is also the case if there are
     // none.
@@ -117,11 +117,8 @@ export async function withRestoreRights<Step extends string, Payload extends Res
       return Object.keys(hostMounts).every((key) => key in config)
     }
     const send = (): Promise<unknown> => proxmox.updateGuest(guest, hostMounts)
-    await step.change(
-      step,
-      { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send },
-      configIteration,
-    )
+    const call = 'PUT /nodes/{node}/lxc/{vmid}/config'
+    await step.change(stepName, { call, id: String(guest.vmid), isDone, send }, bindMountsKey)
     return guest
   } finally {
     await proxmox.close()

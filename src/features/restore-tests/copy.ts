@@ -12,9 +12,10 @@
 
 import { isLeftByTask } from '../../cluster/guests/create/left-guests.ts'
 import { isCreatedBy, isEmpty, jobMarker } from '../../cluster/guests/create/own-guest.ts'
-import { runTask, taskType, type WithSteps } from '../../cluster/guests/guest-job.ts'
+import { taskType, type WithSteps } from '../../cluster/guests/guest-job.ts'
 import { UserError } from '../../core/errors.ts'
-import { type RunServices, wholeJobId } from '../../core/worker.ts'
+import type { Verified } from '../../core/step-runner.ts'
+import { type Outcome, type RunServices, wholeJobId } from '../../core/worker.ts'
 import type { GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { parseUpid } from '../../proxmox/replies/upid.ts'
 import type { TestCopy } from './restore-tests.ts'
@@ -22,10 +23,10 @@ import type { TestCopy } from './restore-tests.ts'
 type Context = WithSteps<'stop' | 'delete'> & Pick<RunServices, 'restoreTests'>
 
 /**
- * Step results are stored per iteration. A job's `run` counts from 1, so using 0 keeps the clean-up from reusing the
- * results that `run` stored.
+ * The key of the clean-up's steps. A job's `run` counts from 1, so using 0 keeps the clean-up from reusing the results
+ * that `run` stored.
  */
-const cleanUpIteration = 0
+const cleanUpKey = 0
 
 export const deletePermissions = [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt', 'VM.Allocate'] }]
 
@@ -44,7 +45,7 @@ export async function noteCopy({ job, restoreTests }: Context, upid: string): Pr
 export async function cleanUpCopy(context: Context, upids: readonly string[]): Promise<void> {
   const restores = upids.filter((upid) => /^(?:qm|vz)restore$/.test(parseUpid(upid).type))
   const lastRestore = restores.sort((a, b) => parseUpid(a).starttime - parseUpid(b).starttime).at(-1)
-  if (lastRestore) await deleteCopy(context, await noteCopy(context, lastRestore), cleanUpIteration)
+  if (lastRestore) await deleteCopy(context, await noteCopy(context, lastRestore), cleanUpKey)
 }
 
 /** What has the copy's VMID now: nothing, an unrelated guest, or the copy itself (with its node and status). */
@@ -53,14 +54,15 @@ type CopyState = 'gone' | 'other-guest' | { node: string; isRunning: boolean }
 /**
  * Stops and deletes the copy, and removes its record from Redis once it no longer exists. Returns `other-guest` if an
  * unrelated guest now has the VMID, in which case that guest isn't touched.
+ * @param key the key of the `stop` and `delete` steps, for a job that deletes several copies
  * @throws UserError `still-set` if the copy still exists afterwards, or the error of a failed task
  */
-export async function deleteCopy(context: Context, copy: TestCopy, iteration: number): Promise<'gone' | 'other-guest'> {
+export async function deleteCopy(context: Context, copy: TestCopy, key = 1): Promise<'gone' | 'other-guest'> {
   const { proxmox, job, step, restoreTests } = context
   const { vmid, kind } = copy
 
   // A job begun by an earlier release stored only a boolean, which says whether the copy is running.
-  const stored = await step.run<CopyState | boolean>('stop', () => readCopyState(proxmox, copy), iteration)
+  const stored = await step.run<CopyState | boolean>('stop', () => readCopyState(proxmox, copy), key)
   const state = typeof stored === 'boolean' ? { node: copy.node, isRunning: stored } : stored
 
   if (typeof state === 'object') {
@@ -73,16 +75,34 @@ export async function deleteCopy(context: Context, copy: TestCopy, iteration: nu
 
     if (state.isRunning) {
       const send = sendIfCopy(() => proxmox.guestPower(guest, 'stop'))
-      await runTask(context, 'stop', { guest, iteration, type: taskType(guest, 'stop'), send })
+      await step.task('stop', { node: guest.node, types: [taskType(guest, 'stop')], id: String(vmid), send }, key)
     }
 
     const send = sendIfCopy(() => proxmox.deleteGuest(guest))
-    await runTask(context, 'delete', { guest, iteration, type: taskType(guest, 'destroy'), send })
+    await step.task('delete', { node: guest.node, types: [taskType(guest, 'destroy')], id: String(vmid), send }, key)
     if (await isCreatedBy(proxmox, guest, copy.job)) throw new UserError('still-set', { what: `VMID ${vmid}`, vmid })
   }
 
   await restoreTests.store.forgetCopy(job.cluster, copy)
   return state === 'other-guest' ? state : 'gone'
+}
+
+/**
+ * Ends a job that has called `deleteCopy`: checks that the copy is on no node of the cluster, and returns `outcome`.
+ * @throws UserError `still-set` if the copy still exists
+ */
+export function verifyCopyDeleted<T extends Outcome>(
+  { proxmox, step }: Context,
+  copy: TestCopy,
+  outcome: T,
+): Promise<Verified<T>> {
+  const { vmid } = copy
+  async function requireDeleted(): Promise<T> {
+    const state = await readCopyState(proxmox, copy)
+    if (typeof state === 'object') throw new UserError('still-set', { what: `VMID ${vmid}`, vmid })
+    return outcome
+  }
+  return step.verify('delete', requireDeleted, { key: 'read-back', soFar: outcome })
 }
 
 export async function readCopyState(proxmox: Proxmox, copy: TestCopy): Promise<CopyState> {

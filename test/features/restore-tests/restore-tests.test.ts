@@ -84,10 +84,10 @@ describe('a restore test', () => {
     await harness.say('backup verify web')
     const job = harness.enqueued[0]!
     const stored: Record<string, unknown> = { boot: { result: 'restored and booted', warnings: [] }, stop: true }
-    const runStep = (step: unknown, work: () => Promise<unknown>) => stored[String(step)] ?? work()
+    const run = (step: unknown, work: () => Promise<unknown>) => stored[String(step)] ?? work()
 
     const payload = { ...(job.payload as object), test: undefined }
-    const outcome = await runJob(harness, { ...job, payload }, undefined, { runStep } as never)
+    const outcome = await runJob(harness, { ...job, payload }, undefined, { stepMethods: { run } })
 
     expect(outcome.values?.result).toBe('restored and booted')
     expect([listVmids(), await lastTest()]).toEqual([before, undefined])

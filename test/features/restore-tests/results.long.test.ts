@@ -1,6 +1,6 @@
 /** What the result of a restore test says about a backup. restore-tests.test.ts has the rules that guard data. */
 import { describe, expect, test } from 'vitest'
-import type { JobRequest, RunContext } from '../../../src/core/worker.ts'
+import type { JobRequest } from '../../../src/core/worker.ts'
 import { sortByLongestUntested } from '../../../src/features/restore-tests/history.ts'
 import type { Guest } from '../../../src/proxmox/port.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
@@ -60,7 +60,7 @@ describe('a restore test', () => {
     const { harness, site, lastTest, listVmids } = await open()
     const before = listVmids()
     await harness.say('backup verify web timeout:10')
-    async function runStep(step: unknown, work: () => Promise<unknown>) {
+    async function run(step: unknown, work: () => Promise<unknown>) {
       if (step === 'boot') {
         await site.powerOff(1)
         await site.wait(600)
@@ -70,7 +70,7 @@ describe('a restore test', () => {
       return work()
     }
 
-    await runJob(harness, harness.enqueued[0]!, undefined, { runStep } as never)
+    await runJob(harness, harness.enqueued[0]!, undefined, { stepMethods: { run } })
 
     expect(await lastTest()).toMatchObject({ level: 'restored', reason: 'unfinished', error: 'node-restarted' })
     expect(listVmids()).toEqual(before)
@@ -84,7 +84,9 @@ describe('a restore test', () => {
       await site.powerOff(1)
       throw new Error('the node is off')
     }
-    await expect(runJob(harness, harness.enqueued[0]!, undefined, { waitForTask })).rejects.toThrow('the node is off')
+    await expect(runJob(harness, harness.enqueued[0]!, undefined, { stepMethods: { waitForTask } })).rejects.toThrow(
+      'the node is off',
+    )
     const [copy] = await store.copies('main')
     const readHealth = async () => visibleText(await harness.say('health restores'))
     expect(await readHealth()).toContain(`could not delete its copy ${copy!.vmid}`)
@@ -127,9 +129,9 @@ describe('a scheduled run', () => {
     const queue = vmids.map((vmid) => ({ vmid, kind: 'qemu', name: 'vm' }))
     const payload = { queue, guestCount: queue.length, unread: [], windowEndsAtMs, timeoutSeconds: 60 }
     const job = { id: 'j-run', worker: 'restore-test-run', payload, node: 'pve1', since: 0 }
-    const runChild: RunContext<unknown, never>['runChild'] = ({ n }, child: JobRequest) =>
+    const runPart = ({ n }: { n: number }, child: JobRequest) =>
       runJob(harness, { ...job, id: `j-run.00${n}`, worker: 'backup-verify', payload: child.payload })
-    return runJob(harness, job, undefined, { runChild })
+    return runJob(harness, job, undefined, { stepMethods: { runPart } })
   }
 
   test('goes on after a guest that fails or does not fit, and puts both behind the untested', async () => {
