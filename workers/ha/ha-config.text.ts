@@ -26,7 +26,7 @@ export const text = defineTexts({
       moveFails: '{failure} See: why {guest}',
       notYet: 'HA has not applied it yet (state: {state}). See: why {guest}',
       left: '{what} {id} is changed',
-      leftStaged:
+      leftUnfinished:
         '{id} still has the HA state "{state}", so HA does not run it. To finish: ha set {guest} state:{wanted} group:{group}',
     },
     errors: {
@@ -61,7 +61,7 @@ export const text = defineTexts({
       moveFails: '{failure} Mira: why {guest}',
       notYet: 'HA todavía no lo aplicó (estado: {state}). Mira: why {guest}',
       left: '{what} {id} cambió',
-      leftStaged:
+      leftUnfinished:
         '{id} sigue en el estado «{state}» de HA, así que HA no lo ejecuta. Para terminar: ha set {guest} state:{wanted} group:{group}',
     },
     errors: {

@@ -36,7 +36,7 @@ export default defineWorker({
     })
 
     // Read the option back, and throw the given error if it doesn't show the new policy.
-    const verified = await confirmChange({ step, pollUntil }, 'set', isDone, userError('policy-not-saved', { to }))
-    return { verified, values: { to } }
+    const readBack = await confirmChange({ step, pollUntil }, 'set', isDone, userError('policy-not-saved', { to }))
+    return step.finish(readBack, { values: { to } })
   },
 })

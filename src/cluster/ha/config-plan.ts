@@ -22,9 +22,9 @@ import { applyChanges, type HaChange, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, type NameOf, shellCommand } from './describe-changes.ts'
-import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
+import { findMisplacedGuests, listConcernedSids, toEffectiveAffinities } from './misplaced-guests.ts'
 import { refuseLossOfMeaning } from './rule-meaning.ts'
-import { stageChanges } from './stage-changes.ts'
+import { listWritesInOrder } from './write-order.ts'
 
 type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'transientWarnings' | 'explain' | 'state' | 'risk'>
 
@@ -41,16 +41,16 @@ export function planChanges(
 ): SharedPlan {
   refuseLossOfMeaning(changes)
   const downtimeWarnings = stopWarnings(snapshot, changes, strings)
-  const dueMoves = announceMoves(snapshot, changes, strings)
+  const migrationWarnings = announceMoves(snapshot, changes, strings)
   // `--explain` shows the writes as they are actually sent, and some changes take two.
-  const writes = withoutUnchanged(stageChanges(changes))
+  const writes = withoutUnchanged(listWritesInOrder(changes).map(({ change }) => change))
 
   const plan: SharedPlan = {
     node: pickClockNode(snapshot),
     fields: describeChanges(changes, strings, nameGuestsOf(snapshot)),
-    warnings: [...downtimeWarnings, ...dueMoves, ...warnings],
+    warnings: [...downtimeWarnings, ...migrationWarnings, ...warnings],
     // The job waits for these migrations, and reports them.
-    transientWarnings: dueMoves,
+    transientWarnings: migrationWarnings,
     explain: { shell: writes.map(shellCommand), clicks: listClicks(writes, strings) },
     state: getConfirmedHaState(snapshot),
   }
@@ -86,7 +86,7 @@ function announceMoves(snapshot: HaSnapshot, changes: readonly HaChange[], strin
   const nameOf = nameGuestsOf(snapshot)
   const sids = listConcernedSids(toEffectiveAffinities(snapshot, changes), changes)
   const routes = new Map<string, { node: string; target: string; rule: string; names: string[] }>()
-  for (const { sid, from: node, targets, rule } of findDueMoves(snapshot, sids, changes)) {
+  for (const { sid, from: node, targets, rule } of findMisplacedGuests(snapshot, sids, changes)) {
     if (rule === undefined) continue
 
     const key = [node, rule, ...targets].join()
@@ -179,7 +179,7 @@ function findRestartedContainers(snapshot: HaSnapshot, changes: readonly HaChang
   if (sids.size === 0) return []
 
   // Leave out the containers that HA would move even without the changes.
-  const alreadyDue = new Set(findDueMoves(snapshot, sids, []).map(({ sid }) => sid))
-  const due = findDueMoves(snapshot, sids, changes).map(({ sid }) => sid)
-  return due.filter((sid) => !alreadyDue.has(sid))
+  const alreadyMisplaced = new Set(findMisplacedGuests(snapshot, sids, []).map(({ sid }) => sid))
+  const misplaced = findMisplacedGuests(snapshot, sids, changes).map(({ sid }) => sid)
+  return misplaced.filter((sid) => !alreadyMisplaced.has(sid))
 }

@@ -17,8 +17,8 @@ import { toAffinities } from './affinity.ts'
 import { areEqual, type HaChange } from './changes.ts'
 import { describeChanges } from './describe-changes.ts'
 import { listChangedMembers } from './failover/changed-model.ts'
-import type { FollowedMove } from './follow-moves.ts'
 import { findStoredName } from './groups.ts'
+import { isStuck, type Migration } from './pending-migrations.ts'
 import { describeNodeEffect } from './rule-meaning.ts'
 
 const texts = defineTexts({
@@ -81,7 +81,7 @@ interface GuestLocation {
 export function describeGroupResult(
   snapshot: HaSnapshot,
   { changes, savedDrafts = [] }: { changes: readonly HaChange[]; savedDrafts?: { name: string }[] | undefined },
-  moves: readonly FollowedMove[],
+  moves: readonly Migration[],
   strings: Strings,
 ): Pick<Outcome, 'title' | 'summary'> {
   const removesGuest = changes.some(({ what, to }) => what === 'resource' && !to)
@@ -152,11 +152,7 @@ function listMovedMembers(change: HaChange): string[] {
   return (change.to ?? change.was)?.kind === 'prefer' ? listChangedMembers(change) : []
 }
 
-function listLocations(
-  snapshot: HaSnapshot,
-  sids: ReadonlySet<string>,
-  moves: readonly FollowedMove[],
-): GuestLocation[] {
+function listLocations(snapshot: HaSnapshot, sids: ReadonlySet<string>, moves: readonly Migration[]): GuestLocation[] {
   const { guests, managed, entries } = snapshot
   const haStates = new Map(entries.map(({ sid, state }) => [sid, state]))
   const ignoredSids = new Set(managed.filter(({ state }) => state === 'ignored').map(({ sid }) => sid))
@@ -174,7 +170,7 @@ function listLocations(
       if (offlineNodes.includes(location.node)) return { ...location, kind: 'offline' }
       if (ignoredSids.has(sid)) return { ...location, kind: 'ignored' }
       // The guest should have moved, but hadn't when the job stopped waiting.
-      if (move?.isDue) return { ...location, kind: 'stuck' }
+      if (move && isStuck(move)) return { ...location, kind: 'stuck' }
       if (move && move.from !== move.node) return { ...location, kind: 'moved', from: move.from }
 
       // Prefer HA's state, because the cluster's guest list lags a few seconds behind a start or stop.

@@ -37,21 +37,21 @@ export function predictMoveBack(
   const managed = model.managed.map((guest) =>
     movedSids.includes(guest.sid) ? { ...guest, node, wanted: 'started' } : guest,
   )
-  const dueMoves = predictMoves({ ...model, managed }, movedSids).filter(({ sid }) => movedSids.includes(sid))
-  const [firstMove] = dueMoves
+  const nextMoves = predictMoves({ ...model, managed }, movedSids).filter(({ sid }) => movedSids.includes(sid))
+  const [firstMove] = nextMoves
   if (!firstMove) return undefined
 
   const affinity = findAppliedAffinity(model.affinities, firstMove.sid)
   if (!affinity) return undefined
 
-  const dueSids = dueMoves.map(({ sid }) => sid)
-  const isAnyStarted = snapshot.managed.some(({ sid, state }) => dueSids.includes(sid) && isStartedState(state))
+  const nextSids = nextMoves.map(({ sid }) => sid)
+  const isAnyStarted = snapshot.managed.some(({ sid, state }) => nextSids.includes(sid) && isStartedState(state))
   return {
     from: node,
     targets: firstMove.targets,
     cause: findCause(snapshot, affinity),
     rule: affinity.name,
-    sids: dueSids,
+    sids: nextSids,
     when: isAnyStarted ? 'at-once' : 'once-started',
   }
 }

@@ -5,7 +5,7 @@
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { MoveRetries } from '../guests/stranded/move-retries.ts'
 
-interface HaPlace {
+export interface HaPlace {
   node: string
   /** The node that the guest is being moved to, or its current node if it isn't moving. */
   heading: string

@@ -155,12 +155,14 @@ describe('a guest that is added with a group', () => {
 
       const seen: string[] = []
       const stopAfter = (writeCount: number) => ({
-        async applyOnce(_: string, { isDone, send }: ChangeRequest) {
-          if (await isDone()) return 'there' as const
-          if (seen.length === writeCount) throw new Error('stopped')
-          await send()
-          seen.push(describeConfig())
-          return 'made' as const
+        stepMethods: {
+          async change(_: string, { isDone, send }: ChangeRequest) {
+            if (await isDone()) return 'there' as const
+            if (seen.length === writeCount) throw new Error('stopped')
+            await send()
+            seen.push(describeConfig())
+            return 'made' as const
+          },
         },
       })
       const worker = catalogue.worker('ha-config') as Worker
@@ -169,7 +171,7 @@ describe('a guest that is added with a group', () => {
 
       for (const writeCount of [1, 2]) {
         await expect(runJob(harness, job, undefined, stopAfter(writeCount))).rejects.toThrow('stopped')
-        expect(await worker.leftovers!(hookContext)).toContain('leftStaged')
+        expect(await worker.leftovers!(hookContext)).toContain('leftUnfinished')
         expect(await worker.canResume!(hookContext)).toBe(true)
       }
       await runJob(harness, job, undefined, stopAfter(3))

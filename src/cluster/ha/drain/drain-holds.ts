@@ -16,7 +16,7 @@ import type { Strings } from '../../../core/ports.ts'
 import type { HaRule } from '../../../proxmox/port.ts'
 import { type HaSnapshot, sidOf, vmidOfSid } from '../../guests/ha-state.ts'
 import { type HaChange, type ResourceChange, type RuleChange, ruleSettings, toResourceSettings } from '../changes.ts'
-import { findDueMoves, listConcernedSids, toEffectiveAffinities } from '../due-moves.ts'
+import { findMisplacedGuests, listConcernedSids, toEffectiveAffinities } from '../misplaced-guests.ts'
 import { addDrainMark, removeDrainMark } from './drain.ts'
 
 /** Returns the names of the nodes whose drain marks appear in an HA comment. */
@@ -226,7 +226,7 @@ export function describeDrainEffects(
 
   if (drains.length > 0) {
     const sids = listConcernedSids(toEffectiveAffinities(snapshot, changes), changes)
-    const targets = new Set(findDueMoves(snapshot, sids, changes).flatMap((move) => move.targets))
+    const targets = new Set(findMisplacedGuests(snapshot, sids, changes).flatMap((move) => move.targets))
     for (const { node } of drains) if (targets.has(node) || reachedNodes.includes(node)) effects.set(node, 'refills')
   }
 

@@ -8,8 +8,8 @@ import { isStartedState } from '../../guests/ha-state.ts'
 import { type Affinities, listLinkedSids } from '../affinity.ts'
 import { areEqual, type HaChange, type RuleChange } from '../changes.ts'
 import type { ClusterModel, ManagedGuest } from '../cluster-model.ts'
-import { applyChangesToModel, toEffectiveAffinities } from '../due-moves.ts'
 import type { MigrationFacts } from '../migration.ts'
+import { applyChangesToModel, toEffectiveAffinities } from '../misplaced-guests.ts'
 
 /**
  * Returns the HA IDs of the guests that are affected by `changes` and that HA is supposed to keep running.

@@ -20,8 +20,8 @@ import { describeReason, observe, type Reason } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { disarmedState, type HaSnapshot, isStartedState, readHa, sidOf } from '../../guests/ha-state.ts'
 import { HaChange } from '../changes.ts'
-import { type DueMove, findDueMoves } from '../due-moves.ts'
 import { readMigrationFacts } from '../migration.ts'
+import { findMisplacedGuests, type MisplacedGuest } from '../misplaced-guests.ts'
 import { predictMoves, settleCluster } from '../prediction/settle.ts'
 import { listStartedSids, modelChanges } from './changed-model.ts'
 import { checkMigrations, describeUncheckedMigrations } from './check-migrations.ts'
@@ -137,10 +137,10 @@ const listNames = ({ guests }: HaSnapshot, sids: ReadonlySet<string>): string[] 
   guests.filter((guest) => sids.has(sidOf(guest))).map(({ name }) => name)
 
 /** Returns the migrations that the changes would cause, without those that HA is already trying to make. */
-function findNewMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, changes: readonly HaChange[]): DueMove[] {
-  const getMoveKey = ({ sid, targets }: DueMove): string => `${sid} ${targets.join()}`
-  const earlierMoves = new Set(findDueMoves(snapshot, sids, []).map(getMoveKey))
-  return findDueMoves(snapshot, sids, changes).filter((move) => !earlierMoves.has(getMoveKey(move)))
+function findNewMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, changes: readonly HaChange[]): MisplacedGuest[] {
+  const getMoveKey = ({ sid, targets }: MisplacedGuest): string => `${sid} ${targets.join()}`
+  const earlierMoves = new Set(findMisplacedGuests(snapshot, sids, []).map(getMoveKey))
+  return findMisplacedGuests(snapshot, sids, changes).filter((move) => !earlierMoves.has(getMoveKey(move)))
 }
 
 function describeFailedRead(snapshot: HaSnapshot, sids: ReadonlySet<string>, reason: Reason, strings: Strings): string {

@@ -9,11 +9,12 @@
  */
 import { expect, onTestFinished } from 'vitest'
 import { interpolateUnchecked } from '../../../../src/core/language.ts'
+import { type StepKey, toStepId } from '../../../../src/core/steps.ts'
 import type { Outcome, RunContext } from '../../../../src/core/worker.ts'
 import type { ConfigKeys } from '../../../../src/simulator/model/guests.ts'
 import type { Intercept, InterceptedCall } from '../../../../src/simulator/model/intercept.ts'
 import haConfig from '../../../../workers/ha/ha-config.ts'
-import { done, runJob } from '../../../commands/fixtures/ha-harness.ts'
+import { done, type JobOverrides, runJob } from '../../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, type Enqueued } from '../../../commands/fixtures/harness.ts'
 
 export const versions = ['8.4', '9.2'] as const
@@ -21,7 +22,6 @@ export type Version = (typeof versions)[number]
 
 const sids = { web: 'vm:100', db: 'vm:101', mail: 'vm:102', old: 'vm:103', dns: 'ct:200' }
 type GuestName = keyof typeof sids
-type Overrides = Partial<RunContext<unknown, never>>
 
 interface GroupSetup {
   nodes: string
@@ -168,8 +168,8 @@ export class GroupSite {
   }
 
   /** Types a line that must be accepted, confirms it if asked, and runs its job if it has one. */
-  async run(line: string, overrides: Overrides = {}) {
-    const card = await done(this.harness, line, 'operator', { ...this.#jobContext, ...overrides })
+  async run(line: string, overrides: JobOverrides = {}) {
+    const card = await done(this.harness, line, 'operator', this.#createContext(overrides))
     expect(card.error, line).toBeUndefined()
     return card
   }
@@ -180,11 +180,11 @@ export class GroupSite {
     return this.harness.enqueued.at(-1)!
   }
 
-  runJob(job: Enqueued, overrides: Overrides = {}): Promise<Outcome> {
-    return runJob(this.harness, job, undefined, { ...this.#jobContext, ...overrides })
+  runJob(job: Enqueued, overrides: JobOverrides = {}): Promise<Outcome> {
+    return runJob(this.harness, job, undefined, this.#createContext(overrides))
   }
 
-  get #jobContext(): Overrides {
+  #createContext(overrides: JobOverrides): JobOverrides {
     const pollUntil: RunContext<unknown, never>['pollUntil'] = async (check, { timeoutMs }) => {
       for (let waitedSeconds = 0; ; waitedSeconds += haRoundSeconds) {
         const value = await check()
@@ -193,14 +193,14 @@ export class GroupSite {
       }
     }
 
-    // Like the job runner, run each iteration of a step only once, so that two which share a number show.
+    // Like the job runner, run each step only once, so that two which share a name and a key show.
     const results = new Map<string, unknown>()
-    async function runStep(name: string, work: () => Promise<unknown>, iteration = 1): Promise<unknown> {
-      const key = `${name} ${iteration}`
-      if (!results.has(key)) results.set(key, await work())
-      return results.get(key)
+    async function run(name: string, work: () => Promise<unknown>, key?: StepKey): Promise<unknown> {
+      const id = toStepId(name, key)
+      if (!results.has(id)) results.set(id, await work())
+      return results.get(id)
     }
-    return { translate, pollUntil, runStep } as Overrides
+    return { translate, pollUntil, ...overrides, stepMethods: { run, ...overrides.stepMethods } } as JobOverrides
   }
 }
 

@@ -3,6 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import create from '../../../../commands/ha/group/create.ts'
 import set from '../../../../commands/ha/group/set.ts'
 import type { Command } from '../../../../src/core/command.ts'
+import { UnreadResult } from '../../../../src/core/observed.ts'
 import type { ChangeRequest } from '../../../../src/core/step-runner.ts'
 import { listLineSubjects } from '../../../../src/core/work/subjects.ts'
 import type { Worker } from '../../../../src/core/worker.ts'
@@ -68,7 +69,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
       return carryOut()
     }
 
-    expect((await site.runJob(job)).verified).toMatchObject({ isKnown: false })
+    await expect(site.runJob(job)).rejects.toThrow(UnreadResult)
   })
 
   test('a job that runs again writes nothing twice', async () => {
@@ -77,7 +78,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     await site.runJob(job)
     const writes = [...site.writes]
 
-    expect((await site.runJob(job)).verified?.isKnown).toBe(true)
+    await expect(site.runJob(job)).resolves.toHaveProperty('values')
     expect(site.writes).toEqual(writes)
   })
 })
@@ -108,8 +109,7 @@ test('the result says so if the failover of the guests could not be checked', as
     return carryOut()
   }
 
-  const { verified, warnings } = await site.runJob(job)
-  expect(verified?.isKnown).toBe(true)
+  const { warnings } = await site.runJob(job)
   expect(warnings).toEqual([expect.stringMatching(/^Whether HA could restart web on another node is unknown/)])
 })
 
@@ -123,12 +123,12 @@ test('the audit trail gets each write as a step of its own, and the migrations r
   const site = await openSite('9.2', shop)
   const steps: string[] = []
   const expectChanges = vi.fn()
-  async function applyOnce(name: string, { call, id, send }: ChangeRequest, iteration: number) {
-    steps.push(`${name} ${iteration}: ${call} ${id}`)
+  async function change(name: string, { call, id, send }: ChangeRequest, key: number) {
+    steps.push(`${name} ${key}: ${call} ${id}`)
     await send()
   }
 
-  await site.run('ha group create data pve3 guests:web,old', { applyOnce, expectChanges } as never)
+  await site.run('ha group create data pve3 guests:web,old', { stepMethods: { change }, expectChanges })
   expect(steps).toEqual([
     'change 1: POST /cluster/ha/resources vm:103',
     'change 2: DELETE /cluster/ha/rules shop',
@@ -231,7 +231,7 @@ describe('while the job waits for HA', () => {
       return carryOut()
     }
 
-    expect((await site.runJob(job)).verified).toMatchObject({ isKnown: false })
+    await expect(site.runJob(job)).rejects.toThrow(UnreadResult)
   })
 
   test('the result is unknown if the HA status cannot be read after the wait has timed out', async () => {
@@ -243,7 +243,7 @@ describe('while the job waits for HA', () => {
       return value
     }
 
-    expect((await site.runJob(job, { pollUntil } as never)).verified).toMatchObject({ isKnown: false })
+    await expect(site.runJob(job, { pollUntil } as never)).rejects.toThrow(UnreadResult)
   })
 
   test('a request to stop ends the wait', async () => {
@@ -334,7 +334,7 @@ describe('if Proxmox turns the groups into rules between the plan and the job', 
     ],
   ])('`%s` is written as rules', async (line, groups) => {
     const { site, job } = await planBeforeUpgrade(line)
-    expect((await site.runJob(job)).verified?.isKnown).toBe(true)
+    await expect(site.runJob(job)).resolves.toHaveProperty('values')
     expect([await site.listGroups(), site.resource('db')?.failback]).toEqual([groups, 0])
   })
 

@@ -1,5 +1,8 @@
 /** What `ha group create` and `ha group set` send to Proxmox, where the guests end up, and what the result says. */
 import { describe, expect, test } from 'vitest'
+import { UnreadResult } from '../../../../src/core/observed.ts'
+import { PveFault } from '../../../../src/simulator/base/fault.ts'
+import { Reply } from '../../../../src/simulator/base/reply.ts'
 import { visibleText } from '../../../card-text.ts'
 import { openSite, type SiteSetup, versions } from './group-site.ts'
 
@@ -122,8 +125,28 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     const { outcome, expected } = await site.run(line)
 
     expect(site.writes).toEqual(writes)
-    expect(outcome?.verified?.isKnown).toBe(true)
+    expect(outcome).toHaveProperty('values')
     expect([expected, site.guest('web').node]).toEqual([[], 'pve1'])
+  })
+
+  test('a draft is saved if the change cannot be read back, but not if Proxmox does not show the change', async () => {
+    const site = await openSite(pve, { groups: { shop: { nodes: 'pve1:2,pve2:1', guests: ['web'] } } })
+    const planned = await site.plan('ha group set shop pve1:2,pve3:1')
+    const draft = { name: 'spare', nodes: [{ node: 'pve3', priority: 0 }], strict: false, nofailback: false }
+    const job = { ...planned, payload: { ...(planned.payload as object), savedDrafts: [draft] } }
+    const listDrafts = async () => (await site.harness.drafts.list()).map(({ name }) => name)
+
+    site.intercept = async ({ method }, carryOut) => (method === 'PUT' ? new Reply(null) : carryOut())
+    await expect(site.runJob(job)).rejects.toMatchObject({ code: 'ha-not-saved' })
+    expect(await listDrafts()).toEqual([])
+
+    site.writes.length = 0
+    site.intercept = async ({ method }, carryOut) => {
+      if (method === 'GET' && site.writes.length > 0) throw new PveFault(500, 'ipcc_send_rec failed')
+      return carryOut()
+    }
+    await expect(site.runJob(job)).rejects.toThrow(UnreadResult)
+    expect(await listDrafts()).toEqual(['spare'])
   })
 
   test('a guest that joins a group keeps its own HA settings', async () => {

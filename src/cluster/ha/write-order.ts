@@ -10,18 +10,28 @@
  * 2. Once the rule has been written, set the requested state.
  */
 import { isStartedState } from '../guests/ha-state.ts'
-import type { HaChange, ResourceChange } from './changes.ts'
+import type { HaChange, ResourceChange, ResourceSettings } from './changes.ts'
 
 /** A guest's change that is split into two writes: `first` before its rule is written, and `last` after. */
-export interface StagedChange {
+export interface SplitChange {
+  sid: string
+  group: string
+  /** The guest's state between the two writes. */
+  temporaryState: ResourceSettings['state']
+  wantedState: ResourceSettings['state']
   planned: ResourceChange
   first: ResourceChange
   last: ResourceChange
-  group: string
+}
+
+export interface Write {
+  change: HaChange
+  /** If `change` gives a guest temporary settings, the planned change with the final ones. */
+  final?: ResourceChange
 }
 
 /** Returns the changes that have to be split: those that activate a guest before a later change adds it to a rule. */
-export function listStagedChanges(changes: readonly HaChange[]): StagedChange[] {
+export function listSplitChanges(changes: readonly HaChange[]): SplitChange[] {
   // For each guest that joins a node affinity rule, record the rule and the position of that change.
   const joins = new Map<string, { group: string; index: number }>()
   for (const [index, { what, id, was, to }] of changes.entries()) {
@@ -41,12 +51,15 @@ export function listStagedChanges(changes: readonly HaChange[]): StagedChange[] 
     const isStarted = !isStartedState(state) && isStartedState(planned.to.state)
     if (!isTakenOver && !isStarted) return []
 
-    const interimSettings = { ...planned.to, state }
+    const temporarySettings = { ...planned.to, state }
     return {
-      planned,
-      first: { ...planned, to: interimSettings },
-      last: { ...planned, was: interimSettings },
+      sid: planned.id,
       group: join.group,
+      temporaryState: state,
+      wantedState: planned.to.state,
+      planned,
+      first: { ...planned, to: temporarySettings },
+      last: { ...planned, was: temporarySettings },
     }
   })
 }
@@ -55,8 +68,11 @@ export function listStagedChanges(changes: readonly HaChange[]): StagedChange[] 
  * Returns the writes in the order to send them, with the second halves of split changes at the end. Each planned change
  * keeps its index, because the job numbers its steps by it.
  */
-export function stageChanges(changes: readonly HaChange[]): HaChange[] {
-  const staged = listStagedChanges(changes)
-  const inPlace = changes.map((change) => staged.find(({ planned }) => planned === change)?.first ?? change)
-  return [...inPlace, ...staged.map(({ last }) => last)]
+export function listWritesInOrder(changes: readonly HaChange[]): Write[] {
+  const splitChanges = listSplitChanges(changes)
+  const firstWrites = changes.map((change): Write => {
+    const split = splitChanges.find(({ planned }) => planned === change)
+    return split ? { change: split.first, final: split.planned } : { change }
+  })
+  return [...firstWrites, ...splitChanges.map(({ last }) => ({ change: last }))]
 }

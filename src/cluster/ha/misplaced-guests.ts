@@ -1,6 +1,6 @@
 /**
  * Predicts which guests high availability (HA) will migrate on its own because of its rules. For example, once a group
- * is changed to prefer pve2, a member with failback that runs on pve1 is "due" to move there.
+ * is changed to prefer pve2, a member with failback that runs on pve1 is misplaced, and HA moves it there.
  *
  * A command calls this with its planned changes to warn the user, and its job calls it after making the changes to find
  * out which migrations to wait for. Guests are identified by their HA ID (`sid`), such as `vm:100`.
@@ -11,7 +11,7 @@ import { applyChanges, type HaChange, type ResourceSettings } from './changes.ts
 import { type ClusterModel, type ManagedGuest, modelHa, openNodesOf } from './cluster-model.ts'
 import { type PredictedMove, predictMoves } from './prediction/settle.ts'
 
-export interface DueMove extends PredictedMove {
+export interface MisplacedGuest extends PredictedMove {
   /** The name of the guest's node affinity, or of the one it inherits from a guest that it is kept together with. */
   rule: string | undefined
 }
@@ -65,7 +65,11 @@ export function applyChangesToModel(
  * all the targets that the rules prefer equally.
  * @param pending the changes that aren't in the snapshot yet
  */
-export function findDueMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, pending: readonly HaChange[]): DueMove[] {
+export function findMisplacedGuests(
+  snapshot: HaSnapshot,
+  sids: ReadonlySet<string>,
+  pending: readonly HaChange[],
+): MisplacedGuest[] {
   const model = applyChangesToModel(modelHa(snapshot), snapshot, pending)
   const openNodes = openNodesOf(model).map(({ name }) => name)
 

@@ -2,8 +2,8 @@
  * Waits for the migrations that high availability (HA) starts after a job has changed its configuration.
  *
  * Proxmox returns no task for such a change. Instead, in its next round the HA manager notices that a running guest is
- * on a node that the rules no longer prefer, and migrates it. So we predict which guests are due to move, and poll the
- * HA status to see where they end up.
+ * on a node that the rules no longer prefer, and migrates it. So we predict which guests will move, and poll the HA
+ * status to see where they end up.
  *
  * HA retries a failed migration forever, so we stop waiting for a guest after its first failure. That shows as a failed
  * task, or only as a retry if Proxmox refused to start one.
@@ -15,25 +15,29 @@ import type { RunContext, WorkerStrings } from '../../core/worker.ts'
 import { type HaSnapshot, readHa, sidOf, vmidOfSid } from '../guests/ha-state.ts'
 import { MoveRetries } from '../guests/stranded/move-retries.ts'
 import type { HaChange } from './changes.ts'
-import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
+import { findMisplacedGuests, listConcernedSids, toEffectiveAffinities } from './misplaced-guests.ts'
 
 /**
  * How long to wait for the first migration to start. If HA was idle, it needs several 10 s rounds to pick up a guest.
  */
 const beginTimeoutMs = 60_000
 /** How long to wait for the migrations to finish. We give up then, because no other job can change HA while we wait. */
-export const followTimeoutMs = 30 * 60_000
+export const migrationTimeoutMs = 30 * 60_000
 
 interface GuestLocation {
   sid: string
   name: string
   node: string
-  /** Whether HA is migrating the guest, or is expected to start doing so. */
+  /** Whether HA is migrating the guest, or is expected to start doing so. Jobs store this key. */
   isDue: boolean
   state: string
 }
 
-export type FollowedMove = GuestLocation & { from: string; isFailing?: boolean }
+/** A guest that HA had to migrate, with the node that it was on before (`from`) and where it is now. */
+export type Migration = GuestLocation & { from: string; isFailing?: boolean }
+
+/** Returns whether the guest hadn't reached its new node when `followMigrations` stopped waiting. */
+export const isStuck = (migration: Migration): boolean => migration.isDue
 
 const isMoving = (state: string): boolean => state === 'migrate' || state === 'relocate'
 
@@ -45,7 +49,7 @@ function listLocations(snapshot: HaSnapshot, changes: readonly HaChange[]): Gues
   const entries = new Map(snapshot.entries.map((entry) => [entry.sid, entry]))
 
   const sids = listConcernedSids(toEffectiveAffinities(snapshot, []), changes)
-  const misplacedSids = new Set(findDueMoves(snapshot, sids, []).map(({ sid }) => sid))
+  const misplacedSids = new Set(findMisplacedGuests(snapshot, sids, []).map(({ sid }) => sid))
   return snapshot.managed.flatMap(({ sid }) => {
     const entry = entries.get(sid)
     if (!entry || !sids.has(sid)) return []
@@ -56,7 +60,10 @@ function listLocations(snapshot: HaSnapshot, changes: readonly HaChange[]): Gues
 }
 
 /** Returns the guests that HA is moving or will move, after the changes were made. Pure deletions cause no moves. */
-export async function readDueMoves(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<GuestLocation[]> {
+export async function readPendingMigrations(
+  proxmox: ProxmoxPort,
+  changes: readonly HaChange[],
+): Promise<GuestLocation[]> {
   if (changes.every(({ to }) => !to)) return []
 
   // A guest that is to stay off isn't waited for. HA gives up a failing move for it, and the job waits for that state.
@@ -67,8 +74,8 @@ export async function readDueMoves(proxmox: ProxmoxPort, changes: readonly HaCha
   return listLocations(await readSnapshot(proxmox), changes).filter(({ sid, isDue }) => isDue && !staysOff(sid))
 }
 
-/** Waits until these guests have settled, and returns where they are. Any that is still `isDue` didn't get there. */
-export async function followMoves(
+/** Waits until these guests have settled, and returns where they are. */
+export async function followMigrations(
   {
     proxmox,
     job,
@@ -76,11 +83,11 @@ export async function followMoves(
     readStopRequest,
   }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'job' | 'pollUntil' | 'readStopRequest'>,
   changes: readonly HaChange[],
-  due: readonly GuestLocation[],
-): Promise<FollowedMove[]> {
-  const sources = new Map(due.map(({ sid, node }) => [sid, node]))
+  pending: readonly GuestLocation[],
+): Promise<Migration[]> {
+  const sources = new Map(pending.map(({ sid, node }) => [sid, node]))
   const retries = new MoveRetries()
-  let moves: FollowedMove[] = []
+  let moves: Migration[] = []
 
   /** Updates `moves`. Returns `undefined` if we are still waiting for some guest, but none is migrating right now. */
   async function readProgress(): Promise<'ended' | 'moving' | undefined> {
@@ -90,13 +97,14 @@ export async function followMoves(
     const failedVmids = tasks
       .filter((task) => /^(?:q|vz)migrate$/.test(task.type) && task.starttime >= job.ordered.at && hasFailed(task))
       .map(({ id }) => Number(id))
-    moves = listLocations(snapshot, changes)
-      .filter(({ sid }) => sources.has(sid))
-      .map((location) => {
-        const { sid } = location
-        const isFailing = retries.isRetrying(sid, snapshot.manager) || failedVmids.includes(vmidOfSid(sid))
-        return { ...location, from: sources.get(sid)!, isFailing }
-      })
+    moves = listLocations(snapshot, changes).flatMap((location) => {
+      const { sid } = location
+      const from = sources.get(sid)
+      if (from === undefined) return []
+
+      const isFailing = retries.isRetrying(sid, snapshot.manager) || failedVmids.includes(vmidOfSid(sid))
+      return { ...location, from, isFailing }
+    })
 
     const unfinished = moves.filter(({ isDue, state, isFailing }) => (isDue || state === 'starting') && !isFailing)
     if (unfinished.length === 0 || (await readStopRequest())) return 'ended'
@@ -106,7 +114,7 @@ export async function followMoves(
   // Wait briefly for a migration to start, and only then much longer for all of them to finish.
   if ((await pollUntil(readProgress, { intervalMs: 2000, timeoutMs: beginTimeoutMs })) === 'moving') {
     const hasEnded = async (): Promise<true | undefined> => (await readProgress()) === 'ended' || undefined
-    await pollUntil(hasEnded, { intervalMs: 2000, timeoutMs: followTimeoutMs })
+    await pollUntil(hasEnded, { intervalMs: 2000, timeoutMs: migrationTimeoutMs })
   }
   return moves
 }
