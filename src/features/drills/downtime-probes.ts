@@ -14,10 +14,6 @@ import type { BaselineGuest, DrillContext } from './job/prepare.ts'
 import type { Verification } from './job/verify.ts'
 
 const probeIntervalMs = 250
-/**
- * The job runs several steps named `guard`. This number identifies the one that stores the results before the fault.
- */
-const firstProbeIteration = 3
 
 /** A running measurement of how long the guests' probes fail. */
 export interface DowntimeProbes {
@@ -42,17 +38,15 @@ export async function startProbes(
   guests: readonly BaselineGuest[],
   observer: DrillObserver,
 ): Promise<DowntimeProbes> {
-  // After a crash, `step.run` returns the stored result without calling the function, so this stays false.
-  let isFirstAttempt = false
+  const isFirstAttempt = !step.hasFinished('guard', 'probes')
   const probeBeforeFault = async () => {
-    isFirstAttempt = true
     const answers = await drills.probe(guests.map(({ sid }) => sid))
     const notAnswering = Object.keys(answers).filter((sid) => !answers[sid])
     // Give the probes that failed a second chance.
     const secondAnswers = await drills.probe(notAnswering)
     return { ...answers, ...secondAnswers }
   }
-  const answers: Record<string, boolean> = await step.run('guard', probeBeforeFault, firstProbeIteration)
+  const answers: Record<string, boolean> = await step.run('guard', probeBeforeFault, 'probes')
   const answering = Object.keys(answers).filter((sid) => answers[sid])
 
   // Take a first snapshot of the cluster, which initializes the clock that we measure with.

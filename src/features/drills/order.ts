@@ -27,6 +27,10 @@ export type DrillOrder = z.output<typeof drillOrder>
 export const nameFaultTarget = ({ node, storage }: Pick<DrillOrder, 'node' | 'storage'>): string =>
   storage === undefined ? node : `${storage} @ ${node}`
 
+/** Returns whether Proxmox shuts the node down or reboots it. In any other drill, a device cuts the node off. */
+export const isCausedByProxmox = ({ kind }: DrillOrder): boolean =>
+  kind === 'shutdown' || kind === 'migrate' || kind === 'reboot'
+
 /** Formats the kind and its options as a user would type them after `kind:`, such as `shutdown accept:db`. */
 export function formatOptions({ kind, storage, accept, expectsNothing }: DrillOrder): string {
   const options: string[] = [kind]

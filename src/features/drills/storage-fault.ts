@@ -3,16 +3,17 @@
  *
  * Proxmox HA reacts to a failed node but not to a failed storage, so the guests stay where they are, and those with
  * disks on the storage hang. The drill has three phases:
- * 1. `waitForStorageLoss` waits until the node reports the storage as inactive.
- * 2. `waitForStorageHold` keeps it disconnected for longer than HA would need to react.
+ * 1. `judgeStorageLoss` waits until the node reports the storage as inactive.
+ * 2. `judgeStorageHold` keeps it disconnected for longer than HA would need to react.
  * 3. `verifyStorage` checks that the storage and the guests' probes (service checks) respond again after reconnecting.
  */
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
 import { observe } from '../../core/observed.ts'
 import type { InjectedFault } from './job/inject-fault.ts'
-import type { Judge, Measurements } from './job/measure.ts'
+import type { Judge } from './job/measure.ts'
 import { snapshotIntervalMs } from './job/observe.ts'
-import type { Drill, DrillContext } from './job/prepare.ts'
+import type { Drill } from './job/prepare.ts'
+import type { Recorder } from './job/recorder.ts'
 import type { Verification } from './job/verify.ts'
 import { nameFaultTarget } from './order.ts'
 
@@ -26,42 +27,38 @@ const maxGapMs = 5000
 /** How long we wait for recovery. The guests take longer than the node to notice that the storage is back. */
 const recoveryTimeoutMs = 60_000
 
-/**
- * Returns a callback that evaluates each cluster snapshot. It returns `done` once the storage is inactive, a reason to
- * stop the drill if that takes too long, and `undefined` to keep waiting.
- */
-export function waitForStorageLoss({ payload }: DrillContext, fault: InjectedFault, measurements: Measurements): Judge {
-  const about = nameFaultTarget(payload)
+/** Returns a judge that waits until the storage is inactive, and stops the drill if that takes too long. */
+export function judgeStorageLoss({ context }: Drill, fault: InjectedFault, recorder: Recorder): Judge {
+  const about = nameFaultTarget(context.payload)
   // After a crash, the storage may have been cut off and reconnected while we weren't looking.
   let hasObservedContinuously = fault.isCertain && !fault.isResumed
   let lastSnapshotAt = performance.now()
 
-  return async ({ storage }) => {
+  return ({ storage }) => {
     if (performance.now() - lastSnapshotAt > maxGapMs) hasObservedContinuously = false
     lastSnapshotAt = performance.now()
 
     // Ignore a storage status from before the fault.
-    if (!storage || storage.at < fault.from) return undefined
+    if (!storage || storage.at < fault.from) return 'keep-waiting'
     if (!storage.active) {
       // If we know that the cut was made, count from then, because the node only notices the loss later.
-      measurements.lostAt = fault.isCertain ? fault.to : storage.at
-      measurements.timeline.push({ at: storage.at, what: `${about} inactive` })
+      recorder.markLoss(fault.isCertain ? fault.to : storage.at)
+      recorder.addToTimeline(storage.at, `${about} inactive`)
       return 'done'
     }
 
-    if (storage.at - fault.to < reactionSeconds) return undefined
+    if (storage.at - fault.to < reactionSeconds) return 'keep-waiting'
     // We can only say that the storage never went away if we have been watching the whole time.
     return { code: hasObservedContinuously ? 'not-gone' : 'control-lost', about }
   }
 }
 
-/**
- * Returns a callback that waits for `holdSeconds` after the loss, and stops the drill if the storage is back earlier.
- */
-export function waitForStorageHold({ payload }: DrillContext, { lostAt = 0 }: Measurements): Judge {
-  return async ({ storage, now }) => {
-    if (storage?.active) return { code: 'back-early', about: nameFaultTarget(payload) }
-    return now - lostAt >= holdSeconds ? 'done' : undefined
+/** Returns a judge that waits for `holdSeconds` after the loss, and stops the drill if the storage is back earlier. */
+export function judgeStorageHold({ context }: Drill, recorder: Recorder): Judge {
+  const { lostAt = 0 } = recorder.measurements
+  return ({ storage, now }) => {
+    if (storage?.active) return { code: 'back-early', about: nameFaultTarget(context.payload) }
+    return now - lostAt >= holdSeconds ? 'done' : 'keep-waiting'
   }
 }
 

@@ -11,6 +11,7 @@ import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { crashGuest } from '../../../src/simulator/faults/guest-faults.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
+import { fakeSteps } from '../../fixtures/fake-steps.ts'
 import { SteppedDrill } from './stepped-drill.ts'
 
 const shutdown = 'drill run pve2 accept:db'
@@ -92,7 +93,7 @@ test('a start that fails is reported, unless somebody else has started the guest
 
 test('the cluster only counts as being as before if the last look shows each guest as it was', async () => {
   const drill = await openWithOld()
-  const resume = await runUntil(drill, 'verify#4')
+  const resume = await runUntil(drill, 'verify#final')
   expect((await resume()).report).toMatchObject({ settled: true, left: [] })
 
   for (const failing of [/^GET \/cluster\/tasks/, /^GET \/nodes\/pve2\/qemu$/]) {
@@ -124,7 +125,7 @@ test('a drill says so if noout may still be set, or if Ceph has not recovered in
   expect([...flags]).toContain('noout')
 
   drill.ignored = undefined
-  drill.site.beforeStep.set('redundancy#0', () => (drill.failing = /^GET \/cluster\/ceph\/flags/))
+  drill.site.beforeStep.set('redundancy#read-back', () => (drill.failing = /^GET \/cluster\/ceph\/flags/))
   expect((await resume()).outcome?.warnings).toEqual(mayBeSet)
   drill.site.beforeStep.clear()
   drill.failing = undefined
@@ -168,7 +169,7 @@ test.each<[string, Partial<Snapshot> | undefined, string[], boolean]>([
   const drill = {
     context: {
       payload: { node: 'pve2' },
-      runStep: (_name: string, work: () => unknown) => work(),
+      step: fakeSteps(),
       pollUntil: async (look: () => Promise<unknown>) => (verdict = await look()),
     },
     observer: { takeSnapshot: async () => (differences ? snapshot : Promise.reject(new Error('no answer'))) },

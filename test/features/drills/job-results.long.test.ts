@@ -253,7 +253,7 @@ test('a VM that halts on its new node, or fails before the last check, has not r
   cluster.listeners.add((event) => {
     if (event.kind === 'guest' && event.vmid === 100 && event.change === 'started') haltVm(cluster, 100)
   })
-  drill.site.beforeStep.set('verify#4', () => {
+  drill.site.beforeStep.set('verify#final', () => {
     haltVm(cluster, 101)
     crashGuest(cluster, 102)
   })
@@ -309,7 +309,7 @@ test('a guest that does not answer when its storage is back fails the drill', as
 
 test('a cluster that cannot be read in the end is not "as before"', async () => {
   const drill = await SteppedDrill.open()
-  drill.site.beforeStep.set('verify#4', () => {
+  drill.site.beforeStep.set('verify#final', () => {
     drill.failing = /^GET/
   })
 

@@ -358,7 +358,7 @@ describe('after a crash of the worker', () => {
     powerOn(drill.site.cluster, drill.site.node(2))
     await drill.pass(120)
     drill.site.harness.drills.reports.push({ endedAt: drill.site.cluster.clock.now() } as DrillReport)
-    drill.site.beforeStep.set('measure#2', () => new Promise(() => drill.crash()))
+    drill.site.beforeStep.set('measure#loss', () => new Promise(() => drill.crash()))
 
     await drill.start()
 
@@ -373,7 +373,7 @@ describe('after a crash of the worker', () => {
     const drill = await SteppedDrill.open()
     drill.after(crashAfter, drill.crash)
     await drill.run(line)
-    for (const step of ['inject', 'inject#2', 'inject#3']) delete drill.steps[step]
+    for (const step of ['inject', 'inject#2', 'inject#end']) delete drill.steps[step]
     drill.after(crashAfter, drill.crash)
 
     await drill.start()

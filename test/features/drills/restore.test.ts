@@ -9,6 +9,7 @@ import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Drill } from '../../../src/features/drills/job/prepare.ts'
 import { restore } from '../../../src/features/drills/job/restore.ts'
 import { choosePowerOn } from '../../../src/features/drills/job/undo-fault.ts'
+import { fakeSteps } from '../../fixtures/fake-steps.ts'
 
 afterEach(() => vi.useRealTimers())
 
@@ -31,8 +32,7 @@ async function restoreAfter(
   const context = {
     payload: { node: 'pve1', kind },
     job: { id: `j-${kind}-${means}` },
-    runStep: (_: string, work: () => Promise<unknown>) => work(),
-    applyOnce: (_: string, { send }: { send: () => Promise<unknown> }) => send(),
+    step: fakeSteps({ change: (_: string, { send }: { send: () => Promise<unknown> }) => send() }),
     pollUntil: async (look: () => Promise<unknown>) => {
       for (;;) {
         const found = await look()

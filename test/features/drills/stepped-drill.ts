@@ -14,7 +14,7 @@ import type { ExpectedChange } from '../../../src/core/expected.ts'
 import { createTranslate } from '../../../src/core/language.ts'
 import type { Field, Message } from '../../../src/core/message.ts'
 import type { ChangeRequest, TaskRequest } from '../../../src/core/step-runner.ts'
-import { type Step, StoredSteps, toStepId } from '../../../src/core/steps.ts'
+import { type StepKey, StoredSteps, toStepId } from '../../../src/core/steps.ts'
 import type { Outcome, StopRequest } from '../../../src/core/worker.ts'
 import type { DirectRestore, WatcherSnapshot } from '../../../src/features/drills/drills.ts'
 import { readSurvivors } from '../../../src/features/drills/job/observe.ts'
@@ -31,6 +31,7 @@ import type { Scenario } from '../../../src/simulator/scenarios.ts'
 import drillWorker from '../../../workers/drills/drill.ts'
 import { strings } from '../../commands/fixtures/harness.ts'
 import { readEachOnce } from '../../commands/fixtures/read-each-once.ts'
+import { fakeSteps } from '../../fixtures/fake-steps.ts'
 import { openSite, type Site } from '../../guards/guard-case.ts'
 
 /** How a job ended. A failed job has `error`, and the lines of its card in `leftovers`. */
@@ -256,8 +257,8 @@ export class SteppedDrill {
   #createContext(): DrillContext {
     const { harness } = this.site
     const { payload, node, since } = harness.enqueued[0]!
-    const runStep = async <T>(step: string | Step<string, T>, work: () => Promise<T>, iteration?: number) => {
-      const stepId = typeof step === 'string' ? toStepId(step, iteration) : toStepId(step.name, step.iteration)
+    const run = async <T>(name: string, work: () => Promise<T>, key?: StepKey) => {
+      const stepId = toStepId(name, key)
       if (!this.steps[stepId]) {
         await this.site.beforeStep.get(stepId)?.()
         this.steps[stepId] = JSON.parse(JSON.stringify({ result: await work() }))
@@ -286,11 +287,13 @@ export class SteppedDrill {
       work: harness.jobs,
       drills: this.#createServices(),
       powerDevices: this.#createDevices(),
-      runStep,
-      hasFinishedStep: (name: string, n: number) => toStepId(name, n) in this.steps,
-      applyOnce: (name: string, effect: ChangeRequest, n?: number) => runStep(name, () => apply(effect), n),
-      startTaskOnce: (name: string, task: TaskRequest, n?: number) => runStep(`task:${name}`, () => startTask(task), n),
-      waitForTask: (_name: string, upid: string) => this.#waitForTask(upid),
+      step: fakeSteps({
+        run,
+        hasFinished: (name: string, key?: StepKey) => toStepId(name, key) in this.steps,
+        change: (name: string, change: ChangeRequest, key?: StepKey) => run(name, () => apply(change), key),
+        startTask: (name: string, task: TaskRequest, key?: StepKey) => run(`task:${name}`, () => startTask(task), key),
+        waitForTask: (_name: string, upid: string) => this.#waitForTask(upid),
+      }),
       pollUntil: (read: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) => this.#poll(read, timeoutMs),
       readStopRequest: async () => this.stopRequest,
       expectChanges: async (changes: readonly ExpectedChange[], { forMs }: { forMs: number }) => {

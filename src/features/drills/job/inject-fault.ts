@@ -1,26 +1,22 @@
 /**
- * The phase of a drill that makes the node fail on purpose, either with a shutdown or reboot through Proxmox, or by
- * cutting its power, network or storage.
+ * Makes sure that a drill takes its node down at most once, and only while that is safe. The request itself is
+ * `takeNodeDown` in workers/drills/drill.ts.
  *
- * The fault must happen at most once, even though the job is run again from the top after a crash. That is hard to
- * check, because none of these faults leaves a Proxmox task, and a node that is online may already have gone down and
- * come back. So we store the time first, and an attempt that finds it stored never sends the fault, even if the crash
- * came before the command. A drill that does nothing is better than one that takes a node down twice.
- *
- * Redis can lose its last second of writes, including that record. A resumed job therefore also looks for traces in the
- * cluster, such as a boot since the drill was requested.
+ * The job is run again from the top after a crash, and it is then hard to tell whether the fault has happened. None of
+ * the faults leaves a Proxmox task, and a node that is online may already have gone down and come back. So we store the
+ * time first, and an attempt that finds it stored never sends the request, even if the crash came before it. A drill
+ * that does nothing is better than one that takes a node down twice.
  */
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
 import { readVoters } from '../../../cluster/hosts/voters.ts'
-import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
-import { isStorageActive } from '../../../cluster/storage/storage-probes.ts'
 import { Cancelled, UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
+import type { ChangeRequest } from '../../../core/step-runner.ts'
 import { checkQuorum } from '../check.ts'
-import { nameFaultTarget } from '../order.ts'
+import { type DrillOrder, isCausedByProxmox, nameFaultTarget } from '../order.ts'
 import { findCheckError } from '../plan-card.ts'
+import { findUnrecordedFault, isInEffect } from './detect-fault.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
-import { readSurvivors } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
 import { undoUncertainFault } from './undo-fault.ts'
 
@@ -28,7 +24,7 @@ import { undoUncertainFault } from './undo-fault.ts'
 export interface InjectedFault {
   from: number
   to: number
-  /** Whether we know that the command was sent. After a crash, we may not be able to tell. */
+  /** Whether we know that the request was sent. After a crash, we may not be able to tell. */
   isCertain: boolean
   /** Set if an earlier attempt of this job may have injected the fault, so the node may already be back. */
   isResumed: boolean
@@ -39,150 +35,137 @@ const deviceTimeoutSeconds = 12
 /** The same limit for a Redfish BMC, which is higher because reading and then switching it takes several requests. */
 const redfishTimeoutSeconds = 60
 
-/**
- * Numbers that distinguish the stored results of steps with the same name (`guard` for `earlyStop`, `inject` for the
- * others). Don't change them, because running jobs have stored results under them.
- */
-const iterations = { earlyStop: 2, sendFault: 2, readEnd: 3 }
+/** The key of the `inject` step that sends the request. Running jobs have it in their journal, so it can't change. */
+const requestKey = 2
 
 /**
- * Lets the guard wait for running tasks and bring replicas up to date, unless an earlier attempt may have injected the
- * fault. Returns the reason if the drill is stopped meanwhile.
- *
- * @throws UserError if the guard refuses
+ * Waits for the node's running tasks and brings its replicas up to date. Returns the reason if the drill has been
+ * stopped by then, in which case the node must stay up.
+ * @throws UserError if the guard refuses to take the node down
  */
-export async function passGuard(drill: Drill): Promise<StopReason | undefined> {
-  const { context, guard } = drill
-  if (context.step.hasFinished('inject', 1) || (await findUnrecordedFault(context)) !== undefined) return undefined
+export async function waitUntilSafe(drill: Drill): Promise<StopReason | undefined> {
+  const { context } = drill
+  const { step, readStopRequest } = context
 
-  try {
-    if (!(await context.readStopRequest())) await guard.prepare()
-  } catch (error) {
-    if (error instanceof UserError) await announceEnd(drill)
-    if (!(error instanceof Cancelled)) throw error
+  const mayBeInjected = step.hasFinished('inject') || (await findUnrecordedFault(context)) !== undefined
+  if (!mayBeInjected) {
+    await prepareGuard(drill)
+    const stopRequest = await readStopRequest()
+    if (stopRequest) return stopReasonFor(stopRequest)
   }
-  const stopRequest = await context.readStopRequest()
-  return stopRequest && stopReasonFor(stopRequest)
+
+  // Store the decision to go on, so that after a crash a later abort isn't mistaken for one before the fault.
+  const storedRequest = await step.run('guard', async () => (await readStopRequest()) ?? null, 'early-stop')
+  return storedRequest ? stopReasonFor(storedRequest) : undefined
 }
 
-async function announceEnd(drill: Drill): Promise<void> {
-  const { payload, job, drills } = drill.context
-  await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: await readTime(drill) })
-}
-
-/**
- * Returns the reason if the drill was stopped before the fault. The result is stored, so that after a crash a later
- * abort isn't mistaken for an early one.
- */
-export async function findEarlyStop({ context }: Drill): Promise<StopReason | undefined> {
-  const stopRequest = await context.step.run(
-    'guard',
-    async () => (await context.readStopRequest()) ?? null,
-    iterations.earlyStop,
-  )
-  return stopRequest ? stopReasonFor(stopRequest) : undefined
+async function prepareGuard(drill: Drill): Promise<void> {
+  try {
+    if (!(await drill.context.readStopRequest())) await drill.guard.prepare()
+  } catch (error) {
+    // The drill was stopped during the wait, which the caller sees in the stop request.
+    if (error instanceof Cancelled) return
+    if (error instanceof UserError) await announceEnd(drill)
+    throw error
+  }
 }
 
 /**
- * Shuts down or reboots the node, or cuts its power, network or storage. After a crash the command is never repeated,
- * even if the node is online, because it may have gone down and come back.
- *
- * @throws UserError `checks-failed` or `device-failed`, or if Proxmox rejects the request
+ * Calls `takeNodeDown`, unless an earlier attempt of the job may have done so.
+ * @throws UserError `checks-failed`, or the error of `takeNodeDown`
  */
-export async function injectFault(drill: Drill): Promise<InjectedFault> {
-  const { payload, powerDevices, step } = drill.context
-  const { node } = payload
+export async function injectFault(drill: Drill, takeNodeDown: () => Promise<void>): Promise<InjectedFault> {
+  const { context } = drill
+  const { payload, step } = context
 
-  const attempt = new FaultAttempt(drill)
-  // Store the time before sending. After a crash, `step.run` returns it without calling `prepare`, so nothing is sent.
-  const from = await step.run('inject', () => attempt.prepare())
-  const { isResumed } = attempt
+  const { from, isResumed } = await storeStartTime(drill)
+  const request = isResumed ? buildSkippedRequest() : buildRequest(context, takeNodeDown)
+  const isCertain = await sendRequest(context, request, from)
 
-  const result = await sendFault(drill.context, attempt, from)
-  const isCertain = result === 'made'
-  if (isCausedByProxmox(payload)) return { from, to: from, isCertain, isResumed }
-
-  // A device takes a while to act, so the fault happened some time before now, and at most its timeout after `from`.
-  const latestFaultTime =
-    from + (powerDevices.powerControl(node).restore === 'redfish' ? redfishTimeoutSeconds : deviceTimeoutSeconds)
-  const readEnd = async () =>
-    Math.min(latestFaultTime, (await bestEffort(readTime(drill), 'the uncertainty grows instead')) ?? latestFaultTime)
-  const to = await step.run('inject', readEnd, iterations.readEnd)
+  const to = isCausedByProxmox(payload) ? from : await step.run('inject', () => readEndTime(drill, from), 'end')
   return { from, to, isCertain, isResumed }
 }
 
-/** Tracks whether this attempt of the job may send the fault, and whether it has. Only `prepare` can allow sending. */
-class FaultAttempt {
-  readonly #drill: Drill
-  /**
-   * - `resumed`: an earlier attempt may have sent the fault, so this one never does. This is the initial state because
-   *   after a crash, `step.run` returns the stored time without calling `prepare`.
-   * - `unsent`: no earlier attempt has sent the fault, and this one hasn't yet.
-   * - `sent`: this attempt has sent the fault, or has tried to.
-   */
-  #state: 'resumed' | 'unsent' | 'sent' = 'resumed'
+/** Stores the earliest time of the fault. From then on, no later attempt of the job sends the request. */
+async function storeStartTime(drill: Drill): Promise<Pick<InjectedFault, 'from' | 'isResumed'>> {
+  const { context } = drill
+  const isStored = context.step.hasFinished('inject')
+  const unrecordedFaultAt = isStored ? undefined : await findUnrecordedFault(context)
 
-  constructor(drill: Drill) {
-    this.#drill = drill
-  }
+  const from = await context.step.run('inject', async () => {
+    if (unrecordedFaultAt !== undefined) return unrecordedFaultAt
 
-  get isResumed(): boolean {
-    return this.#state === 'resumed'
-  }
+    await repeatCriticalChecks(drill)
+    return readTime(drill)
+  })
+  return { from, isResumed: isStored || unrecordedFaultAt !== undefined }
+}
 
-  /**
-   * Returns the earliest time of the fault, and allows sending unless an earlier attempt may have injected it. Call
-   * this only inside the step that stores the time.
-   */
-  async prepare(): Promise<number> {
-    const { context, nooutOwner, mustRecountVotes } = this.#drill
-    const earlierFaultAt = await findUnrecordedFault(context)
-    if (earlierFaultAt !== undefined) return earlierFaultAt
+type Request = Pick<ChangeRequest, 'isDone' | 'send'>
 
-    this.#state = 'unsent'
-    // Repeat the critical checks. The one for Ceph is skipped if the drill stops no OSD, in which case nobody had to
-    // set Ceph's `noout` flag.
-    if (nooutOwner !== 'nobody') await requireSafeCeph(this.#drill)
-    if (mustRecountVotes) await requireQuorumWithoutNode(this.#drill)
-    return readTime(this.#drill)
-  }
-
-  /** Returns whether the fault counts as injected. `step.change` only calls `send` after this has returned false. */
-  async isDone(): Promise<boolean> {
-    if (this.#state === 'resumed') return true
+function buildRequest(context: DrillContext, takeNodeDown: () => Promise<void>): Request {
+  let hasSent = false
+  return {
     // Only query the cluster after sending. Before that, it would just delay the fault past the time that we stored.
-    if (this.#state === 'unsent') return false
-    return isInEffect(this.#drill.context)
-  }
-
-  async send(): Promise<void> {
-    const { context, guard } = this.#drill
-
-    this.#state = 'sent'
-    if (isCausedByProxmox(context.payload)) await guard.takeDown()
-    else await cutOff(this.#drill)
+    isDone: async () => hasSent && isInEffect(context),
+    send() {
+      hasSent = true
+      return takeNodeDown()
+    },
   }
 }
 
-/** Returns the time in seconds on the clock of another node, which the fault doesn't affect. */
-async function readTime({ context: { payload, proxmox }, clockNode, baseline }: Drill): Promise<number> {
-  const seconds = await proxmox.nodeTime(clockNode, { avoid: [payload.node] })
-  return seconds - (baseline.clockOffsets?.[clockNode] ?? 0)
+/** Returns a request that is never sent. Its step still tells us whether an earlier attempt has sent the real one. */
+const buildSkippedRequest = (): Request => ({ isDone: async () => true, send: async () => {} })
+
+/** Runs the request as a step, and returns whether this or an earlier attempt is known to have sent it. */
+async function sendRequest(context: DrillContext, request: Request, from: number): Promise<boolean> {
+  const { payload, job, drills, step } = context
+  const { node } = payload
+  const change = { ...request, call: describeRequest(payload), id: node, appearTimeoutMs: 30_000 }
+
+  try {
+    return (await step.change('inject', change, requestKey)) === 'made'
+  } catch (error) {
+    // A `UserError` ends the drill, so clean up. After any other error, the job is retried.
+    if (error instanceof UserError) {
+      // A device that returns an error or times out may still have cut the node off.
+      if (!isCausedByProxmox(payload)) await undoUncertainFault(context)
+      await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: from }).catch(() => {})
+    }
+    throw error
+  }
 }
 
-const choosePowerCommand = ({ kind }: DrillContext['payload']): 'reboot' | 'shutdown' =>
-  kind === 'reboot' ? 'reboot' : 'shutdown'
+/** Returns the label of the request in the audit trail, such as `power pve1 off`. */
+function describeRequest(order: DrillOrder): string {
+  if (!isCausedByProxmox(order)) return `${order.kind} ${nameFaultTarget(order)} off`
 
-const isCausedByProxmox = ({ kind }: DrillContext['payload']): boolean =>
-  kind === 'shutdown' || kind === 'migrate' || kind === 'reboot'
+  const command = order.kind === 'reboot' ? 'reboot' : 'shutdown'
+  return `POST /nodes/${order.node}/status ${command}`
+}
 
-/**
- * Throws if Ceph can't safely lose the node. We check again because after a crash the first check may be out of date.
- */
+/** Returns the latest time at which a power device can have acted: now, but at most its timeout after `from`. */
+async function readEndTime(drill: Drill, from: number): Promise<number> {
+  const { payload, powerDevices } = drill.context
+  const isRedfish = powerDevices.powerControl(payload.node).restore === 'redfish'
+  const timesOutAt = from + (isRedfish ? redfishTimeoutSeconds : deviceTimeoutSeconds)
+
+  const now = await bestEffort(readTime(drill), 'the uncertainty grows instead', timesOutAt)
+  return Math.min(now, timesOutAt)
+}
+
+/** Throws if Ceph or quorum wouldn't survive the fault. After a crash, the first checks may be out of date. */
+async function repeatCriticalChecks(drill: Drill): Promise<void> {
+  // Somebody has set Ceph's `noout` flag exactly if the drill stops an OSD.
+  const stopsOsds = drill.nooutOwner !== 'nobody'
+  if (stopsOsds) await requireSafeCeph(drill)
+  if (drill.mustRecountVotes) await requireQuorumWithoutNode(drill)
+}
+
 async function requireSafeCeph(drill: Drill): Promise<void> {
   const { payload, job, proxmox } = drill.context
-  const { node } = payload
-  const loss = await readCephLoss(proxmox, { node })
+  const loss = await readCephLoss(proxmox, { node: payload.node })
   // Announce the end of the drill first, because `requireSafeLoss` is about to throw.
   if (!isSafeLoss(loss)) await announceEnd(drill)
   requireSafeLoss(loss, job.language)
@@ -198,100 +181,13 @@ async function requireQuorumWithoutNode(drill: Drill): Promise<void> {
   throw checkError
 }
 
-/** Sends the command at most once. Returns `made` if this attempt sent it, and `there` if not. */
-async function sendFault(context: DrillContext, attempt: FaultAttempt, from: number): Promise<'made' | 'there'> {
-  const { payload, job, drills, step } = context
-  const { node, kind } = payload
-  const isByProxmox = isCausedByProxmox(payload)
-  const command = choosePowerCommand(payload)
-
-  // `call` and `id` describe the change in the audit trail. `step.change` uses `isDone` to decide whether to call `send`.
-  const fault = {
-    call: isByProxmox ? `POST /nodes/${node}/status ${command}` : `${kind} ${nameFaultTarget(payload)} off`,
-    id: node,
-    isDone: () => attempt.isDone(),
-    send: () => attempt.send(),
-    appearTimeoutMs: 30_000,
-  }
-
-  try {
-    return await step.change('inject', fault, iterations.sendFault)
-  } catch (error) {
-    // A `UserError` ends the drill, so clean up. After any other error, the job is retried.
-    if (error instanceof UserError) {
-      // A device that returns an error or times out may still have cut the node off.
-      if (!isByProxmox) await undoUncertainFault(context)
-      await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: from }).catch(() => {})
-    }
-    throw error
-  }
+async function announceEnd(drill: Drill): Promise<void> {
+  const { payload, job, drills } = drill.context
+  await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: await readTime(drill) })
 }
 
-async function cutOff({ context: { strings, userError, payload }, guard }: Drill): Promise<void> {
-  const { node } = payload
-  // Check first, so that a refusal isn't reported as a fault of the device.
-  await guard.requireClear()
-  try {
-    await guard.takeDown()
-  } catch (error) {
-    throw userError('device-failed', { node }, { raw: describeDeviceError(error, strings) })
-  }
-}
-
-/**
- * Detects a fault that this drill may have injected even though no step records it, because Redis lost its last writes.
- * Returns the earliest time at which it may have happened, or `undefined` if there was no fault.
- *
- * @throws if the node's boot time can't be read, so that the caller doesn't inject a fault
- */
-async function findUnrecordedFault(context: DrillContext): Promise<number | undefined> {
-  const { payload, job, proxmox, drills } = context
-  const { node, kind } = payload
-  // `mayHaveActed` is only set after a crash, a manual retry or a loss of data in Redis.
-  if (!job.mayHaveActed) return undefined
-
-  // Don't look back beyond the latest report, because one job can run several drills in a row.
-  const reports = await drills.list(job.cluster)
-  const since = Math.max(job.ordered.at, ...reports.map(({ endedAt }) => endedAt))
-
-  // A network or storage cut leaves no trace once it has been undone, so assume that it happened.
-  if (kind === 'network' || kind === 'storage') return since
-  if (await isInEffect(context)) return kind === 'power' ? Math.max(since, await readLastHaReport(context)) : since
-
-  // The node is up. If it has booted in the meantime, it may have been down because of this drill.
-  const now = await proxmox.nodeTime(node)
-  const { uptime } = await proxmox.hostStatus(node)
-  const bootedAt = now - uptime
-  return bootedAt > since ? since : undefined
-}
-
-/**
- * Returns when the node last wrote its HA status, in seconds, or 0 if it never has. It does so every 10 seconds, which
- * makes this a good estimate of when it lost power. The time of the request isn't, since the approval may have taken
- * minutes.
- */
-async function readLastHaReport({ payload: { node }, proxmox }: DrillContext): Promise<number> {
-  const manager = await proxmox.managerStatus({ avoid: [node] })
-  return manager?.lrms[node]?.timestamp ?? 0
-}
-
-/**
- * Restores the node if Redis has lost the record that the drill had started at all. In that case the first phase runs
- * again and rejects the drill, because the node is down. We restore what we can without knowing the cluster's earlier
- * state.
- */
-export async function undoUnrecordedFault(context: DrillContext): Promise<void> {
-  const faultAt = await bestEffort(findUnrecordedFault(context), 'the job fails anyway, and its card reads the node')
-  if (faultAt !== undefined) await undoUncertainFault(context)
-}
-
-/** Returns whether the fault has taken effect: the node is offline or shutting down, or has lost its storage. */
-async function isInEffect({ payload: { node, storage }, proxmox }: DrillContext): Promise<boolean> {
-  if (storage !== undefined) {
-    const active = await isStorageActive(proxmox, node, storage)
-    return !active
-  }
-
-  const { online, leaving } = await readSurvivors(proxmox, node)
-  return !online.includes(node) || leaving.includes(node)
+/** Returns the time in seconds on the clock of another node, which the fault doesn't affect. */
+async function readTime({ context, clockNode, baseline }: Drill): Promise<number> {
+  const seconds = await context.proxmox.nodeTime(clockNode, { avoid: [context.payload.node] })
+  return seconds - (baseline.clockOffsets?.[clockNode] ?? 0)
 }

@@ -15,13 +15,14 @@ import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { defineStep } from '../../../core/steps.ts'
 import type { StopRequest } from '../../../core/worker.ts'
-import { type GuestMeasurement, isMoving, measureGuest } from '../downtime.ts'
+import { type GuestMeasurement, isMoving } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
-import { waitForStorageHold, waitForStorageLoss } from '../storage-fault.ts'
+import { judgeStorageHold, judgeStorageLoss } from '../storage-fault.ts'
 import type { drillEn } from '../texts.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import { isStuck, maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
 import type { Baseline, Drill } from './prepare.ts'
+import { Recorder } from './recorder.ts'
 import { hasBootedSinceFault } from './restore.ts'
 
 const timeoutMs = 20 * 60_000
@@ -33,14 +34,14 @@ const reactionSeconds = 90
  */
 const clockSkewSeconds = 10
 
-/** The two stored steps share the name `measure`, so the first has the iteration number 2 to tell them apart. */
-export const lossStep = defineStep('measure', 2).returning<Measurements>()
+export const lossStep = defineStep('measure', 'loss').returning<Measurements>()
 export const recoveryStep = defineStep('measure').returning<Measurements>()
 
-/** Why a drill was stopped early. `about` fills the placeholder in the text for `code`. */
+/** Why a drill was stopped early. */
 export interface StopReason {
   code: keyof typeof drillEn.stops
-  about: string
+  /** The nodes, guests or user that the text for `code` names, if it names any. */
+  about?: string
 }
 
 /** What was measured during the fault. Times are in seconds on Proxmox's clock. */
@@ -53,52 +54,93 @@ export interface Measurements {
   stop?: StopReason
 }
 
-/**
- * Evaluates a snapshot. Returns `done` if the wait is over, a reason to stop the drill, or `undefined` to keep waiting.
- */
-export type Judge = (snapshot: Snapshot) => Promise<'done' | StopReason | undefined>
+/** What a snapshot means for a wait: it is over, it goes on, or the whole drill should stop. */
+export type Verdict = 'done' | 'keep-waiting' | StopReason
+export type Judge = (snapshot: Snapshot) => Verdict | Promise<Verdict>
 
 /** Measures from the fault until every guest that should move runs elsewhere, or until there is a reason to stop. */
 export async function measure(drill: Drill, fault: InjectedFault): Promise<Measurements> {
-  const { step, strings } = drill.context
+  const { step } = drill.context
 
   // Store the loss of the node as a separate step, because after a crash the node may already be back.
   const untilLoss = await step.run(lossStep, () => waitForLoss(drill, fault))
   // HA can only recover the guests that were stopped for their replication once it may start them again.
   if (untilLoss.lostAt !== undefined) await drill.guard.release()
-  const { stop, ...measurements } = await step.run(recoveryStep, async () =>
-    untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss),
-  )
-
-  if (!stop) return measurements
-  return { ...measurements, stop: { ...stop, about: stop.about || strings.common.unknown } }
+  return step.run(recoveryStep, async () => (untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss)))
 }
 
-/**
- * Waits until the node is offline or has lost its storage. Stops the drill if the fault seems to have had no effect.
- */
-async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurements> {
-  const { context } = drill
-  const { node, kind } = context.payload
-  const measurements: Measurements = {
-    guests: {},
-    timeline: [{ at: fault.from, what: `${nameFaultTarget(context.payload)} ${kind}` }],
+/** Waits until the node is offline or has lost its storage. */
+function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurements> {
+  const order = drill.context.payload
+  const recorder = new Recorder(drill, fault, { guests: {}, timeline: [] })
+  recorder.addToTimeline(fault.from, `${nameFaultTarget(order)} ${order.kind}`)
+
+  const judgeLoss = order.kind === 'storage' ? judgeStorageLoss : judgeNodeLoss
+  return observeUntil(drill, recorder, judgeLoss(drill, fault, recorder))
+}
+
+/** Waits until every guest that should move runs elsewhere. If only a storage is lost, waits to see that none does. */
+function waitForRecovery(drill: Drill, fault: InjectedFault, untilLoss: Measurements): Promise<Measurements> {
+  const recorder = new Recorder(drill, fault, untilLoss)
+
+  const judgeRecovery = drill.context.payload.kind === 'storage' ? judgeStorageHold : judgeFailover
+  return observeUntil(drill, recorder, judgeRecovery(drill, recorder))
+}
+
+/** Takes and records snapshots until `judge` returns `done` or there is a reason to stop. */
+async function observeUntil(drill: Drill, recorder: Recorder, judge: Judge): Promise<Measurements> {
+  const { context, baseline } = drill
+  let previousVerdict: Verdict = 'keep-waiting'
+
+  async function checkForEnd(): Promise<'done' | StopReason | undefined> {
+    const snapshot = await recordSnapshot(drill, recorder)
+
+    // Check for an abort after taking the snapshot, so that the report lists the guests that are already down.
+    const stopRequest = await context.readStopRequest()
+    if (stopRequest) return stopReasonFor(stopRequest)
+    if (!snapshot) return recorder.blindMs > maxBlindMs ? { code: 'control-lost' } : undefined
+
+    const verdict = findStopReason(baseline, snapshot) ?? (await judge(snapshot))
+    if (verdict === 'done') return verdict
+
+    // A single snapshot may be wrong, so only stop after two in a row have given a reason to.
+    const hadReasonToStop = previousVerdict !== 'keep-waiting'
+    previousVerdict = verdict
+    return hadReasonToStop && verdict !== 'keep-waiting' ? verdict : undefined
   }
-  if (kind === 'storage')
-    return observeUntil(drill, fault, measurements, waitForStorageLoss(context, fault, measurements))
 
-  return observeUntil(drill, fault, measurements, async (snapshot) => {
+  const end = await context.pollUntil(checkForEnd, { intervalMs: snapshotIntervalMs, timeoutMs })
+  if (end === 'done') return recorder.measurements
+  return { ...recorder.measurements, stop: end ?? { code: 'timeout' } }
+}
+
+/** Takes a snapshot and records it. Returns `undefined` if the cluster can't be read. */
+async function recordSnapshot(drill: Drill, recorder: Recorder): Promise<Snapshot | undefined> {
+  const snapshot = await bestEffort(drill.observer.takeSnapshot(), 'a round without one counts as blind')
+  if (!snapshot) return undefined
+
+  recorder.addSnapshot(snapshot)
+  await drill.failedStarts.announceTasks(snapshot)
+  return snapshot
+}
+
+/** Returns a judge that waits for the node to go down, and stops the drill if the fault seems to have had no effect. */
+function judgeNodeLoss(drill: Drill, fault: InjectedFault, recorder: Recorder): Judge {
+  const { node, kind } = drill.context.payload
+
+  return (snapshot) => {
     if (hasBootedSinceFault(snapshot, fault)) {
-      measurements.lostAt = fault.to
+      recorder.markLoss(fault.to)
       // Only a reboot can be over this quickly. In any other case, the node was down while we weren't watching.
-      if (kind !== 'reboot' || fault.isResumed) return { code: 'control-lost', about: '' }
+      return kind === 'reboot' && !fault.isResumed ? 'done' : { code: 'control-lost' }
     }
-    if (measurements.lostAt !== undefined) return 'done'
+    if (recorder.measurements.lostAt !== undefined) return 'done'
 
-    if (mayBeGoingDown(node, snapshot, fault) || snapshot.now - fault.to < reactionSeconds) return undefined
-    // The node hasn't reacted in time. We can only blame it (`not-gone`) if we know that the command was sent.
-    return { code: fault.isCertain ? 'not-gone' : 'control-lost', about: node }
-  })
+    const hasTimeLeft = snapshot.now - fault.to < reactionSeconds
+    if (hasTimeLeft || mayBeGoingDown(node, snapshot, fault)) return 'keep-waiting'
+    // The node hasn't reacted in time. We can only blame it if we know that the request was sent.
+    return fault.isCertain ? { code: 'not-gone', about: node } : { code: 'control-lost' }
+  }
 }
 
 /** Returns whether a node that is still online may have begun to shut down. */
@@ -113,136 +155,26 @@ function mayBeGoingDown(node: string, { bootedAt, leaving, tasks }: Snapshot, fa
 }
 
 /**
- * Waits until every guest that should move runs elsewhere. If that takes longer than predicted, stops treating the
- * outage as expected, which opens an incident.
+ * Returns a judge that waits for the guests to run elsewhere. If that takes longer than predicted, it stops treating
+ * the node's loss as expected, which opens an incident.
  */
-function waitForRecovery(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Measurements> {
-  const { context, baseline, withinSeconds } = drill
+function judgeFailover({ context, baseline, withinSeconds }: Drill, recorder: Recorder): Judge {
   const { node, kind } = context.payload
-  if (kind === 'storage') return observeUntil(drill, fault, measurements, waitForStorageHold(context, measurements))
+  let hasOpenedIncident = false
 
-  let isLate = false
-  return observeUntil(drill, fault, measurements, async (snapshot) => {
-    if (hasRecovered(baseline, snapshot, measurements.lostAt)) return 'done'
+  return async (snapshot) => {
+    const { lostAt } = recorder.measurements
+    if (hasRecovered(baseline, snapshot, lostAt)) return 'done'
 
-    const secondsSinceLoss = snapshot.now - (measurements.lostAt ?? snapshot.now)
-    if (!isLate && secondsSinceLoss > withinSeconds) {
-      isLate = true
+    const isLate = lostAt !== undefined && snapshot.now - lostAt > withinSeconds
+    if (isLate && !hasOpenedIncident) {
+      hasOpenedIncident = true
       await context.endExpectation({ succeeded: false })
     }
 
     const isBackEarly = kind !== 'reboot' && snapshot.online.includes(node)
-    return isBackEarly ? { code: 'back-early', about: node } : undefined
-  })
-}
-
-/**
- * Takes snapshots until `judge` returns `done` or there is a reason to stop. Each snapshot updates `measurements` in
- * place.
- */
-async function observeUntil(
-  drill: Drill,
-  fault: InjectedFault,
-  measurements: Measurements,
-  judge: Judge,
-): Promise<Measurements> {
-  const { context, baseline, observer } = drill
-  let previous: Snapshot | undefined
-  let sawClusterAt = performance.now()
-  let stopReasonCount = 0
-
-  async function observeOnce(): ReturnType<Judge> {
-    const snapshot = await bestEffort(observer.takeSnapshot(), 'a round without one counts as blind')
-    if (snapshot) {
-      sawClusterAt = performance.now()
-      addSnapshot(drill, fault, measurements, previous, snapshot)
-      await drill.failedStarts.announceTasks(snapshot)
-      previous = snapshot
-    }
-
-    // Check for an abort after taking the snapshot, so that the report lists the guests that are already down.
-    const stopRequest = await context.readStopRequest()
-    if (stopRequest) return stopReasonFor(stopRequest)
-
-    if (!snapshot) {
-      const isBlindForTooLong = performance.now() - sawClusterAt > maxBlindMs
-      return isBlindForTooLong ? { code: 'control-lost', about: '' } : undefined
-    }
-
-    const result = findStopReason(baseline, snapshot) ?? (await judge(snapshot))
-    if (result === 'done') return result
-
-    // A single snapshot may be wrong, so only stop after two in a row have given a reason to.
-    stopReasonCount = result === undefined ? 0 : stopReasonCount + 1
-    return stopReasonCount > 1 ? result : undefined
+    return isBackEarly ? { code: 'back-early', about: node } : 'keep-waiting'
   }
-
-  const end = await context.pollUntil(observeOnce, { intervalMs: snapshotIntervalMs, timeoutMs })
-  if (end === 'done') return measurements
-  // `end` is undefined if the polling has timed out.
-  return { ...measurements, stop: end ?? { code: 'timeout', about: '' } }
-}
-
-export const stopReasonFor = (request: StopRequest): StopReason =>
-  // A request with `by` is a user's abort. Any other means that the requester or approver has lost their rights.
-  'by' in request ? { code: 'aborted', about: request.by } : { code: 'not-allowed', about: '' }
-
-/**
- * Updates `measurements` in place with the snapshot's timeline entries, the loss of the node, and each guest's times.
- */
-function addSnapshot(
-  { context, baseline }: Drill,
-  fault: InjectedFault,
-  measurements: Measurements,
-  previous: Snapshot | undefined,
-  snapshot: Snapshot,
-): void {
-  const { node, kind } = context.payload
-  measurements.timeline.push(...describeChanges(previous, snapshot))
-
-  const isNodeLost = kind !== 'storage' && !snapshot.online.includes(node)
-  if (isNodeLost && measurements.lostAt === undefined) {
-    measurements.lostAt = Math.max(snapshot.seenAt, fault.to)
-  }
-
-  // Estimate when the guests went down. A power or network cut stops them immediately, while a shutdown stops them at
-  // some point before the node goes offline. Use the middle of that interval.
-  const isSudden = kind === 'power' || kind === 'network'
-  const from = isSudden ? fault.from : fault.to
-  const to = isSudden ? fault.to : (measurements.lostAt ?? snapshot.now)
-  const downAt = { at: (from + to) / 2, uncertainty: (to - from) / 2 }
-
-  const pollSeconds = previous ? snapshot.now - previous.now : 1
-  for (const prediction of baseline.impact.predictions) {
-    const { sid } = prediction
-    const measured = measureGuest(prediction, baseline, snapshot, downAt, pollSeconds)
-    measurements.guests[sid] = { ...measurements.guests[sid], ...measured }
-  }
-}
-
-/**
- * Returns the first unpredicted event in the snapshot, if any. Checks for lost quorum, another node going offline, a
- * guest newly in the HA state `error`, and HA recovering a guest that the fault shouldn't affect.
- */
-export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReason | undefined {
-  const { node, kind } = baseline.impact
-  // In a storage drill no node should fail, so HA should leave all guests alone.
-  const mayFail = (name: string) => name === node && kind !== 'storage'
-  if (!snapshot.quorate) return { code: 'quorum-gone', about: '' }
-
-  const lost = baseline.online.filter((name) => !mayFail(name) && !snapshot.online.includes(name))
-  // The drill's own node is only in this list in a storage drill, where it should have stayed online.
-  if (lost.length > 0) return { code: lost.includes(node) ? 'unpredicted' : 'another-node', about: lost.join(', ') }
-
-  const inError = Object.keys(snapshot.services).filter(
-    (sid) => snapshot.services[sid]?.state === 'error' && !baseline.errors.includes(sid),
-  )
-  if (inError.length > 0) return { code: 'guest-error', about: inError.join(', ') }
-
-  const recovering = Object.keys(baseline.running).filter(
-    (sid) => !mayFail(baseline.running[sid]!) && /^(?:fence|recovery)$/.test(snapshot.services[sid]?.state ?? ''),
-  )
-  return recovering.length > 0 ? { code: 'unpredicted', about: recovering.join(', ') } : undefined
 }
 
 /** Returns whether the node has gone down and every guest that should move either runs elsewhere or never will. */
@@ -258,23 +190,44 @@ export function hasRecovered(baseline: Baseline, snapshot: Snapshot, lostAt: num
   return moving.every((guest) => runsElsewhere(guest) || isStuck(snapshot, guest.sid))
 }
 
-/**
- * Returns timeline entries for what changed between two snapshots, such as `pve1 offline` or `vm:100 started @ pve2`.
- */
-function describeChanges(before: Snapshot | undefined, after: Snapshot): { at: number; what: string }[] {
-  if (!before) return []
+export const stopReasonFor = (request: StopRequest): StopReason =>
+  // A request with `by` is a user's abort. Any other means that the requester or approver has lost their rights.
+  'by' in request ? { code: 'aborted', about: request.by } : { code: 'not-allowed' }
 
-  const lines: string[] = []
-  for (const node of before.online) {
-    if (!after.online.includes(node)) lines.push(`${node} offline`)
+/** Returns the most serious event in the snapshot that the drill didn't predict, if there is one. */
+export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReason | undefined {
+  if (!snapshot.quorate) return { code: 'quorum-gone' }
+
+  return (
+    findUnpredictedNodeLoss(baseline, snapshot) ??
+    findNewGuestError(baseline, snapshot) ??
+    findUnpredictedFailover(baseline, snapshot)
+  )
+}
+
+/** Returns whether the drill makes this node fail. In a storage drill, every node should stay online. */
+const isMeantToFail = ({ impact }: Baseline, node: string): boolean => node === impact.node && impact.kind !== 'storage'
+
+function findUnpredictedNodeLoss(baseline: Baseline, snapshot: Snapshot): StopReason | undefined {
+  const lost = baseline.online.filter((node) => !isMeantToFail(baseline, node) && !snapshot.online.includes(node))
+  if (lost.length === 0) return undefined
+
+  // The drill's own node is only in this list in a storage drill.
+  return { code: lost.includes(baseline.impact.node) ? 'unpredicted' : 'another-node', about: lost.join(', ') }
+}
+
+function findNewGuestError(baseline: Baseline, { services }: Snapshot): StopReason | undefined {
+  const sids = Object.keys(services).filter((sid) => services[sid]?.state === 'error' && !baseline.errors.includes(sid))
+  return sids.length > 0 ? { code: 'guest-error', about: sids.join(', ') } : undefined
+}
+
+/** Finds the guests that HA is recovering although the fault shouldn't affect their node. */
+function findUnpredictedFailover(baseline: Baseline, { services }: Snapshot): StopReason | undefined {
+  const sids: string[] = []
+  for (const [sid, node] of Object.entries(baseline.running)) {
+    const state = services[sid]?.state
+    const isBeingRecovered = state === 'fence' || state === 'recovery'
+    if (isBeingRecovered && !isMeantToFail(baseline, node)) sids.push(sid)
   }
-  for (const node of after.online) {
-    if (!before.online.includes(node)) lines.push(`${node} online`)
-  }
-  for (const [sid, { node, state }] of Object.entries(after.services)) {
-    const previous = before.services[sid]
-    if (!previous) continue
-    if (previous.node !== node || previous.state !== state) lines.push(`${sid} ${state} @ ${node}`)
-  }
-  return lines.map((what) => ({ at: after.seenAt, what }))
+  return sids.length > 0 ? { code: 'unpredicted', about: sids.join(', ') } : undefined
 }

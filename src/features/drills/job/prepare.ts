@@ -13,7 +13,7 @@
 
 import { reducesCopies } from '../../../cluster/ceph/loss.ts'
 import { type NooutOwner, setNoout } from '../../../cluster/ceph/noout.ts'
-import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { type HaSnapshot, sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { modelCluster } from '../../../cluster/ha/cluster-model.ts'
 import type { Impact } from '../../../cluster/ha/prediction/impact.ts'
 import { locateQuorumIn } from '../../../cluster/ha/prediction/own-loss.ts'
@@ -22,6 +22,7 @@ import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listClockOffsets } from '../../../core/evidence/node-clocks.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import type { ExpectedChange } from '../../../core/expected.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import { defineStep } from '../../../core/steps.ts'
 import type { RunContext } from '../../../core/worker.ts'
@@ -80,7 +81,15 @@ export interface Prepared {
   onbootGuests?: { sid: string; name: string }[]
 }
 
-export const checkStep = defineStep('check').returning<Awaited<ReturnType<typeof readBaseline>>>()
+/** What the `check` step stores: the facts for the later phases, and those that only this phase needs. */
+interface CheckResult extends Prepared {
+  /** The events that the fault is predicted to cause. */
+  changes: ExpectedChange[]
+  stopsOsds: boolean
+  hasQdevice: boolean
+}
+
+export const checkStep = defineStep('check').returning<CheckResult>()
 
 /** The state that all phases of a running drill share. */
 export interface Drill extends Prepared {
@@ -109,13 +118,11 @@ const expectedForMs = 3600_000
  */
 export async function prepareDrill(context: DrillContext, guard: NodeGuard): Promise<Drill> {
   const { payload, job, step, drills } = context
-  // After a crash, `step.run` returns the stored result without calling the function, so this stays true.
-  let isCheckOld = true
-  const { changes, stopsOsds, hasQdevice, ...prepared } = await step.run(checkStep, () => {
-    isCheckOld = false
-    return readBaseline(context)
-  })
+
+  const wasCheckedBeforeCrash = step.hasFinished(checkStep.name)
+  const { changes, stopsOsds, hasQdevice, ...prepared } = await step.run(checkStep, () => checkAndPredict(context))
   const { baseline, guests } = prepared
+  const mustRecountVotes = wasCheckedBeforeCrash || hasQdevice
 
   // `nooutOwner` says who set the flag, so that the drill only clears it if it was its own.
   const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'
@@ -128,65 +135,78 @@ export async function prepareDrill(context: DrillContext, guard: NodeGuard): Pro
   const observer = new DrillObserver(context, guests, liveCard, baseline)
   const failedStarts = new FailedStarts(context, baseline)
   const probes = await startProbes(context, guests, observer)
-  return {
-    ...prepared,
-    context,
-    guard,
-    observer,
-    liveCard,
-    nooutOwner,
-    failedStarts,
-    probes,
-    mustRecountVotes: isCheckOld || hasQdevice,
-  }
+  return { ...prepared, context, guard, observer, liveCard, nooutOwner, failedStarts, probes, mustRecountVotes }
 }
 
-/**
- * Plans the drill again from fresh data and throws if a check fails. Returns everything that the first phase stores.
- */
-async function readBaseline(context: DrillContext) {
-  const { payload, proxmox, powerDevices, signal } = context
-  const { node } = payload
+/** Plans the drill again from fresh data, and throws if a check fails. */
+async function checkAndPredict(context: DrillContext): Promise<CheckResult> {
+  const { payload } = context
+  const { node, kind } = payload
 
-  const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, signal)
-  const own = await locateQuorumIn(clusterFacts.look, context.power, context.job.cluster)
-  // Skip the checks for jobs and incidents, which ran when the drill was requested.
-  const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: powerDevices.powerControl(node) }
+  const facts = await readFacts(context)
+  const cluster = facts.look
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
 
   const checkError = findCheckError(checks, payload, context)
   if (checkError) throw checkError
-  const usesPowerDevice = checks.some(({ code }) => code === 'device')
+  const usesPowerDevice = checks.some((check) => check.code === 'device')
   if (usesPowerDevice) await testPowerDevice(context)
 
-  // Record the state to compare with later.
-  const { ha } = facts.look
-  const running = ha.guests
-    .filter((guest) => !guest.template && isWorking({ status: guest.status }))
-    .map((guest) => ({ sid: sidOf(guest), vmid: guest.vmid, kind: guest.kind, node: guest.node }))
-  const clockNode = findOtherNode(ha.nodes, node)
-  const offsets = listClockOffsets(ha.entries)
+  const clockNode = findOtherNode(cluster.ha.nodes, node)
+  // A node that only loses a storage keeps its OSDs running, and doesn't boot.
+  const goesDown = kind !== 'storage'
+  const startedAtBoot = goesDown ? listStartedAtBoot(modelCluster(cluster), node) : []
+  return {
+    baseline: await readBaseline(context, cluster.ha, impact, clockNode),
+    guests: listRunningGuests(cluster.ha).filter((guest) => guest.node === node),
+    withinSeconds,
+    clockNode,
+    onbootVmids: startedAtBoot.map(({ sid }) => vmidOfSid(sid)),
+    onbootGuests: startedAtBoot.map(({ sid, name }) => ({ sid, name })),
+    changes: expectNodeLoss(impact, { storages: facts.cut?.gone }),
+    stopsOsds: goesDown && reducesCopies(facts.cephLoss),
+    hasQdevice: cluster.voters.qdevice !== undefined,
+  }
+}
+
+/** Reads everything that `planDrill` needs. */
+async function readFacts({ payload, job, proxmox, power, powerDevices, signal }: DrillContext) {
+  const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, signal)
+  return {
+    ...clusterFacts,
+    own: await locateQuorumIn(clusterFacts.look, power, job.cluster),
+    powerControl: powerDevices.powerControl(payload.node),
+    // Skip the checks for jobs and incidents, which ran when the drill was requested.
+    jobs: [],
+    incidents: [],
+  }
+}
+
+async function readBaseline(
+  context: DrillContext,
+  ha: HaSnapshot,
+  impact: Impact,
+  clockNode: string,
+): Promise<Baseline> {
+  const clockOffsets = listClockOffsets(ha.entries)
+  const nodeTime = await context.proxmox.nodeTime(clockNode)
 
   const baseline: Baseline = {
-    at: (await proxmox.nodeTime(clockNode)) - (offsets.get(clockNode) ?? 0),
+    at: nodeTime - (clockOffsets.get(clockNode) ?? 0),
     online: listUpNodes(ha.nodes),
-    running: Object.fromEntries(running.map((guest) => [guest.sid, guest.node])),
-    errors: ha.entries.filter(({ state }) => state === 'error').flatMap(({ sid }) => sid ?? []),
+    running: Object.fromEntries(listRunningGuests(ha).map((guest) => [guest.sid, guest.node])),
+    errors: ha.entries.filter((entry) => entry.state === 'error').flatMap((entry) => entry.sid ?? []),
     impact,
-    managed: ha.managed.map(({ sid }) => sid),
+    managed: ha.managed.map((resource) => resource.sid),
   }
-  if (offsets.size > 0) baseline.clockOffsets = Object.fromEntries(offsets)
+  if (clockOffsets.size > 0) baseline.clockOffsets = Object.fromEntries(clockOffsets)
+  return baseline
+}
 
-  const guests = running.filter((guest) => guest.node === node)
-  // Work out the side effects to prepare for: the events to expect, Ceph losing copies, and guests that the boot
-  // starts.
-  const changes = expectNodeLoss(impact, { storages: facts.cut?.gone })
-  const stopsOsds = payload.kind !== 'storage' && reducesCopies(facts.cephLoss)
-  const startedAtBoot = payload.kind === 'storage' ? [] : listStartedAtBoot(modelCluster(facts.look), node)
-  const onbootVmids = startedAtBoot.map(({ sid }) => vmidOfSid(sid))
-  const onbootGuests = startedAtBoot.map(({ sid, name }) => ({ sid, name }))
-  const hasQdevice = facts.look.voters.qdevice !== undefined
-  return { baseline, guests, withinSeconds, clockNode, onbootVmids, onbootGuests, changes, stopsOsds, hasQdevice }
+function listRunningGuests(ha: HaSnapshot): (BaselineGuest & { node: string })[] {
+  return ha.guests
+    .filter((guest) => !guest.template && isWorking({ status: guest.status }))
+    .map((guest) => ({ sid: sidOf(guest), vmid: guest.vmid, kind: guest.kind, node: guest.node }))
 }
 
 async function testPowerDevice({ payload: { node }, powerDevices, strings, userError }: DrillContext): Promise<void> {
@@ -199,8 +219,6 @@ async function testPowerDevice({ payload: { node }, powerDevices, strings, userE
 }
 
 /** Returns the node's guests that HA won't restart, because it doesn't manage them. */
-export const guestsWithoutHa = ({
-  baseline,
-  guests,
-}: Pick<Prepared, 'baseline' | 'guests'>): readonly BaselineGuest[] =>
-  guests.filter(({ sid }) => !baseline.managed.includes(sid))
+export function guestsWithoutHa(drill: Pick<Prepared, 'baseline' | 'guests'>): BaselineGuest[] {
+  return drill.guests.filter((guest) => !drill.baseline.managed.includes(guest.sid))
+}

@@ -19,17 +19,16 @@ export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]>
     const guest = { node, kind, vmid }
     const isStopped = async (): Promise<boolean> => (await proxmox.guestState(guest)).status === 'stopped'
 
-    // Each guest has two stored steps, the check and the start, and each needs a unique iteration number.
-    const checkIteration = 2 * index + 1
-    const needsStart = await step.run('restart', isStopped, checkIteration)
+    // Each guest has two stored steps, the check and the start, and each needs its own key.
+    const checkKey = 2 * index + 1
+    const needsStart = await step.run('restart', isStopped, checkKey)
     if (!needsStart) continue
 
     const types = [kind === 'qemu' ? 'qmstart' : 'vzstart']
     const start = { node, types, id: String(vmid), send: () => proxmox.guestPower(guest, 'start') }
     try {
-      // After a crash, `step.startTask` finds the task that we have already started, instead of sending a second
-      // request.
-      await step.waitForTask('restart', await step.startTask('restart', start, checkIteration + 1))
+      // After a crash, `step.task` finds the task that we have already started, instead of sending a second request.
+      await step.task('restart', start, checkKey + 1)
     } catch (error) {
       if (!(error instanceof UserError)) throw error
       // It isn't a failure if Proxmox or a user has started the guest in the meantime.

@@ -43,7 +43,10 @@ const maxWaitSeconds = 2 * 3600
 const nodeLimits = { retryMs: 30_000, askAfterSeconds: 5 * 60, incidentAfterSeconds: 30 * 60 }
 const storageLimits = { retryMs: 10_000, askAfterSeconds: 3 * 60, incidentAfterSeconds: 3 * 60 }
 
-/** Stores the result of this phase. Iteration 1 of `restore` stores whether the node went down, and 2 is the undo. */
+/**
+ * Stores the result of this phase. Under the key 1, `restore` stores whether the node went down, and 2 is the undo.
+ * This step repeats the undo, so it keeps the key that running jobs have stored.
+ */
 export const returnStep = defineStep('restore', 3).returning<Restored>()
 
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
@@ -168,7 +171,7 @@ function createEscalation(context: DrillContext, { askAfterSeconds, incidentAfte
   return async (waitedSeconds: number, lastUndo: UndoResult): Promise<void> => {
     const timesDue = countDueHelpRequests(waitedSeconds, lastUndo)
     if (timesDue > timesAsked) {
-      await askForHelp(context, { iteration: timesDue, lastUndo, isReminder: timesAsked > 0 })
+      await askForHelp(context, { count: timesDue, lastUndo, isReminder: timesAsked > 0 })
       timesAsked = timesDue
     }
 
@@ -191,22 +194,22 @@ function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, 
 
 interface HelpRequest {
   /** The number of this request, from 1. Each number posts a new message, and a repeat after a crash edits it. */
-  iteration: number
+  count: number
   lastUndo: UndoResult
   isReminder: boolean
 }
 
-async function askForHelp(context: DrillContext, { iteration, lastUndo, isReminder }: HelpRequest): Promise<void> {
+async function askForHelp(context: DrillContext, { count, lastUndo, isReminder }: HelpRequest): Promise<void> {
   const { payload, job, postInThread, translate, drills } = context
   const { node, storage } = payload
   // Record this before posting, because `drill done` is rejected until we have asked for help.
   await drills.noteHelpAsked(job.id)
 
-  const values = { node, minutes: ((iteration - 1) * askAgainSeconds) / 60 }
+  const values = { node, minutes: ((count - 1) * askAgainSeconds) / 60 }
   let title: string
   let instructions: string
   if (storage === undefined) {
-    title = translate(iteration === 1 ? 'person' : 'personAgain', values)
+    title = translate(count === 1 ? 'person' : 'personAgain', values)
     instructions = translate(`how-${chooseInstructions(context, lastUndo)}`, values)
   } else {
     title = translate('giveBack', { ...values, storage })
@@ -214,7 +217,7 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
   }
 
   const text = `${instructions} ${translate('personText')}`
-  await postInThread(`person.${iteration}`, { title, state: 'waiting', text }, { isReminder })
+  await postInThread(`person.${count}`, { title, state: 'waiting', text }, { isReminder })
 }
 
 /**

@@ -10,8 +10,9 @@
  * 4. Reads all these guests once more.
  * 5. Refines the measured downtimes with the node's own task list.
  *
- * A guest that can't be read is reported as unknown, never as fine or missing. Each wait stores its result as an
- * iteration of the job step `verify`, so after a crash only the unfinished wait is repeated.
+ * A guest that can't be read is reported as unknown, never as fine or missing. These reads use `step.run` and not
+ * `step.verify`, because the job must go on to write its report and clear Ceph's `noout` flag. Each wait stores its own
+ * result, so after a crash only the unfinished wait is repeated.
  */
 import { readConditions } from '../../../cluster/guests/guest-states.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
@@ -60,11 +61,6 @@ export const concludeDrill = ({ missing, unread }: Verification): Conclusion<str
 
 const timeoutMs = 15 * 60_000
 const finalCheckTimeoutMs = 60_000
-/**
- * The iteration numbers of the `verify` step. Iteration 1 is the wait for the guests. Don't change them, because
- * running jobs have stored results under them.
- */
-const iterations = { correctMeasurements: 2, storage: 3, finalCheck: 4 }
 
 /**
  * Starts the non-HA guests and waits until everything is as before: each guest is running, and is back on its node if
@@ -95,19 +91,11 @@ export async function verifyRecovery(
   if (!isStorageDrill) await drill.probes.waitForAnswers(afterGuests.ends)
 
   const afterStorage = isStorageDrill
-    ? await step.run('verify', () => verifyStorage(drill, afterGuests), iterations.storage)
+    ? await step.run('verify', () => verifyStorage(drill, afterGuests), 'storage')
     : afterGuests
-  const verification = await step.run(
-    'verify',
-    () => runFinalCheck(drill, afterStorage, startedByBoot),
-    iterations.finalCheck,
-  )
+  const verification = await step.run('verify', () => runFinalCheck(drill, afterStorage, startedByBoot), 'final')
 
-  const corrected = await step.run(
-    'verify',
-    () => correctMeasurements(drill, measurements, verification),
-    iterations.correctMeasurements,
-  )
+  const corrected = await step.run('verify', () => correctMeasurements(drill, measurements, verification), 'downtimes')
   return { verification, measurements: corrected }
 }
 

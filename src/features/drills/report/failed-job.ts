@@ -19,7 +19,7 @@ import type { Verification } from '../job/verify.ts'
 import { buildReport, type DrillReport, postReport, type ReportedDrill, reportGuestsLeftOff } from './report.ts'
 
 /** The step that stores the measurements, including the probes' results, when a later phase throws. */
-export const probedStep = defineStep('verify', 5).returning<Measurements>()
+export const probedStep = defineStep('verify', 'probes').returning<Measurements>()
 
 /** Saves and posts the report. Does nothing if the drill didn't get as far as its fault or already has a report. */
 export async function reportFailedJob(

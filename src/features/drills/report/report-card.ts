@@ -15,7 +15,6 @@ import { isSilence } from '../../../core/evidence/guest-condition.ts'
 import { shortJobId } from '../../../core/job-id.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
 import { type AttachedFile, type Field, type Message, optionalField } from '../../../core/message.ts'
-import { known } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { formatDay, formatDuration, timestampMarkup, timestampsAsText } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
@@ -174,9 +173,7 @@ export function reportOutcome(report: DrillReport, strings: Strings): Outcome & 
   if (report.verdict === 'failed' && warnings.length === 0) warnings.push(strings.ha.drill.details.notAsPredicted)
   for (const { name } of listSilentGuests(report)) warnings.push(`${name}: ${strings.ha.drill.labels.stillSilent}`)
 
-  // `verified` can always be known: anything that we couldn't read is among the warnings, and the drill then hasn't
-  // passed.
-  return { verified: known(report.verdict), values: { title: buildTitle(report, strings) }, fields, warnings }
+  return { values: { title: buildTitle(report, strings) }, fields, warnings }
 }
 
 /** If a probe failed for this much longer than the guest was down, the title doesn't tell the whole story. */

@@ -275,7 +275,8 @@ export function buildReport(
 }
 
 function describeStop({ code, about }: StopReason, { strings, drills }: ReportedDrill['context']): string {
-  const subject = code === 'aborted' ? drills.nameOf(about) : about
+  const named = about || strings.common.unknown
+  const subject = code === 'aborted' ? drills.nameOf(named) : named
   return interpolate(strings.ha.drill.stops[code], { about: subject })
 }
 
