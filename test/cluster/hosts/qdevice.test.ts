@@ -48,7 +48,9 @@ test('a drill sends nothing if the service has ended since its checks', async ()
     userError: (code: string, { checks }: { checks: string }) => new Error(`${code}: ${checks}`),
   }
   const drill = { context, baseline: {}, clockNode: 'pve2', nooutOwner: 'nobody', mustRecountVotes: true }
-  await expect(injectFault(drill as never)).rejects.toThrow(/checks-failed.*corosync-qdevice: pve2/)
+  await expect(injectFault(drill as never, async () => expect.unreachable())).rejects.toThrow(
+    /checks-failed.*corosync-qdevice: pve2/,
+  )
 })
 
 test('with one address, the other node is unknown: no alarm, and no drill or reboot that needs it', async () => {
