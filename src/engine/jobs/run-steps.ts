@@ -22,7 +22,7 @@ import { askForSecret } from './ask-secret.ts'
 import { wholeJob } from './cancellation.ts'
 import type { Run } from './run.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
-import { inStorageTurn } from './storage-turns.ts'
+import { limitStorageLoad } from './storage-limit.ts'
 
 /** How long a first run trusts its fresh plan. During this time, changes skip the check for a reused VMID. */
 const planFreshMs = 30_000
@@ -79,7 +79,7 @@ export class RunSteps extends StepRunner {
   }
 
   limitStorageLoad<T>(name: string, load: StorageLoad, work: () => Promise<T>): Promise<T> {
-    return inStorageTurn(this.#run.scope, { step: this.#toId(name), load }, work)
+    return limitStorageLoad(this.#run.scope, { step: this.#toId(name), load }, work)
   }
 
   // Each part has verified its own result. A parallel part that couldn't says so in a warning.

@@ -13,7 +13,7 @@ import { listScorings, ManagerSimulation, type Scoring } from './manager.ts'
 import { mergeMigrationCases, mergeVersions } from './merge-predictions.ts'
 import { indexModel } from './model-index.ts'
 import type { NodeFailure, ShutdownAction } from './node-failure.ts'
-import { listMigrationCases, type PendingMigration } from './pending-migrations.ts'
+import { listMigrationCases, type PendingMigration } from './migration-cases.ts'
 import { predictGuest } from './predict-guest.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
 

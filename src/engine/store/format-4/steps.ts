@@ -11,16 +11,42 @@ import type { Conversion, StoreContext } from '../migration.ts'
 import { rewriteHash } from '../rewrite.ts'
 import { scanKeys } from '../scan.ts'
 
-interface StepChange {
-  /** The kinds of job that can have the step, also in one of their parts. */
-  workers: readonly string[]
-  from: string
-  to: string
-  /** Set if the old result is an `Observed`, and the new one is its value. */
-  wasObserved?: true
-}
+const stopsNode = ['node-power', 'node-update', 'drill', 'blueprint-validate']
+const runsDrill = ['drill', 'blueprint-validate']
+const changesHa = ['ha-config', 'blueprint-apply']
+const joinsNode = ['cluster-join', 'cluster-join-address', 'blueprint-apply']
 
-const stepChanges: readonly StepChange[] = []
+/** The steps with a new key, as the old ID, the new key and the kinds of job that have the step, also in a part. */
+const newKeys: readonly [id: string, key: string, workers: readonly string[]][] = [
+  ['start#0', 'was-running', ['vm-create', 'vm-from-template', 'guest-provision', 'blueprint-apply']],
+  ['choose#0', 'earlier-guest', ['vm-from-template', 'guest-provision']],
+  ['resize#0', 'was-large-enough', ['disk-resize', 'vm-from-template', 'guest-provision']],
+  ['configure#2', 'read-back', ['vm-from-template']],
+  ['add#2', 'side-effect', ['storage-add', 'blueprint-apply']],
+  ['find#2', 'running', ['backup-run']],
+  ['taken#2', 'migrations', changesHa],
+  ['predict#2', 'start-time', ['node-power', 'node-update']],
+  ['down#2', 'power', ['node-power']],
+  ['send#2', 'power-state', ['node-wake']],
+  ['noout#3', 'node', stopsNode],
+  ['redundancy#0', 'read-back', stopsNode],
+  ['replicate#2', 'stopped-guests', stopsNode],
+  ['replicate#7', 'guests-off', stopsNode],
+  ['guard#2', 'early-stop', runsDrill],
+  ['guard#3', 'probes', runsDrill],
+  ['inject#3', 'end', runsDrill],
+  ['measure#2', 'loss', runsDrill],
+  ['verify#2', 'downtimes', runsDrill],
+  ['verify#3', 'storage', runsDrill],
+  ['verify#4', 'final', runsDrill],
+  ['verify#5', 'probes', runsDrill],
+  ['ha#2', 'state', ['cluster-shutdown']],
+  ['guests#99', 'asked', ['cluster-shutdown']],
+  ['down#2', 'duration', ['cluster-shutdown']],
+  ['nodes#2', 'posted', ['cluster-start']],
+  ['ceph#2', 'wait', ['cluster-start']],
+  ['stop#2', 'search', ['cluster-start']],
+]
 
 const Observed = z.union([
   z.strictObject({ isKnown: z.literal(true), value: z.unknown().optional() }),
@@ -28,30 +54,31 @@ const Observed = z.union([
 ])
 const UnverifiedOutcome = z.object({ verified: z.object({ isKnown: z.literal(false) }) })
 
+const ClusterBeforeJoin = z.looseObject({ name: z.string(), member: z.string(), look: z.looseObject({}) })
+
 type NewStep = { id: string; result: unknown } | 'removed' | 'unchanged'
 
 /** Returns what becomes of a step. `id` has no part number, as in `check` or `change#0`. */
-export function convertStep(worker: string, id: string, result: unknown): NewStep {
+function convertStep(worker: string, id: string, result: unknown): NewStep {
   if (UnverifiedOutcome.safeParse(result).success) return 'removed'
 
+  const [, newKey] = newKeys.find(([oldId, , workers]) => oldId === id && workers.includes(worker)) ?? []
+  const withKey = (key: string): string => id.replace(/\d+$/, key)
+
+  // These steps stored an `Observed`, and now store its value. Many workers had `confirmChange`, with the key 0.
   const observed = Observed.safeParse(result).data
-  const change = findChange(worker, id, observed !== undefined)
-  if (!change) return 'unchanged'
-  if (!change.wasObserved) return { id: change.to, result }
+  const isHaMigration = changesHa.includes(worker) && (id === 'taken#2' || id === 'moved')
+  if (observed && (isHaMigration || id.endsWith('#0'))) {
+    return observed.isKnown ? { id: withKey(newKey ?? 'read-back'), result: observed.value } : 'removed'
+  }
 
-  // If the step has kept its ID, only the result shows whether it is already converted.
-  if (!observed) return 'unchanged'
-  return observed.isKnown ? { id: change.to, result: observed.value } : 'removed'
-}
+  const cluster = id === 'cluster' && joinsNode.includes(worker) ? ClusterBeforeJoin.safeParse(result).data : undefined
+  if (cluster) {
+    const { look: beforeJoin, ...names } = cluster
+    return { id, result: { ...names, beforeJoin } }
+  }
 
-function findChange(
-  worker: string,
-  id: string,
-  isObserved: boolean,
-): Pick<StepChange, 'to' | 'wasObserved'> | undefined {
-  // Many workers read a change back with `confirmChange`, which stored an `Observed` under the key 0.
-  if (isObserved && id.endsWith('#0')) return { to: id.replace(/0$/, 'read-back'), wasObserved: true }
-  return stepChanges.find(({ workers, from }) => from === id && workers.includes(worker))
+  return newKey === undefined ? 'unchanged' : { id: withKey(newKey), result }
 }
 
 export async function* findJobSteps({ redis, prefix, recordCrypto }: StoreContext): AsyncGenerator<Conversion> {

@@ -210,7 +210,9 @@ async function drill({ chat }: Release): Promise<void> {
   await until(() => cluster.nodes[2]!.power !== 'on', 'the power cut', 20_000)
   changes.push({ atSeconds: clock.now(), failedNode: 'pve3' })
   const [job] = await redis.keys(`${prefix}:run:*`)
-  await until(async () => (await redis.hexists(job!, 'step:inject#3')) === 1, 'the measuring')
+  // The step has the first name up to format 4.
+  const injected = ['step:inject#3', 'step:inject#end']
+  await until(async () => (await redis.hkeys(job!)).some((field) => injected.includes(field)), 'the measuring')
 }
 
 async function publishUpdates(): Promise<void> {

@@ -38,7 +38,7 @@ return redis.call('ZRANK', KEYS[1], ARGV[1])`
  * `work`. It recurses once per storage, in alphabetical order, so that two jobs can't deadlock. The last parameter is
  * only for that recursion, and holds the storages that are left.
  */
-export async function inStorageTurn<T>(
+export async function limitStorageLoad<T>(
   options: RunScope,
   turn: { step: string; load: StorageLoad },
   work: () => Promise<T>,
@@ -70,7 +70,7 @@ export async function inStorageTurn<T>(
   const renewal = setInterval(() => joinOrRenew().catch(() => {}), renewIntervalMs)
   try {
     await waitForTurn(interpolate(ports.strings[record.language].common.waitingForStorage, { storage }))
-    return await inStorageTurn(options, turn, work, otherStorages)
+    return await limitStorageLoad(options, turn, work, otherStorages)
   } finally {
     clearInterval(renewal)
     // If this process has lost the job, keep its position for the process that takes over.
