@@ -34,7 +34,7 @@ import { listReplacedVolumes, withEraseGuard } from '../../src/cluster/guests/gu
 import { type GuestFacts, guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
-import { defineCommand, type Plan, type PlanContext, planJob, type RunPlan } from '../../src/core/command.ts'
+import { defineCommand, type JobPlan, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -105,7 +105,7 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
   // Warn about network interfaces that can't connect on the target node.
   const nicWarningFields = await warnOfUnfitCards(context, order.node, parseConfig(plan.archived).nics)
 
-  const details: Omit<RunPlan, 'kind' | 'job' | 'state'> = {
+  const details: Omit<JobPlan, 'kind' | 'job' | 'state'> = {
     title: translate('copyTitle', { guest: plan.title, name }),
     running: translate('copyRunning', { guest: plan.title, name }),
     node: order.node,

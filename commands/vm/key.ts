@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { getConfirmedState, guestTitle, refuseLocked } from '../../src/cluster/guests/guest.ts'
-import { type ActPlan, defineCommand, planAction } from '../../src/core/command.ts'
+import { type ActionPlan, defineCommand, planAction } from '../../src/core/command.ts'
 import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -35,7 +35,7 @@ export default defineCommand({
       throw userError('key-lost', { vmid, status: describeStatus(state.status, strings) })
     }
 
-    const plan: Omit<ActPlan, 'kind'> = {
+    const plan: Omit<ActionPlan, 'kind'> = {
       title: translate('title', { key, guest: guestTitle(guest) }),
       fields: [],
       warnings: [],

@@ -142,7 +142,7 @@ export default defineCommand({
         args: { guest: String(vmid), node },
         translate: createTranslate(strings),
       })
-      return haPlan.kind === 'run' ? { ...haPlan, defaults: { node }, placement } : haPlan
+      return haPlan.kind === 'job' ? { ...haPlan, defaults: { node }, placement } : haPlan
     }
 
     // Plan an ordinary migration. It needs a confirmation if it restarts the guest or has any warning.
@@ -176,7 +176,7 @@ export default defineCommand({
       shell: formatMigrationCommand(guest, migration),
     })
     const plan = await withEraseGuard(context, facts, listMigratedVolumes(facts, facts.config), migrationPlan)
-    return plan.kind === 'run' ? { ...plan, defaults: { node }, placement } : plan
+    return plan.kind === 'job' ? { ...plan, defaults: { node }, placement } : plan
   },
 })
 

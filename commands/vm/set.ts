@@ -88,7 +88,7 @@ export default defineCommand({
       risk: needsConfirmation ? 'endangers' : undefined,
     })
     // When renaming, warn if another guest already has the new name.
-    if (plan.kind !== 'run' || args.name === undefined) return plan
+    if (plan.kind !== 'job' || args.name === undefined) return plan
 
     const guests = facts.guests.filter(({ vmid }) => vmid !== facts.guest.vmid)
     return warnOfNamesakes(plan, { name: args.name, guests }, strings)

@@ -133,8 +133,8 @@ export const listWarningTexts = ({ warnings }: { warnings: readonly Warning[] })
   warnings.map((warning) => (typeof warning === 'string' ? warning : warning.text))
 
 /** A plan to queue a job, which a worker then runs. */
-export interface RunPlan {
-  kind: 'run'
+export interface JobPlan {
+  kind: 'job'
   job: JobRequest
   /** A one-line summary of what will happen, such as "Start VM 100 (web1)". */
   title: string
@@ -187,8 +187,8 @@ export interface RunPlan {
  * A plan for a small action that runs immediately without a job, such as changing Quorum's own data or using a VM's
  * console.
  */
-export interface ActPlan {
-  kind: 'act'
+export interface ActionPlan {
+  kind: 'action'
   title: string
   fields: Field[]
   warnings: Warning[]
@@ -198,11 +198,11 @@ export interface ActPlan {
    * case the final click runs it.
    */
   risk?: Risk
-  /** See `RunPlan.needs`. */
+  /** See `JobPlan.needs`. */
   needs?: 'access-approval' | undefined
-  /** The facts that the plan is based on, if it needs confirmation or approval. See `RunPlan.state`. */
+  /** The facts that the plan is based on, if it needs confirmation or approval. See `JobPlan.state`. */
   state?: unknown
-  /** See `RunPlan.defaults`. */
+  /** See `JobPlan.defaults`. */
   defaults?: ArgumentDefaults | undefined
   /**
    * Shows the result only to the requester. If the action had to be confirmed, the public card still shows the result,
@@ -217,7 +217,7 @@ export interface ActPlan {
 }
 
 /** A plan that changes something, either through a job or immediately. */
-export type ChangePlan = ActPlan | RunPlan
+export type ChangePlan = ActionPlan | JobPlan
 
 export type Plan = { kind: 'answer'; answer: Answer } | ChangePlan
 
@@ -232,14 +232,14 @@ export const answerPrivately = (message: Answer): Plan => answer({ ...message, i
 /** Builds a plan that queues `job`. */
 export const planJob = (
   job: JobRequest,
-  plan: Omit<RunPlan, 'kind' | 'job' | 'warnings' | 'state'> & { warnings?: Warning[]; state?: unknown },
-): Plan => ({ kind: 'run', job, warnings: [], state: null, ...plan })
+  plan: Omit<JobPlan, 'kind' | 'job' | 'warnings' | 'state'> & { warnings?: Warning[]; state?: unknown },
+): Plan => ({ kind: 'job', job, warnings: [], state: null, ...plan })
 
 /**
  * Builds a plan that runs immediately. It needs no confirmation unless its risk, or its command's, is above `changes`.
  */
-export const planAction = (plan: Omit<ActPlan, 'kind' | 'warnings'> & { warnings?: Warning[] }): Plan => ({
-  kind: 'act',
+export const planAction = (plan: Omit<ActionPlan, 'kind' | 'warnings'> & { warnings?: Warning[] }): Plan => ({
+  kind: 'action',
   warnings: [],
   ...plan,
 })
@@ -414,7 +414,7 @@ export type ApprovalClass = 'drill' | 'destroys' | 'endangers' | 'access'
  */
 export function approvalClasses(
   { risk, alsoNeeds = [] }: Pick<Command, 'risk' | 'alsoNeeds'>,
-  plan?: Pick<RunPlan, 'risk' | 'needs'>,
+  plan?: Pick<JobPlan, 'risk' | 'needs'>,
 ): ApprovalClass[] {
   const classes: ApprovalClass[] = [risk, plan?.risk].filter((level) => level === 'endangers' || level === 'destroys')
   if (alsoNeeds.includes('drill-approval')) classes.push('drill')

@@ -106,7 +106,7 @@ export interface ShownPlan {
   warnings: string[]
   /** The plan's approval classes. */
   classes: string[]
-  /** Copied from `RunPlan.dangers`. */
+  /** Copied from `JobPlan.dangers`. */
   dangers?: readonly string[] | undefined
   work: PartHashes
   facts: PartHashes
@@ -271,13 +271,13 @@ export interface OrderedJob extends Order, Approved {
   essentials?: Record<string, string> | string | undefined
   /** Whether a user had to confirm the job. */
   isConfirmed?: boolean
-  /** Copied from `RunPlan.isCumulative`. */
+  /** Copied from `JobPlan.isCumulative`. */
   isCumulative?: boolean | undefined
-  /** Copied from `RunPlan.dangers` of the plan that was confirmed. */
+  /** Copied from `JobPlan.dangers` of the plan that was confirmed. */
   dangers?: readonly string[] | undefined
-  /** Whether `RunPlan.reserves` is `ha`. */
+  /** Whether `JobPlan.reserves` is `ha`. */
   usesHa?: boolean | undefined
-  /** The nodes of `RunPlan.reserves`, if it has any. Any job may set this, whatever its stored name suggests. */
+  /** The nodes of `JobPlan.reserves`, if it has any. Any job may set this, whatever its stored name suggests. */
   drilled?: ReservedNodes | undefined
   /** The job's start deadline, in milliseconds since the epoch. If omitted, it must start within a day. */
   startBy?: number

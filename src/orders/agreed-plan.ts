@@ -5,7 +5,7 @@
  * `planHash` covers the whole plan. `hashWork` and `hashFacts` hash each part separately, such as `node` or
  * `config.memory`, so that we can tell the user what changed without storing a guest's configuration.
  */
-import type { ChangePlan, RunPlan } from '../core/command.ts'
+import type { ChangePlan, JobPlan } from '../core/command.ts'
 import type { Order, OrderedJob, PartHashes } from '../core/order.ts'
 import type { DispatchServices } from './events.ts'
 
@@ -17,7 +17,7 @@ export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: Di
   const risk = plan.risk === undefined ? {} : { risk: plan.risk }
   // `state` holds the facts that the plan is based on. An action runs without a job, so it has no worker or
   // payload.
-  if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
+  if (plan.kind === 'action') return hash({ values: order.values, state: plan.state ?? null, ...risk })
   const { worker, payload } = plan.job
   const state = plan.dangers === undefined ? plan.state : { state: plan.state, dangers: plan.dangers }
   return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state, ...risk })
@@ -25,7 +25,7 @@ export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: Di
 
 /** Hashes the parts of what the plan does: its worker and payload, or the arguments of an action. */
 export function hashWork(order: Order, plan: ChangePlan, services: DispatchServices): PartHashes {
-  if (plan.kind === 'act') return hashParts({ values: order.values }, services)
+  if (plan.kind === 'action') return hashParts({ values: order.values }, services)
 
   const { worker, payload } = plan.job
   return hashParts({ worker: services.catalogue.workerName(worker), work: payload }, services)
@@ -33,7 +33,7 @@ export function hashWork(order: Order, plan: ChangePlan, services: DispatchServi
 
 /** Hashes the parts of what the plan is based on: its `essentials`, or else its `state`. */
 export function hashFacts(plan: ChangePlan, services: DispatchServices): PartHashes {
-  if (plan.kind === 'act' || plan.essentials === undefined) return hashParts({ state: plan.state }, services)
+  if (plan.kind === 'action' || plan.essentials === undefined) return hashParts({ state: plan.state }, services)
 
   // `hashWork` covers the payload.
   const { work: _work, ...facts } = plan.essentials as Record<string, unknown>
@@ -65,7 +65,7 @@ export function listChangedParts(before: PartHashes, after: PartHashes): string[
 }
 
 /** Returns whether the plan has the essentials that a job of an earlier release was scheduled with. */
-export function hasSameEssentials(job: OrderedJob, plan: RunPlan, services: DispatchServices): boolean {
+export function hasSameEssentials(job: OrderedJob, plan: JobPlan, services: DispatchServices): boolean {
   if (job.essentials === undefined || plan.essentials === undefined) return false
 
   const common = { worker: services.catalogue.workerName(plan.job.worker), risk: plan.risk ?? null }

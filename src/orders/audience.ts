@@ -21,7 +21,7 @@ export function isPrivateResult(order: Order, plan: Plan, { catalogue }: Pick<Di
   const command = catalogue.commandAt(order.path)
   if (plan.kind === 'answer') return plan.answer.isPrivate === true || answersPrivately(command)
   if (order.explain) return needsMoreThanViewer(command)
-  if (plan.kind === 'act' && plan.isPrivate) return true
+  if (plan.kind === 'action' && plan.isPrivate) return true
 
   const onlyReads = (plan.risk ?? command.risk) === 'reads'
   return onlyReads && needsMoreThanViewer(command)

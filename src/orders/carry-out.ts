@@ -7,7 +7,7 @@
  */
 
 import { CardStage } from '../core/cards/outbox.ts'
-import { type ActPlan, type ChangePlan, listWarningTexts, type RunPlan } from '../core/command.ts'
+import { type ActionPlan, type ChangePlan, type JobPlan, listWarningTexts } from '../core/command.ts'
 import type { Message } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import { isPrivateResult } from './audience.ts'
@@ -40,7 +40,7 @@ export async function carryOutPlan(
   services: DispatchServices,
   agreement?: Agreement,
 ): Promise<void> {
-  if (plan.kind === 'run') return queueJob({ order, plan, agreement }, services)
+  if (plan.kind === 'job') return queueJob({ order, plan, agreement }, services)
 
   const { card, requester, target, cluster, path, line } = order
   // An order that needs no cluster has an empty name there, which the audit trail leaves out.
@@ -48,7 +48,7 @@ export async function carryOutPlan(
   await services.once(auditEntry, () => performAction({ order, plan, agreement }, services))
 }
 
-async function queueJob(change: AllowedChange<RunPlan>, services: DispatchServices): Promise<void> {
+async function queueJob(change: AllowedChange<JobPlan>, services: DispatchServices): Promise<void> {
   const { order, plan, agreement } = change
   const job = await buildJob(order, plan, services, agreement)
 
@@ -63,7 +63,7 @@ async function queueJob(change: AllowedChange<RunPlan>, services: DispatchServic
   await services.enqueue(job)
 }
 
-async function performAction(change: AllowedChange<ActPlan>, services: DispatchServices): Promise<void> {
+async function performAction(change: AllowedChange<ActionPlan>, services: DispatchServices): Promise<void> {
   const { order, plan } = change
   const result = await buildResultCard(await plan.act(order.card), change, services)
 
@@ -78,7 +78,7 @@ async function performAction(change: AllowedChange<ActPlan>, services: DispatchS
 /** Adds a button for the next setup step to an action's result, and either who agreed to it or the plan's warnings. */
 async function buildResultCard(
   result: Message,
-  { order, plan, agreement }: AllowedChange<ActPlan>,
+  { order, plan, agreement }: AllowedChange<ActionPlan>,
   services: DispatchServices,
 ): Promise<Message> {
   if (!agreement) {
@@ -101,7 +101,7 @@ function hasMadeChange(order: Order, result: Message, services: DispatchServices
 /** Shows the result to the requester only. If the channel has seen a question about it, it gets the outcome too. */
 async function showPrivateResult(
   result: Message,
-  { order, agreement }: AllowedChange<ActPlan>,
+  { order, agreement }: AllowedChange<ActionPlan>,
   services: DispatchServices,
 ): Promise<void> {
   const privateOrder = toRequesterOnly(order)

@@ -56,7 +56,7 @@ export async function refuseUnlessItCanWait(order: Order, plan: Plan, services: 
 
   const bare = formatLineWithoutTime(order, services)
   if (plan.kind === 'answer') throw new UserError('at-nothing-to-do', { bare, answer: plan.answer.title })
-  if (plan.kind === 'act') throw new UserError('at-acts-at-once', { bare })
+  if (plan.kind === 'action') throw new UserError('at-acts-at-once', { bare })
 
   const asksForRootPassword = isForRoot(plan.job) && !(await services.hasRootWorker(order.cluster))
   if (asksForRootPassword || needsPerson(plan.job)) throw new UserError('at-needs-person', { bare })

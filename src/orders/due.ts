@@ -11,7 +11,7 @@
 
 import { orderCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
-import type { RunPlan } from '../core/command.ts'
+import type { JobPlan } from '../core/command.ts'
 import { interpolate } from '../core/language.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
@@ -40,7 +40,7 @@ type Obstacle = keyof typeof scheduleTexts.en.obstacles
 
 /** A job's new plan, and how it differs from the scheduled one (see `listPlanChanges`). */
 interface NewPlan {
-  plan: RunPlan
+  plan: JobPlan
   changes: readonly string[]
   /** Names the precautions that didn't succeed while the job was waiting. */
   remark: string | undefined

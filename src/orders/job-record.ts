@@ -3,7 +3,7 @@
  * job again and run it. carry-out.ts queues it, and replan.ts updates it with a newer plan.
  */
 
-import type { RunPlan } from '../core/command.ts'
+import type { JobPlan } from '../core/command.ts'
 import type { Field } from '../core/message.ts'
 import { jobIdOf, noNode, type Order, type OrderedJob, withoutOtherNodes } from '../core/order.ts'
 import { hasRootOnlyCall, isForRoot } from '../core/permissions.ts'
@@ -22,7 +22,7 @@ import { dueFields } from './schedule.ts'
  */
 export async function buildJob(
   order: Order,
-  plan: RunPlan,
+  plan: JobPlan,
   services: DispatchServices,
   agreement: Agreement | undefined,
 ): Promise<OrderedJob> {
@@ -83,7 +83,7 @@ export async function buildJob(
   return job
 }
 
-function listCardFields(order: Order, plan: RunPlan, services: DispatchServices, agreement?: Agreement): Field[] {
+function listCardFields(order: Order, plan: JobPlan, services: DispatchServices, agreement?: Agreement): Field[] {
   const fields = [...dueFields(order), ...planFields(plan, services.strings[order.language])]
   if (agreement) fields.push(agreementField(agreement, order, services))
   return fields
@@ -99,7 +99,7 @@ const maxShellCharacters = 400
  * Returns the shell commands that the error card tells the user to run by hand if the job can't log in as root. Returns
  * `undefined` if the job never logs in as root or the commands are too long to show.
  */
-export function listRootShellLines({ job, explain: { shell } }: RunPlan): string[] | undefined {
+export function listRootShellLines({ job, explain: { shell } }: JobPlan): string[] | undefined {
   const mayLogInAsRoot = isForRoot(job) || hasRootOnlyCall(job.worker)
   return mayLogInAsRoot && shell.join('\n').length <= maxShellCharacters ? shell : undefined
 }
@@ -107,7 +107,7 @@ export function listRootShellLines({ job, explain: { shell } }: RunPlan): string
 /** Returns the current time, in seconds, on the plan's node. Uses our own clock if the plan has no node. */
 export async function readPlanClock(
   { cluster }: Order,
-  { node }: RunPlan,
+  { node }: JobPlan,
   services: DispatchServices,
 ): Promise<number> {
   return node === noNode ? services.now() / 1000 : services.clusters.withoutNames(cluster).nodeTime(node)

@@ -6,7 +6,7 @@
  *     const warnOnFridays: Middleware = {
  *       async plan(order, next) {
  *         const plan = await next(order)
- *         return plan.kind === 'run' && isFriday() ? { ...plan, warnings: ['It is Friday', ...plan.warnings] } : plan
+ *         return plan.kind === 'job' && isFriday() ? { ...plan, warnings: ['It is Friday', ...plan.warnings] } : plan
  *       },
  *     }
  *

@@ -8,7 +8,7 @@
  */
 
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
-import { type ChangePlan, listWarningTexts, type RunPlan } from '../core/command.ts'
+import { type ChangePlan, type JobPlan, listWarningTexts } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Language } from '../core/language.ts'
@@ -90,7 +90,7 @@ export const planFields = (plan: ChangePlan, { common }: Strings): Field[] => [
  * Returns the warnings that a job's finished card keeps. If users were asked about the plan, they have read them all.
  * Otherwise the job may be over before anyone looks at its card.
  */
-export function listLastingWarnings({ warnings }: RunPlan, { isConfirmed }: Pick<OrderedJob, 'isConfirmed'>): string[] {
+export function listLastingWarnings({ warnings }: JobPlan, { isConfirmed }: Pick<OrderedJob, 'isConfirmed'>): string[] {
   return isConfirmed ? [] : warnings.filter((warning) => typeof warning === 'string')
 }
 

@@ -107,7 +107,7 @@ export async function readPlannedGuests(
  * VMIDs to other guests before the user clicks.
  */
 export async function rememberGuests(order: Order, plan: ChangePlan, services: DispatchServices): Promise<Order> {
-  if (plan.kind === 'act') return order
+  if (plan.kind === 'action') return order
 
   const plannedGuests = await readPlannedGuests(order, plan.job, services)
   if (plannedGuests.vmids.length === 0) return order

@@ -60,7 +60,7 @@ export function toShownPlan(order: Order, plan: ChangePlan, services: DispatchSe
     fields: plan.fields.map(({ name, value }) => ({ name, value })),
     warnings: listWarningTexts(plan),
     classes: approvalClasses(services.catalogue.commandAt(order.path), plan),
-    dangers: plan.kind === 'run' ? plan.dangers : undefined,
+    dangers: plan.kind === 'job' ? plan.dangers : undefined,
     work: hashWork(order, plan, services),
     facts: hashFacts(plan, services),
   }
@@ -113,7 +113,7 @@ const listRisks = ({ classes, dangers = [] }: ShownPlan): string[] => [...classe
 /** Returns whether a change in the facts behind a plan matters even if its card and its job stay the same. */
 function dependsOnHiddenFacts(order: Order | OrderedJob, plan: ChangePlan, { classes }: ShownPlan): boolean {
   // An action has no payload, so only its `state` says what it acts on.
-  if (plan.kind === 'act') return true
+  if (plan.kind === 'action') return true
   // The plan destroys something, is a drill or changes access rights.
   if (classes.some((approvalClass) => approvalClass !== 'endangers')) return true
 
@@ -123,7 +123,7 @@ function dependsOnHiddenFacts(order: Order | OrderedJob, plan: ChangePlan, { cla
 
 function isScheduledWithEssentials(order: Order | OrderedJob, plan: ChangePlan): boolean {
   const isScheduledJob = 'id' in order && order.dueAtMs !== undefined
-  return isScheduledJob && plan.kind === 'run' && plan.essentials !== undefined
+  return isScheduledJob && plan.kind === 'job' && plan.essentials !== undefined
 }
 
 function listFieldChanges(before: ShownPlan, after: ShownPlan): string[] {

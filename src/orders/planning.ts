@@ -56,8 +56,8 @@ interface PlanCall {
 }
 
 /**
- * Returns the order's plan. Its `kind` is `answer` (a reply to show), `act` (a change to make immediately) or `run` (a
- * job to queue).
+ * Returns the order's plan. Its `kind` is `answer` (a reply to show), `action` (a change to make immediately) or `job`
+ * (a job to queue).
  * @throws UserError if the order is rejected
  * @throws Unavailable if Proxmox doesn't respond in time
  */
@@ -65,10 +65,10 @@ export function planOrder(order: Order, allServices: DispatchServices, { isOffer
   // Inside `readingOnce`, identical Proxmox requests are only sent once and share the response.
   return readingOnce(allServices, async (services) => {
     const plan = await aroundPlan(order, services, (current) => askCommandForPlan(current, services, { isOffer }))
-    if (plan.kind === 'run') requireDeclaredWorker(order.path, plan.job.worker, services.catalogue)
+    if (plan.kind === 'job') requireDeclaredWorker(order.path, plan.job.worker, services.catalogue)
 
     // Throw if the plan needs a higher role than the requester has, or if it's scheduled but isn't an unattended job.
-    if (plan.kind === 'run' && plan.needs === 'admin') await requireRequesterRole(order, services, 'admin')
+    if (plan.kind === 'job' && plan.needs === 'admin') await requireRequesterRole(order, services, 'admin')
     await refuseUnlessItCanWait(order, plan, services)
 
     if (plan.kind === 'answer') return plan
@@ -77,7 +77,11 @@ export function planOrder(order: Order, allServices: DispatchServices, { isOffer
 }
 
 /** Returns the command's own plan, with a warning if what it read from the cluster may be incomplete or outdated. */
-async function askCommandForPlan(order: Order, services: DispatchServices, { isOffer }: { isOffer: boolean }): Promise<Plan> {
+async function askCommandForPlan(
+  order: Order,
+  services: DispatchServices,
+  { isOffer }: { isOffer: boolean },
+): Promise<Plan> {
   const command = services.catalogue.commandAt(order.path)
   const { rights, proxmox } = await openForPlan(order, command, services)
   const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
@@ -172,7 +176,7 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
     channel: order.target,
     thread: order.thread,
     isForLater: isBeforeDue(order, services.now()),
-    isOffer: call.isOffer,
+    isOffer,
     plannedNodes: order.placement?.nodes,
     path,
     translate: createTranslate(command.text[language].strings as Record<string, string> | undefined),

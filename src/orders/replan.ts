@@ -11,7 +11,7 @@
  * derived from the order, so it is still only queued once.
  */
 
-import { type Answer, approvalClasses, type ChangePlan, type RunPlan } from '../core/command.ts'
+import { type Answer, approvalClasses, type ChangePlan, type JobPlan } from '../core/command.ts'
 import { type Order, type OrderedJob, withoutOtherNodes } from '../core/order.ts'
 import { takesLocalFile } from '../core/values/args.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
@@ -85,7 +85,7 @@ export async function replan(
   }
   // The change may no longer need a job. For example, an HA group that has lost its last guest is only stored in
   // Quorum.
-  if (plan.kind === 'act') return replaceWithQuestion()
+  if (plan.kind === 'action') return replaceWithQuestion()
 
   if (hasDueTime(job)) {
     const obstacle = findObstacle(job, { plan, changes, remark }, history, services)
@@ -126,7 +126,7 @@ async function describeMissedPrecautions(job: OrderedJob, services: DispatchServ
 }
 
 /** Returns the job's fields for the new plan, keeping the card field that says who confirmed or approved. */
-function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): PlannedJob {
+function applyPlan(job: OrderedJob, plan: JobPlan, services: DispatchServices): PlannedJob {
   const strings = services.strings[job.language]
   const decisions = job.shows.filter(({ name }) => name === strings.common.decision)
 
@@ -149,7 +149,7 @@ function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): 
  * may have been adjusted in the meantime. If the node is unchanged we use the earlier of the old and new values, since
  * a job that overlooks its own Proxmox task would start it again.
  */
-async function applyPlanToDueJob(job: DueJob, plan: RunPlan, services: DispatchServices): Promise<PlannedJob> {
+async function applyPlanToDueJob(job: DueJob, plan: JobPlan, services: DispatchServices): Promise<PlannedJob> {
   const nodeNowSeconds = await readPlanClock(job, plan, services)
   const dueSeconds = nodeNowSeconds - (services.now() - job.dueAtMs) / 1000
   const since = plan.node === job.node ? Math.min(job.since, dueSeconds) : dueSeconds
@@ -220,7 +220,7 @@ function toNextOrder({ id: _id, worker: _worker, payload: _payload, plan: _plan,
  * Returns whether the new plan uses the same worker and locks as the job. A job only holds the locks for the guests and
  * nodes that it was originally planned for.
  */
-function hasSameLocks({ worker, payload }: OrderedJob, { job }: RunPlan, { catalogue }: DispatchServices): boolean {
+function hasSameLocks({ worker, payload }: OrderedJob, { job }: JobPlan, { catalogue }: DispatchServices): boolean {
   const listLocks = (payload: unknown) => [...(catalogue.worker(worker)?.locks(payload) ?? [])].sort().join(' ')
   return catalogue.workerName(job.worker) === worker && listLocks(job.payload) === listLocks(payload)
 }

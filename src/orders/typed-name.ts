@@ -32,7 +32,7 @@ const typeablePattern = /^[\p{L}\p{N}][\p{L}\p{N}_.,@:/+'’ -]{0,79}$/u
  * first argument and the cluster, or else the command's path.
  */
 export async function findTargetName(order: Order, plan: ChangePlan, services: DispatchServices): Promise<string> {
-  const guest = plan.kind === 'run' ? GuestPayload.safeParse(plan.job.payload).data : undefined
+  const guest = plan.kind === 'job' ? GuestPayload.safeParse(plan.job.payload).data : undefined
   const names = [guest?.name, await readFirstArgument(order, services), order.cluster]
   return names.find((name) => name !== undefined && typeablePattern.test(name)) ?? order.path
 }

@@ -91,7 +91,7 @@ export async function findRepeat(
   // Each earlier run accounts for one of the block's equal lines, so a second equal line still runs the first time.
   if (runs.length <= ownCards.length) return undefined
 
-  const when = plan.kind === 'run' ? ` (${timestampMarkup(runs.at(-1)!.atMs, order)})` : ''
+  const when = plan.kind === 'job' ? ` (${timestampMarkup(runs.at(-1)!.atMs, order)})` : ''
   const maySkip = addition === 'other' || !needsFreshCopy
   if (maySkip && (await isPastedAfterStop(runs, services))) {
     return { verdict: 'done', says: interpolate(texts[language].skipped, { when }) }
@@ -102,7 +102,7 @@ export async function findRepeat(
 /** Returns `undefined` if a second run of the plan would add nothing. */
 function classifyAddition({ path }: Order, plan: ChangePlan, { catalogue }: Services): Addition | undefined {
   const { file, command } = catalogue.get(path)!
-  if (plan.kind === 'act') return messageCommands.includes(file) ? 'other' : undefined
+  if (plan.kind === 'action') return messageCommands.includes(file) ? 'other' : undefined
   if (plan.isCumulative) return 'other'
   if (file === 'backup run') return 'backup'
   // A restore over the original also uses `nextVmid`, but places no new guest.
@@ -130,7 +130,7 @@ const isInSameBlock = (key: string, { card, follows = [] }: Order): boolean =>
 
 /** Returns the card's run as a list of one, or an empty list if its line was refused, skipped, cancelled or failed. */
 async function readRun(card: string, plan: ChangePlan, services: Services): Promise<EarlierRun[]> {
-  if (plan.kind === 'act') {
+  if (plan.kind === 'action') {
     const state = await services.pastedLines.readState(card)
     return state === 'ok' ? [{ card, atMs: Date.now(), hasSucceeded: true }] : []
   }

@@ -1,5 +1,5 @@
 /** The dispatcher with toy commands, on a clock that stands still and with commands that a test can alter. */
-import type { Command, RunPlan } from '../../src/core/command.ts'
+import type { Command, JobPlan } from '../../src/core/command.ts'
 import type { TestRedis } from '../fixtures/test-redis.ts'
 import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 
@@ -19,9 +19,9 @@ export function changedToy(testRedis: TestRedis, options: Parameters<typeof toyD
     time,
     changeCommand,
     /** Makes the command add `changes` to each of its plans. The test may modify that object later. */
-    changePlans(path: string, changes: Partial<RunPlan>): void {
+    changePlans(path: string, changes: Partial<JobPlan>): void {
       const { plan } = services.catalogue.commandAt(path)
-      changeCommand(path, { plan: async (context) => ({ ...(await plan(context)), ...changes }) as RunPlan })
+      changeCommand(path, { plan: async (context) => ({ ...(await plan(context)), ...changes }) as JobPlan })
     },
     /** Returns the stored job of a card, or `undefined` if none was queued. */
     async recordOf(card: string) {

@@ -1,6 +1,6 @@
 /** Tests the boundaries of roles, confirmations and approvals, from a typed line to the start of its job. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { answer, type RunPlan } from '../../src/core/command.ts'
+import { answer, type JobPlan } from '../../src/core/command.ts'
 import type { Grant } from '../../src/core/roles.ts'
 import { executeOrder } from '../../src/orders/flow/execute.ts'
 import { readOrder } from '../../src/orders/read-order.ts'
@@ -115,7 +115,7 @@ describe('a role', () => {
 })
 
 describe('a confirmation', () => {
-  test.each<[string, Partial<RunPlan>, string[]]>([
+  test.each<[string, Partial<JobPlan>, string[]]>([
     ['endangers', { risk: 'endangers' }, ['confirm']],
     ['destroys', { risk: 'destroys' }, ['confirm', 'approve']],
     ['changes access', { needs: 'access-approval' }, ['confirm', 'approve']],
@@ -226,7 +226,7 @@ describe('a confirmation', () => {
     expect(await recordOf(card)).toBeDefined()
   })
 
-  test.each<[string, boolean, (plan: Partial<RunPlan>, toy: Toy) => unknown]>([
+  test.each<[string, boolean, (plan: Partial<JobPlan>, toy: Toy) => unknown]>([
     ['a higher risk', false, (plan) => Object.assign(plan, { risk: 'destroys' })],
     ['a new warning', false, (plan) => Object.assign(plan, { warnings: ['careful', 'more careful'] })],
     ['no warning any more', true, (plan) => Object.assign(plan, { warnings: [], state: 'calmer' })],
@@ -239,7 +239,7 @@ describe('a confirmation', () => {
     ['the same essentials', true, (plan) => Object.assign(plan, { state: 'calmer', essentials: { state: 'd1' } })],
   ])('of a plan that has %s by then starts its job: %s', async (_, starts, change) => {
     const toy = changedToy(testRedis)
-    const changes: Partial<RunPlan> = {}
+    const changes: Partial<JobPlan> = {}
     toy.changePlans('toy risk', changes)
     const card = await toy.say('web:ana', 'toy risk 100')
     change(changes, toy)

@@ -17,8 +17,8 @@ export function observeChanges(services: DispatchServices, observe: ChangeObserv
   const middleware: Middleware = {
     async plan(order, next) {
       const plan = await next(order)
-      if (plan.kind === 'run') observersByPayload.set(plan.job.payload as WeakKey, () => observe(order, plan))
-      if (plan.kind !== 'act') return plan
+      if (plan.kind === 'job') observersByPayload.set(plan.job.payload as WeakKey, () => observe(order, plan))
+      if (plan.kind !== 'action') return plan
 
       return {
         ...plan,

@@ -204,8 +204,8 @@ export class StudentLab {
 
   /** Adds a command to the record's list of the student's most recent changes to the cluster. */
   async #recordChange({ path, line }: Order, { kind, title, explain }: ChangePlan): Promise<void> {
-    // An `act` is a small action without a job. Of those, only record the ones that change the simulated hardware.
-    if (kind === 'act' && !hardwareCommands.includes(path)) return
+    // An action is a small change without a job. Of those, only record the ones that change the simulated hardware.
+    if (kind === 'action' && !hardwareCommands.includes(path)) return
 
     const { changes = [] } = this.#record
     await this.#update({ changes: [...changes, { path, line, title, explain }].slice(-maxKeptChanges) })

@@ -11,7 +11,7 @@
  * lab.
  */
 
-import type { CommonPlanContext, Plan, RunPlan, Warning } from '../../core/command.ts'
+import type { CommonPlanContext, JobPlan, Plan, Warning } from '../../core/command.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
@@ -77,7 +77,7 @@ interface AddressChange {
   vmid?: number
 }
 
-type CheckedPlan = Pick<RunPlan, 'fields' | 'risk' | 'dangers'> & { warnings?: Warning[] }
+type CheckedPlan = Pick<JobPlan, 'fields' | 'risk' | 'dangers'> & { warnings?: Warning[] }
 
 /**
  * Returns the plan with the findings added, and with a higher risk if there is a conflict, so that the user must
@@ -136,7 +136,7 @@ export async function checkChangedAddresses(
   { guest, config, state }: GuestFacts,
   changes: readonly ConfigChange[],
 ): Promise<Plan> {
-  if (plan.kind !== 'run') return plan
+  if (plan.kind !== 'job') return plan
 
   const after = { ...config, ...Object.fromEntries(changes.map(({ key, value = '' }) => [key, value])) }
   const existingAddresses = parseFixedAddresses(config).map((address) => JSON.stringify(address))

@@ -8,10 +8,10 @@
  */
 import {
   type CommonPlanContext,
+  type JobPlan,
   type Plan,
   planJob,
   type Risk,
-  type RunPlan,
   type Warning,
 } from '../../core/command.ts'
 import { interpolate, type TranslateWith } from '../../core/language.ts'
@@ -59,7 +59,7 @@ export async function readUnlockedGuest(
 
 export type PlanTextKey = 'title' | 'running' | 'click'
 
-export interface GuestPlan<Name extends string = never> extends Pick<RunPlan, 'isCumulative' | 'defaults'> {
+export interface GuestPlan<Name extends string = never> extends Pick<JobPlan, 'isCumulative' | 'defaults'> {
   /** Placeholder values for the command's `title`, `running` and `click` texts, in addition to `{guest}`. */
   values?: Readonly<Record<Name, string | number>>
   fields?: Field[]

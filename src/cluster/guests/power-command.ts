@@ -165,7 +165,7 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
 
       const plan = planForGuest(context, command, facts, worker)
       // If we assumed a different state for a scheduled job, warn the user about the real one.
-      if (plan.kind === 'run' && facts !== currentFacts) {
+      if (plan.kind === 'job' && facts !== currentFacts) {
         const warning = currentFacts.state.status === 'stopped' ? 'stoppedNow' : 'runningNow'
         plan.warnings.unshift(context.translate(warning, { name: facts.guest.name }))
 
@@ -234,7 +234,7 @@ async function planForSelection(context: PowerContext, { action, bulk, text }: P
     shell: (guest) => `${guestCliName(guest)} ${action} ${guest.vmid}`,
   })
   // Keep the job from running at the same time as a change to HA.
-  if (plan.kind === 'run' && selected.guests.some(({ haState }) => haState !== undefined)) plan.reserves = 'ha'
+  if (plan.kind === 'job' && selected.guests.some(({ haState }) => haState !== undefined)) plan.reserves = 'ha'
   if (action !== 'start') return plan
 
   // `selected` only lists the guests that match the filters, and the guard has to see all of them.

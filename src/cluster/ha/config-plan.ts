@@ -8,7 +8,7 @@
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
-import { type RunPlan, transientWarning } from '../../core/command.ts'
+import { type JobPlan, transientWarning } from '../../core/command.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { getLanguage, interpolate } from '../../core/language.ts'
@@ -26,7 +26,7 @@ import { findMisplacedGuests, listConcernedSids, toEffectiveAffinities } from '.
 import { refuseLossOfMeaning } from './rule-meaning.ts'
 import { listWritesInOrder } from './write-order.ts'
 
-type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
+type SharedPlan = Pick<JobPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
 
 /**
  * Builds the part of the plan that is common to all commands that change the HA configuration. If HA would stop or

@@ -17,9 +17,9 @@ import {
   type DeclaredWorker,
   defineCommand,
   type Example,
+  type JobPlan,
   type Phrases,
   planJob,
-  type RunPlan,
   transientWarning,
 } from '../../core/command.ts'
 import { createErrorFactory, UserError } from '../../core/errors.ts'
@@ -162,7 +162,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
 
       const click =
         how === 'migrate' ? interpolate(strings.ha.clicks.move, { guest: vmid, node }) : strings.ha.clicks.noClicks
-      const plan: Omit<RunPlan, 'kind' | 'job' | 'state'> = {
+      const plan: Omit<JobPlan, 'kind' | 'job' | 'state'> = {
         title: translate('title', { guest: title, node }),
         running: translate('running', { guest: title, node }),
         node: sourceNode,

@@ -245,7 +245,7 @@ class ValidClick {
 
     const work = async (): Promise<void> => {
       // Only audit direct changes here. A job gets this audit entry, with its ID, when it is queued.
-      if (plan.kind === 'act') {
+      if (plan.kind === 'action') {
         await auditOrder('ordered', order, services, { changePlan: plan, approvals: agreement.approvedBy })
       }
       await carryOutPlan(order, plan, services, agreement)

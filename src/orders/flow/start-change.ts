@@ -90,7 +90,7 @@ async function checkAcceptedOffer(
   const hasChanged = changes.length > 0
 
   // A job that differs from the accepted one is asked about even if it's harmless.
-  const isChangedJob = hasChanged && plan.kind === 'run'
+  const isChangedJob = hasChanged && plan.kind === 'job'
   if (!isChangedJob && !needsConfirmation(change, services)) return { status: 'not-needed' }
 
   const remark = await describeFailedBackups(order, services)

@@ -6,7 +6,7 @@
  * clone by default where possible. Proxmox can only clone to another node if the source is on shared storage.
  */
 
-import type { RunPlan } from '../../../core/command.ts'
+import type { JobPlan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -43,7 +43,7 @@ interface PlannedClone {
   /** The payload for the job that makes the clone. */
   order: ClonePayload
   /** The parts of the plan that are the same for every command that clones. */
-  plan: Pick<RunPlan, 'node' | 'defaults' | 'placement' | 'fields' | 'warnings' | 'risk'>
+  plan: Pick<JobPlan, 'node' | 'defaults' | 'placement' | 'fields' | 'warnings' | 'risk'>
   /** The equivalent `qm clone` or `pct clone` command. */
   shellLine: string
 }

@@ -2,7 +2,7 @@
  * Predicts the refusals that every new guest can meet, whether it is created or cloned: those about the cluster, and
  * those about the storages that get its disks. clone-refusals.ts has the ones about a clone's source.
  */
-import type { CommonPlanContext, RunPlan } from '../../../core/command.ts'
+import type { CommonPlanContext, JobPlan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { hasQuorum, isUp } from '../../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -73,7 +73,7 @@ export async function checkRoom(
 }
 
 /** Adds the warnings of `checkRoom` to a plan. Users must confirm them, since a full storage stops all its guests. */
-export function withRoomWarnings<T extends Pick<RunPlan, 'warnings' | 'risk'>>(
+export function withRoomWarnings<T extends Pick<JobPlan, 'warnings' | 'risk'>>(
   plan: T,
   warnings: readonly string[],
 ): T {

@@ -5,7 +5,7 @@
  * A job that assigns a name holds a lock on that name. If two users create `web1` at the same time, the second job
  * therefore waits, is planned again once the first `web1` exists, and then asks for confirmation.
  */
-import type { RunPlan } from '../../../core/command.ts'
+import type { JobPlan } from '../../../core/command.ts'
 import { findVmidsByName } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -18,7 +18,7 @@ export const listNamingLocks = (guest: { vmid?: number | undefined; name: string
   `guest:${guest.name.toLowerCase()}`,
 ]
 
-type NamingPlan = Pick<RunPlan, 'fields' | 'warnings' | 'risk'> & Partial<Pick<RunPlan, 'state' | 'essentials'>>
+type NamingPlan = Pick<JobPlan, 'fields' | 'warnings' | 'risk'> & Partial<Pick<JobPlan, 'state' | 'essentials'>>
 
 /**
  * Returns the plan with a warning and a required confirmation if another guest has this name, and unchanged otherwise.

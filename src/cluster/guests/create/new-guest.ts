@@ -7,7 +7,7 @@
  * little free memory.
  */
 import type { z } from 'zod'
-import type { RunPlan } from '../../../core/command.ts'
+import type { JobPlan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { readResources } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -89,7 +89,7 @@ export interface PlannedGuest extends GuestLayout {
 
 /** The members of the plan that are the same for all kinds of new guest. */
 type SharedPlan = Pick<
-  RunPlan,
+  JobPlan,
   'defaults' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'
 >
 

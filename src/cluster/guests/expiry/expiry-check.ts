@@ -192,7 +192,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     const located = await locateOrder(shutdown, services)
     await requireRequesterRole(located, services)
     const plan = await planOrder(located, services)
-    if (plan.kind === 'run') await carryOutPlan(located, plan, services)
+    if (plan.kind === 'job') await carryOutPlan(located, plan, services)
   } catch (error) {
     if (!(error instanceof UserError)) throw error
 

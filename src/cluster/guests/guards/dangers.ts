@@ -6,7 +6,7 @@
  * any other danger stops it (see guarded-client.ts).
  */
 import { joinInSentence, shortenList } from '../../../core/cards/name-list.ts'
-import type { CommonPlanContext, RunPlan, Warning } from '../../../core/command.ts'
+import type { CommonPlanContext, JobPlan, Warning } from '../../../core/command.ts'
 import { findHiddenLists } from '../../../core/evidence/hidden-lists.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import { describeReason, type Reason } from '../../../core/observed.ts'
@@ -52,7 +52,7 @@ export const nameForUser = (context: GuardContext, guest: Guest): string =>
 const maxWarnings = 8
 
 /** Returns the plan with a warning for each danger, and with a risk that makes the user confirm it. */
-export function withDangers<Plan extends Pick<RunPlan, 'risk' | 'dangers'> & { warnings?: Warning[] }>(
+export function withDangers<Plan extends Pick<JobPlan, 'risk' | 'dangers'> & { warnings?: Warning[] }>(
   plan: Plan,
   dangers: readonly Danger[],
   language: Language,

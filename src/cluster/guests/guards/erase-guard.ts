@@ -45,7 +45,7 @@ export async function withEraseGuard(
   volumes: readonly VolumeDrive[],
   plan: Plan,
 ): Promise<Plan> {
-  if (plan.kind !== 'run') return plan
+  if (plan.kind !== 'job') return plan
 
   const dangers = await guardErase(toGuardContext(context), facts, toErasures(facts.guest, volumes))
   return withDangers(plan, dangers, context.caller.language)
@@ -58,7 +58,7 @@ export async function withMigrationGuard(
   moves: readonly { sid: string }[],
   plan: Plan,
 ): Promise<Plan> {
-  if (plan.kind !== 'run') return plan
+  if (plan.kind !== 'job') return plan
 
   const vmids = new Set(moves.map(({ sid }) => vmidOfSid(sid)))
   const erasures = ha.guests

@@ -59,7 +59,7 @@ export async function withStartGuard(
   starts: readonly GuestStart[],
   plan: Plan,
 ): Promise<Plan> {
-  if (plan.kind !== 'run') return plan
+  if (plan.kind !== 'job') return plan
   return withDangers(plan, await guardStart(toGuardContext(context), resources, starts), context.caller.language)
 }
 

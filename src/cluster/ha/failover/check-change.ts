@@ -14,7 +14,7 @@
 
 import { z } from 'zod'
 import { joinInSentence } from '../../../core/cards/name-list.ts'
-import type { Plan, RunPlan } from '../../../core/command.ts'
+import type { JobPlan, Plan } from '../../../core/command.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
 import { describeReason, observe, type Reason } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -43,7 +43,7 @@ export async function withFailoverCheck(
   plan: Plan,
   { anyway }: { anyway?: boolean | undefined } = {},
 ): Promise<Plan> {
-  if (plan.kind !== 'run') return plan
+  if (plan.kind !== 'job') return plan
 
   const { proxmox, strings, signal } = context
   const { changes } = ConfigPayload.parse(plan.job.payload)
@@ -74,14 +74,14 @@ export async function withFailoverCheck(
   const gaps = findFailoverGaps(model, sids).filter(({ code }) => code !== 'disarmed' || !hasDisarmedWarning)
   const gapNotice = describeGaps(gaps, { model, facts }, strings)
 
-  const checked: RunPlan = { ...plan, warnings: [...migrationNotice.warnings, ...plan.warnings, ...gapNotice.warnings] }
+  const checked: JobPlan = { ...plan, warnings: [...migrationNotice.warnings, ...plan.warnings, ...gapNotice.warnings] }
   if (migrationNotice.mayInterrupt) return askFirst(checked)
   if (anyway) return checked
   return migrationNotice.isBlocked || opensGap(reading.value, gaps) ? askFirst(checked) : checked
 }
 
 /** Returns the plan with a risk that makes it wait until the user has confirmed it. */
-const askFirst = (plan: RunPlan): RunPlan => ({ ...plan, risk: plan.risk ?? 'endangers' })
+const askFirst = (plan: JobPlan): JobPlan => ({ ...plan, risk: plan.risk ?? 'endangers' })
 
 /** Returns whether any of these gaps, which exist after the change, belongs to a guest that can fail over now. */
 function opensGap({ facts, readSids }: AffectedFacts, gaps: readonly FailoverGap[]): boolean {

@@ -22,7 +22,7 @@ const Download = z.looseObject({
 type Download = z.output<typeof Download>
 
 /** The part of a job that a newer plan replaces. The job's hash has that plan in its field `plan`. */
-type JobPlan = Pick<OrderedJob, 'payload' | 'shows'>
+type StoredPlan = Pick<OrderedJob, 'payload' | 'shows'>
 
 export async function* findDownloadJobs(context: StoreContext): AsyncGenerator<Conversion> {
   const { redis, prefix, recordCrypto } = context
@@ -55,7 +55,7 @@ async function convert(
   const replaceUrl = (text: string): string => text.replaceAll(url, () => jobUrl)
   const convertField = (field: Field): Field => (field.value === url ? { ...field, value: toPublicUrl(url) } : field)
   const convertPayload = (payload: unknown): Download => ({ ...Download.parse(payload), from: { url: jobUrl } })
-  const convertPlan = <T extends JobPlan>(plan: T): T => ({
+  const convertPlan = <T extends StoredPlan>(plan: T): T => ({
     ...plan,
     payload: convertPayload(plan.payload),
     shows: plan.shows.map(convertField),
@@ -72,7 +72,7 @@ async function convert(
 
   const set: Record<string, string> = { record: recordCrypto.wrap('record', id, converted) }
   const sealedPlan = (await redis.hget(key, 'plan')) ?? ''
-  const newerPlan = recordCrypto.verify('run plan', id, sealedPlan) as { value: JobPlan } | undefined
+  const newerPlan = recordCrypto.verify('run plan', id, sealedPlan) as { value: StoredPlan } | undefined
   if (newerPlan) set.plan = recordCrypto.wrap('run plan', id, { value: convertPlan(newerPlan.value) })
 
   await rewriteHash(redis, key, { onlyIf: ['record', sealed], set })

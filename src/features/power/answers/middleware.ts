@@ -4,7 +4,7 @@
  * - A plan warns if its job would stop the guest that Quorum itself runs in.
  * - Replies such as that of `status` begin with a power cut, and errors explain a planned shutdown (reply-notices.ts).
  */
-import type { RunPlan } from '../../../core/command.ts'
+import type { JobPlan } from '../../../core/command.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Order } from '../../../core/order.ts'
 import type { Interruption, JobRequest } from '../../../core/worker.ts'
@@ -21,7 +21,7 @@ export const powerMiddleware: Middleware = {
 
   async plan(order, next, services) {
     const plan = await next(order)
-    return plan.kind === 'run' ? warnOfOwnGuest(plan, order, services) : plan
+    return plan.kind === 'job' ? warnOfOwnGuest(plan, order, services) : plan
   },
 
   async reply(cause, next, services) {
@@ -39,7 +39,7 @@ export const powerMiddleware: Middleware = {
 /**
  * Adds a warning if the job would stop the guest that Quorum itself runs in. The plan's risk and hash are unaffected.
  */
-function warnOfOwnGuest(plan: RunPlan, { cluster, language }: Order, { power, strings }: DispatchServices): RunPlan {
+function warnOfOwnGuest(plan: JobPlan, { cluster, language }: Order, { power, strings }: DispatchServices): JobPlan {
   const quorumLocation = power.findOwnPlace(cluster)
   if (quorumLocation.kind !== 'guest') return plan
 
